@@ -36,14 +36,14 @@ package struct ClusterAddress: Sendable {
     environment: (String) -> String? = ClusterAddress.variable
   ) throws(Refusal) -> ClusterAddress {
     if let path = environment("REEVE_TOKEN_FILE") { return try read(file: path, environment) }
-    let named = environment("REEVE_CLUSTER")
-    if let named, named != localName { return try find(named: named, environment) }
+    let clusterName = environment("REEVE_CLUSTER")
+    if let clusterName, clusterName != localName { return try find(named: clusterName, environment) }
     if let path = environment("REEVE_LOGIN_SOCKET") { return try read(socket: path, environment) }
     let data = dataDirectory(environment: environment)
     if environment("REEVE_DATA") == nil {
       let installed = loginFile(environment: environment)
-      if named == nil, exists(installed) { return try read(file: installed, environment) }
-      if named == nil, let name = defaultName(environment: environment) {
+      if clusterName == nil, exists(installed) { return try read(file: installed, environment) }
+      if clusterName == nil, let name = defaultName(environment: environment) {
         return try find(named: name, environment)
       }
       let service = "\(LoginSocket.serviceDirectory)/\(LoginSocket.name)"
@@ -169,9 +169,9 @@ package struct ClusterAddress: Sendable {
   package static func findMasters(
     environment: (String) -> String? = ClusterAddress.variable
   ) throws(Refusal) -> (addresses: [Address], advice: String) {
-    if let named = environment("REEVE_ADDRESS") {
+    if let addressText = environment("REEVE_ADDRESS") {
       return (
-        try [Address](parsing: named, field: "REEVE_ADDRESS"), "start the cluster, or correct REEVE_ADDRESS"
+        try [Address](parsing: addressText, field: "REEVE_ADDRESS"), "start the cluster, or correct REEVE_ADDRESS"
       )
     }
     let data = dataDirectory(environment: environment)

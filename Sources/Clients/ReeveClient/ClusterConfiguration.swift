@@ -125,12 +125,12 @@ extension Document {
     refusal(.invalid, at: node, "invalid \(subject) \(written(node).quoted)", hint: hint)
   }
 
-  fileprivate func unknownSetting(_ key: Int, among known: [String]) -> Refusal {
+  fileprivate func unknownSetting(_ key: Int, among validKeys: [String]) -> Refusal {
     let name = string(key)
     let hint =
       name == "default"
       ? "choose the default with `reeve clusters use NAME`"
-      : suggestion(for: name, among: known) ?? "use one of: \(known.joined(separator: ", "))"
+      : suggestion(for: name, among: validKeys) ?? "use one of: \(validKeys.joined(separator: ", "))"
     return refusal(.invalid, at: key, "unknown key \(name.quoted)", hint: hint)
   }
 }

@@ -74,11 +74,11 @@ package final class Outage: Sendable {
   /// - Throws: the failure, if the outage has lasted too long.
   package func pause(after failure: Refusal) throws(Refusal) -> Duration {
     begin(at: .now)
-    let left = left
-    if let left, left == .zero { throw failure }
+    let remainingTime = left
+    if let remainingTime, remainingTime == .zero { throw failure }
     announce(failure)
     let pause = min(max(length / 10, Self.pauses.lowerBound), Self.pauses.upperBound)
     // Jitter spreads the clients of a master that restarts.
-    return min(pause * Double.random(in: 0.5...1), left ?? pause)
+    return min(pause * Double.random(in: 0.5...1), remainingTime ?? pause)
   }
 }

@@ -102,9 +102,9 @@ package final class ReeveClient: Sendable {
     while true {
       // An address that has never answered may be wrong.
       outage.outagePolicy = state.withLock { $0.isKnown } ? outagePolicy : self.outagePolicy
-      let before = heard()
+      let messagesBefore = heard()
       do { return try await body(outage) } catch {
-        if heard() != before {
+        if heard() != messagesBefore {
           outage.end()
           state.withLock { $0.isKnown = true }
         }
@@ -175,8 +175,8 @@ package final class ReeveClient: Sendable {
   ) async throws -> R {
     let start = ContinuousClock.now
     let silence = Refusal(.unavailable, "it accepts connections but sends nothing")
-    let left = outage.left ?? OutagePolicy.usualLimit
-    let limit = left == .zero ? Self.greetingMax : max(left, Outage.silentMax)
+    let remainingTime = outage.left ?? OutagePolicy.usualLimit
+    let limit = remainingTime == .zero ? Self.greetingMax : max(remainingTime, Outage.silentMax)
     return try await withThrowingTaskGroup(of: R?.self) { group in
       group.addTask { try await body(connection) }
       group.addTask { [self] in

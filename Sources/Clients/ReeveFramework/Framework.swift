@@ -46,8 +46,8 @@ public final class Framework: Sendable {
     /// The reason why the framework has ended for good.
     var end: ClusterError?
 
-    mutating func follow(_ taken: UnansweredRequest) {
-      switch taken.consequence {
+    mutating func follow(_ acceptedRequest: UnansweredRequest) {
+      switch acceptedRequest.consequence {
       case .none: break
       case .demand(let demand): self.demand = demand
       case .taken(let slices):
@@ -57,7 +57,7 @@ public final class Framework: Sendable {
         }
         // The master had already processed this request before the stream broke. Since then it has received
         // the older, higher demand again. A pending demand replaces that anyway.
-        if taken.isAgain, !pending.values.contains(where: \.isDemand) { sendDemand() }
+        if acceptedRequest.isAgain, !pending.values.contains(where: \.isDemand) { sendDemand() }
       }
     }
 
@@ -103,7 +103,7 @@ public final class Framework: Sendable {
     _ body: @Sendable (Framework) async throws -> R
   ) async throws -> R {
     let framework: Framework
-    let variable = options.environment.map { all in { all[$0] } } ?? ClusterAddress.variable
+    let variable = options.environment.map { environment in { environment[$0] } } ?? ClusterAddress.variable
     do {
       framework = Framework(options, try ClusterAddress.find(environment: variable))
     } catch { throw ClusterError(error) }
@@ -140,8 +140,8 @@ public final class Framework: Sendable {
       // The master would choose another ID for each repetition.
       $0.requestID = requestID.flatMap { $0.isEmpty ? nil : $0 } ?? JobID.random().text
     }
-    let used = usedSlices(of: offers, by: tasks)
-    try await send(.taken(zip(offers, used).map { ($0.demandKey, $1) })) { $0.accept = accept }
+    let usedSlices = usedSlices(of: offers, by: tasks)
+    try await send(.taken(zip(offers, usedSlices).map { ($0.demandKey, $1) })) { $0.accept = accept }
   }
 
   /// Declines offers. They return after a delay that grows from 0.1 to 5 seconds. New demand ends the delay.
@@ -302,20 +302,20 @@ public final class Framework: Sendable {
   /// Offers of the old stream are no longer valid, so declines aren't repeated.
   private func begin(_ outbox: Outbox<Request>) {
     mailboxes.begin()
-    let void = state.withLock { state in
+    let voidRequests = state.withLock { state in
       state.outbox = outbox
       if !state.demand.isEmpty { state.sendDemand() }
-      var void: [UnansweredRequest] = []
+      var voidRequests: [UnansweredRequest] = []
       for (serial, pending) in state.pending.sorted(by: { $0.key < $1.key }) {
         if case .decline = pending.message.request {
-          void.append(state.pending.removeValue(forKey: serial) ?? pending)
+          voidRequests.append(state.pending.removeValue(forKey: serial) ?? pending)
         } else {
           state.pending[serial]?.isAgain = true
           outbox.post(pending.message)
         }
       }
-      return void
+      return voidRequests
     }
-    for pending in void { pending.reply.give(.success(())) }
+    for pending in voidRequests { pending.reply.give(.success(())) }
   }
 }

@@ -16,8 +16,8 @@ public struct OfferSequence: AsyncSequence, Sendable {
     /// Returns the next offers. `nil`: the framework has ended, or your task was cancelled.
     public mutating func next() async -> [Offer]? {
       while let arrived = await mailboxes.offers.next(isLast: false) {
-        let open = mailboxes.stillOpen(arrived.flatMap { $0 })
-        if !open.isEmpty { return open }
+        let openOffers = mailboxes.stillOpen(arrived.flatMap { $0 })
+        if !openOffers.isEmpty { return openOffers }
       }
       return nil
     }
@@ -84,7 +84,7 @@ final class Mailboxes: Sendable {
 
   /// Removes the offers that are still valid and returns them. From now on, the framework must answer them.
   func stillOpen(_ arrived: [Offer]) -> [Offer] {
-    open.withLock { open in arrived.filter { open.remove($0.offerID) != nil } }
+    open.withLock { openOffers in arrived.filter { openOffers.remove($0.offerID) != nil } }
   }
 
   func updated(_ arrived: [TaskUpdate], on outbox: Outbox<Framework.Request>) {

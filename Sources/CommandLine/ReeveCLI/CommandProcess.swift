@@ -83,8 +83,8 @@ package enum CommandProcess {
         return ExitStatus.done
       }
       var command = try parse(words)
-      if let verb = command as? any Verb {
-        return try await verb.yields ? performYielding(verb) : verb.perform()
+      if let reeveCommand = command as? any Verb {
+        return try await reeveCommand.yields ? performYielding(reeveCommand) : reeveCommand.perform()
       }
       try command.run()
       return ExitStatus.done
@@ -99,11 +99,11 @@ package enum CommandProcess {
   ///
   /// Dispatch sets the niceness of pool threads by the priority of their tasks, not by the niceness of the
   /// process.
-  private static func performYielding(_ verb: any Verb) async throws -> Int32 {
+  private static func performYielding(_ reeveCommand: any Verb) async throws -> Int32 {
     try await withCheckedThrowingContinuation { continuation in
       // Awaiting the task itself would raise its priority to that of this task.
       Task(priority: .background) {
-        do { continuation.resume(returning: try await verb.perform()) } catch {
+        do { continuation.resume(returning: try await reeveCommand.perform()) } catch {
           continuation.resume(throwing: error)
         }
       }
@@ -116,14 +116,14 @@ package enum CommandProcess {
   /// fails, the whole tree is parsed, which gives better error messages.
   private static func parse(_ words: [String]) throws -> any ParsableCommand {
     let words = LongCommandLine.packed(words)
-    let own = Array(words.dropFirst())
+    let commandArguments = Array(words.dropFirst())
     let command: (any ParsableCommand)? =
       switch words.first {
-      case "run": try? LongCommandLine.run(own)
-      case "submit": try? LongCommandLine.submit(own)
-      case "wait": try? Wait.parse(own)
-      case "ps": try? Ps.parse(own)
-      case "logs": try? Logs.parse(own)
+      case "run": try? LongCommandLine.run(commandArguments)
+      case "submit": try? LongCommandLine.submit(commandArguments)
+      case "wait": try? Wait.parse(commandArguments)
+      case "ps": try? Ps.parse(commandArguments)
+      case "logs": try? Logs.parse(commandArguments)
       default: nil
       }
     if let command { return command }

@@ -15,7 +15,7 @@ enum EarlyConnection {
 
   /// Starts to connect if these words will need the cluster.
   static func begin(for words: [String]) {
-    guard let verb = words.first, verbs.contains(verb), !words.contains(where: offlineOptions.contains)
+    guard let commandName = words.first, verbs.contains(commandName), !words.contains(where: offlineOptions.contains)
     else { return }
     // Only the parser can tell which cluster this option names.
     if words.contains(where: { $0.utf8.starts(with: "--cluster".utf8) }) { return }
@@ -30,9 +30,9 @@ enum EarlyConnection {
 
   /// Returns the client once. `nil`: there is none, it is too old, or no cluster was found.
   static func take() async -> ReeveClient? {
-    let taken = opening.withLock { opening -> Opening? in opening.take() }
-    guard let taken, let client = await taken.task.value else { return nil }
-    if ContinuousClock.now - taken.start < ageMax { return client }
+    let earlyOpening = opening.withLock { opening -> Opening? in opening.take() }
+    guard let earlyOpening, let client = await earlyOpening.task.value else { return nil }
+    if ContinuousClock.now - earlyOpening.start < ageMax { return client }
     client.close()
     return nil
   }

@@ -119,8 +119,8 @@ struct ErrorReport {
 
   /// Whether errors are printed as JSON. This is a guess, because the arguments may be invalid.
   static func wantsJSON(_ arguments: [String]) -> Bool {
-    let own = arguments.prefix { $0 != "--" }
-    if own.contains("--json") || own.contains("-o=json") { return true }
-    return zip(own, own.dropFirst()).contains { $0 == "-o" && $1.hasPrefix("json") }
+    let optionWords = arguments.prefix { $0 != "--" }
+    if optionWords.contains("--json") || optionWords.contains("-o=json") { return true }
+    return zip(optionWords, optionWords.dropFirst()).contains { $0 == "-o" && $1.hasPrefix("json") }
   }
 }

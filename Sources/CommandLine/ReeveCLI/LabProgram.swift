@@ -12,13 +12,13 @@ enum LabProgram {
   /// Call this on the main thread. Other threads block signals, and the new program would inherit that.
   /// - Throws: `MissingProgram` if it can't be started.
   static func start(for words: [String]) throws(MissingProgram) {
-    guard let verb = words.first == "help" ? words.dropFirst().first : words.first, verbs.contains(verb)
+    guard let commandName = words.first == "help" ? words.dropFirst().first : words.first, verbs.contains(commandName)
     else {
       return
     }
     let path = Executable.beside("reeve-lab")
     execv(path, CommandLine.unsafeArgv)
-    throw MissingProgram(path: path, verb: verb, reason: errno)
+    throw MissingProgram(path: path, verb: commandName, reason: errno)
   }
 }
 

@@ -100,8 +100,8 @@ extension ClusterClient {
   @concurrent package func promote(_ address: String?) async throws -> String {
     // Always names the successor, so that the call can be repeated. The answer may be lost when the old
     // leader exits.
-    let others = try await masters().dropFirst()
-    let successor = address ?? others.min { $0.lag < $1.lag }?.address ?? ""
+    let standbys = try await masters().dropFirst()
+    let successor = address ?? standbys.min { $0.lag < $1.lag }?.address ?? ""
     return try await change {
       try await $0.cluster.promoteMaster(.with { $0.address = successor }, options: $0.options).address
     }

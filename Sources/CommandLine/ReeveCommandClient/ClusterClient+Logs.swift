@@ -91,18 +91,18 @@ private final class DeliveredOutput: Sendable {
         (state.attempt, state.sizes) = (reply.attemptID, [0, 0])
       }
       let stream = reply.stream == .stderr ? 1 : 0
-      let told = state.ends[stream] ?? reply.offset
+      let deliveredEnd = state.ends[stream] ?? reply.offset
       let end = reply.offset + Int64(reply.data.count)
       // The first part is empty if all output is new.
-      guard end > told || state.ends[stream] == nil else { return nil }
+      guard end > deliveredEnd || state.ends[stream] == nil else { return nil }
       if state.sizes[stream] == 0 { state.sizes[stream] = reply.sizeBytes }
       state.ends[stream] = end
       state.count += 1
       return LogsPiece(
         attempt: reply.attemptID,
         isStderr: reply.stream == .stderr,
-        cut: reply.offset > told ? reply.offset - told : 0,
-        bytes: Array(reply.data.dropFirst(told > reply.offset ? Int(told - reply.offset) : 0)),
+        cut: reply.offset > deliveredEnd ? reply.offset - deliveredEnd : 0,
+        bytes: Array(reply.data.dropFirst(deliveredEnd > reply.offset ? Int(deliveredEnd - reply.offset) : 0)),
         hasMore: end < state.sizes[stream]
       )
     }

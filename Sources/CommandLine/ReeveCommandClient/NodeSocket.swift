@@ -47,12 +47,12 @@ struct NodeSocket: ~Copyable {
     }
   }
 
-  private borrowing func receive(_ wanted: Int) throws(CallFailure) -> [UInt8] {
-    var bytes = [UInt8](repeating: 0, count: wanted)
+  private borrowing func receive(_ byteCount: Int) throws(CallFailure) -> [UInt8] {
+    var bytes = [UInt8](repeating: 0, count: byteCount)
     var received = 0
-    while received < wanted {
+    while received < byteCount {
       let count = bytes.withUnsafeMutableBytes {
-        read(file, $0.baseAddress?.advanced(by: received), wanted - received)
+        read(file, $0.baseAddress?.advanced(by: received), byteCount - received)
       }
       if count < 0 && errno == EINTR { continue }
       guard count > 0 else { throw CallFailure(errno: count == 0 ? ECONNRESET : errno) }

@@ -27,9 +27,9 @@ package struct TaskSocketClient: ~Copyable {
   }
 
   package borrowing func tell(_ progress: TaskProgress) throws(Refusal) {
-    var said = Reeve_V1_TaskProgress()
-    (said.fraction, said.message) = (progress.fraction, progress.message)
-    _ = try ask(.progress(said))
+    var progressMessage = Reeve_V1_TaskProgress()
+    (progressMessage.fraction, progressMessage.message) = (progress.fraction, progress.message)
+    _ = try ask(.progress(progressMessage))
   }
 
   /// Saves a checkpoint of the task's directory, and waits until it is stored.
@@ -76,7 +76,7 @@ package struct TaskSocketClient: ~Copyable {
     let outage = Outage(outagePolicy)
     while true {
       let reply: Reeve_V1_TaskReply
-      let asked = ContinuousClock.now
+      let askedAt = ContinuousClock.now
       do throws(NodeSocket.CallFailure) {
         reply = try NodeSocket(path).exchange(message)
       } catch {
@@ -88,7 +88,7 @@ package struct TaskSocketClient: ~Copyable {
           )
         }
         // The agent had accepted the request, so the outage is over. Waiting for a warning may take days.
-        if !error.isBeforeRequest, ContinuousClock.now - asked > Outage.silentMax { outage.end() }
+        if !error.isBeforeRequest, ContinuousClock.now - askedAt > Outage.silentMax { outage.end() }
         let failure = Refusal(
           .unavailable,
           "the node's agent doesn't answer at \(path.quoted): \(error.reason)"

@@ -37,10 +37,10 @@ extension BenchCluster {
     let directory = try TemporaryDirectory(scenario)
     var isKept = false
     defer { if !isKept { directory.remove() } }
-    let (cluster, more) = try await start(directory.path)
+    let (cluster, extraFigures) = try await start(directory.path)
     let record = JournalArchive(of: "\(directory.path)/data/master", in: "\(directory.path)/record")
     var flaws: [String] = []
-    do { try await cluster.whileItMoves { try await body(cluster, more) } } catch {
+    do { try await cluster.whileItMoves { try await body(cluster, extraFigures) } } catch {
       flaws.append("\(error)")
     }
     cluster.end()
@@ -99,9 +99,9 @@ final class ClientObservations: Sendable {
   private let told = Mutex(ReceivedAnswers())
 
   func note(_ answer: Submitted) {
-    told.withLock { told in
-      told.acknowledged[answer.id] = answer.tasks
-      told.latest = told.latest.suffix(ClientLoad.jobsPerQuery - 1) + [answer.id.text]
+    told.withLock { receivedAnswers in
+      receivedAnswers.acknowledged[answer.id] = answer.tasks
+      receivedAnswers.latest = receivedAnswers.latest.suffix(ClientLoad.jobsPerQuery - 1) + [answer.id.text]
     }
   }
 
@@ -112,8 +112,8 @@ final class ClientObservations: Sendable {
 
   /// Compares a journal with these answers.
   fileprivate func close(_ audit: inout RecordAudit) {
-    let told = told.withLock { $0 }
-    audit.close(acknowledged: told.acknowledged, shown: told.shown.map(\.journalCounts))
+    let receivedAnswers = told.withLock { $0 }
+    audit.close(acknowledged: receivedAnswers.acknowledged, shown: receivedAnswers.shown.map(\.journalCounts))
   }
 }
 
@@ -153,10 +153,10 @@ final class JournalArchive: Sendable {
     for path in [directory, "\(directory)/journal"] { mkdir(path, 0o700) }
     let names = (try? FileManager.default.contentsOfDirectory(atPath: "\(source)/journal")) ?? []
     for name in names where name.hasSuffix(".segment") {
-      let (old, new) = ("\(source)/journal/\(name)", "\(directory)/journal/\(name)")
+      let (oldPath, newPath) = ("\(source)/journal/\(name)", "\(directory)/journal/\(name)")
       // A segment that was too short for its first entry has been replaced under the same name.
-      if inode(new) != inode(old) { unlink(new) }
-      Glibc.link(old, new)
+      if inode(newPath) != inode(oldPath) { unlink(newPath) }
+      Glibc.link(oldPath, newPath)
     }
   }
 

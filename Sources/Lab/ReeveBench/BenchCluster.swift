@@ -40,9 +40,9 @@ struct BenchCluster: Sendable {
     _ setting: BenchSetting,
     body: @Sendable (BenchCluster) async throws -> R
   ) async throws -> R {
-    var one = setting
-    (one.nodes, one.racks, one.cpus) = (1, 1, "1")
-    return try await with(one) { cluster in
+    var variedSetting = setting
+    (variedSetting.nodes, variedSetting.racks, variedSetting.cpus) = (1, 1, "1")
+    return try await with(variedSetting) { cluster in
       _ = try await cluster.client.submit(.bench(["/bin/sleep", "100000"]).ofOne())
       return try await body(cluster)
     }
@@ -62,24 +62,24 @@ struct BenchCluster: Sendable {
     let announcement = "\(directory)/up"
     // `reeve up` ends with this process, even if this process is killed.
     let parentDeathPipe = try ParentDeathPipe()
-    let up = try Program(
+    let upProcess = try Program(
       arguments + ["--exit-with-parent"],
       output: announcement,
       parentDeathPipe: parentDeathPipe
     )
     let stop: @Sendable () -> Void = {
       withExtendedLifetime(parentDeathPipe) {
-        kill(up.pid, SIGTERM)
-        up.wait()
+        kill(upProcess.pid, SIGTERM)
+        upProcess.wait()
       }
     }
     do {
-      let variables = try await Self.announced(in: announcement, by: up)
+      let variables = try await Self.announced(in: announcement, by: upProcess)
       try self.init(
         setting,
         directory: directory,
         variables: variables,
-        starter: up.pid,
+        starter: upProcess.pid,
         stop: stop
       )
     } catch {
@@ -112,8 +112,8 @@ struct BenchCluster: Sendable {
     (self.starter, self.relayedBytes, self.stop) = (starter, relayedBytes, stop)
   }
 
-  /// Waits for the lines that `up` prints when all nodes are there.
-  private static func announced(in path: String, by up: Program) async throws -> [String: String] {
+  /// Waits for the lines that `upProcess` prints when all nodes are there.
+  private static func announced(in path: String, by upProcess: Program) async throws -> [String: String] {
     let deadline = ContinuousClock.now + timeout
     while ContinuousClock.now < deadline {
       var variables: [String: String] = [:]
@@ -122,7 +122,7 @@ struct BenchCluster: Sendable {
         if parts.count == 2 { variables[String(parts[0])] = String(parts[1]) }
       }
       if variables["REEVE_ADDRESS"] != nil, variables["REEVE_TOKEN_FILE"] != nil { return variables }
-      if let status = up.poll() {
+      if let status = upProcess.poll() {
         throw Refusal(.unavailable, "`reeve up` exited with \(status) before the cluster was up")
       }
       try await Task.sleep(for: .milliseconds(10))

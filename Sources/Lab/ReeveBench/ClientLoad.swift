@@ -49,8 +49,8 @@ struct ClientLoad: Sendable {
     let jobs = tasks / Self.jobSize
     try await withThrowingTaskGroup(of: Void.self) { group in
       for client in 0..<Self.submitters {
-        let own = client * jobs / Self.submitters..<(client + 1) * jobs / Self.submitters
-        group.addTask { try await submit(own) }
+        let clientJobs = client * jobs / Self.submitters..<(client + 1) * jobs / Self.submitters
+        group.addTask { try await submit(clientJobs) }
       }
       try await group.waitForAll()
     }

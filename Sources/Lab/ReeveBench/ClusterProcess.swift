@@ -12,7 +12,7 @@ struct ClusterProcess: Hashable, Sendable {
   static func roles(of parent: pid_t) -> [ClusterProcess] {
     guard let directory = opendir("/proc") else { return [] }
     defer { closedir(directory) }
-    var found: [ClusterProcess] = []
+    var roleProcesses: [ClusterProcess] = []
     while let entry = readdir(directory) {
       let name = withUnsafeBytes(of: entry.pointee.d_name) {
         String(decoding: $0.prefix { $0 != 0 }, as: UTF8.self)
@@ -21,9 +21,9 @@ struct ClusterProcess: Hashable, Sendable {
         let arguments = readSmallFile("/proc/\(pid)/cmdline")?.split(separator: "\0"), arguments.count > 1,
         ["master", "rack", "agent"].contains(arguments[1])
       else { continue }
-      found.append(ClusterProcess(name: logName(of: pid), role: String(arguments[1]), pid: pid))
+      roleProcesses.append(ClusterProcess(name: logName(of: pid), role: String(arguments[1]), pid: pid))
     }
-    return found.sorted { $0.pid < $1.pid }
+    return roleProcesses.sorted { $0.pid < $1.pid }
   }
 
   /// The name of the log to which a process writes, such as `rack-0` for `DIR/log/rack-0.log`.

@@ -7,9 +7,9 @@ final class Countdown: Sendable {
 
   /// - Returns: whether the count was above 0.
   func take() -> Bool {
-    left.withLock { left in
-      guard left > 0 else { return false }
-      left -= 1
+    left.withLock { remaining in
+      guard remaining > 0 else { return false }
+      remaining -= 1
       return true
     }
   }

@@ -13,9 +13,9 @@ struct FailoverScenario: Scenario {
   private static let timeout = Duration.seconds(60)
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
-    var large = setting.virtual(nodes: Self.nodes)
-    (large.cpus, large.memory, large.runTime) = ("128", "128GiB", "1h")
-    try await BenchCluster.with(large) { cluster in
+    var largeSetting = setting.virtual(nodes: Self.nodes)
+    (largeSetting.cpus, largeSetting.memory, largeSetting.runTime) = ("128", "128GiB", "1h")
+    try await BenchCluster.with(largeSetting) { cluster in
       try await start(Self.tasks, on: cluster.client)
       let accounts = ProcessCosts(cluster)
       try await accounts.during { try await measure(cluster, accounts, report) }

@@ -43,8 +43,8 @@ extension JobSpec {
     for i in 0..<layers * width {
       let (layer, index) = i.quotientAndRemainder(dividingBy: width)
       let first = (layer - 1) * width
-      let after = layer == 0 ? [] : (0..<edges).map { UInt32(first + (index + $0 * 97) % width) }
-      job.append(name: "t-\(i)", template: 0, arguments: [], after: after)
+      let dependencies = layer == 0 ? [] : (0..<edges).map { UInt32(first + (index + $0 * 97) % width) }
+      job.append(name: "t-\(i)", template: 0, arguments: [], after: dependencies)
     }
     return job
   }

@@ -26,14 +26,14 @@ struct LatencyScenario: Scenario {
     }
     try await BenchCluster.with(setting.virtual()) { cluster in
       _ = try await cluster.run(.array(20_000))
-      let most = Double(Self.burst) / (try await cluster.run(.array(Self.burst))).seconds
+      let peakRate = Double(Self.burst) / (try await cluster.run(.array(Self.burst))).seconds
       try await measure(cluster, "latency.virtual", tries: Self.virtualTries, report)
-      let load = Task { try await Self.load(cluster, tasksPerSecond: most / 2) }
+      let load = Task { try await Self.load(cluster, tasksPerSecond: peakRate / 2) }
       defer { load.cancel() }
       // The load needs some time to build up.
       try await Task.sleep(for: .seconds(1))
       let rate = try await measure(cluster, "latency.half_busy", tries: Self.virtualTries, report)
-      report(Figure("latency.half_busy_load", rate / most, "ratio"))
+      report(Figure("latency.half_busy_load", rate / peakRate, "ratio"))
     }
   }
 
@@ -46,15 +46,15 @@ struct LatencyScenario: Scenario {
     _ report: @Sendable (Figure) -> Void
   ) async throws -> Double {
     let accounts = ProcessCosts(cluster)
-    let (start, before) = (ContinuousClock.now, try await cluster.client.overview().taskCounts.ended)
+    let (start, endedBefore) = (ContinuousClock.now, try await cluster.client.overview().taskCounts.ended)
     var times: [Double] = []
     try await accounts.during {
       for _ in 0..<tries { times.append(try await cluster.run(.trues(1)).milliseconds) }
     }
-    let ended = try await cluster.client.overview().taskCounts.ended - before
-    let rate = Double(ended) / (ContinuousClock.now - start).seconds
+    let endedCount = try await cluster.client.overview().taskCounts.ended - endedBefore
+    let rate = Double(endedCount) / (ContinuousClock.now - start).seconds
     tell(times, name, report)
-    accounts.tell(name, tasks: ended, report)
+    accounts.tell(name, tasks: endedCount, report)
     return rate
   }
 
@@ -81,11 +81,11 @@ struct LatencyScenario: Scenario {
     defer { client.close() }
     let next = Mutex(ContinuousClock.now)
     try await client.submissions {
-      let due = next.withLock { next in
+      let dueAt = next.withLock { next in
         next += pulse
         return next
       }
-      try? await Task.sleep(until: due, clock: .continuous)
+      try? await Task.sleep(until: dueAt, clock: .continuous)
       return Task.isCancelled ? nil : .array(max(1, Int(rate * pulse.seconds)))
     } onAnswer: {
       _ = try $0.get()

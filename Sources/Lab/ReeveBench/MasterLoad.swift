@@ -41,12 +41,12 @@ struct MasterLoad {
   /// - Throws: a refusal if the racks stop before that.
   mutating func finish() throws {
     while unfinished > 0 {
-      let before = ended
+      let endedBefore = ended
       for i in racks.indices {
         turn(.rackReported(racks[i].session, racks[i].report(at: Now.turn(now).wall)))
       }
-      unfinished -= ended - before
-      if ended == before, racks.allSatisfy(\.isIdle) {
+      unfinished -= ended - endedBefore
+      if ended == endedBefore, racks.allSatisfy(\.isIdle) {
         throw Refusal(.unavailable, "the racks made no progress after \(ended) tasks")
       }
     }

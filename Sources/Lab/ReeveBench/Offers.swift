@@ -19,16 +19,16 @@ struct OffersScenario: Scenario {
   private static let answers = 20_000
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
-    var one = setting
-    (one.nodes, one.racks, one.isVirtual, one.cpus, one.memory) = (1, 1, true, "1", "1GiB")
-    one.runTime = "20ms"
-    try await BenchCluster.with(one) { cluster in
+    var variedSetting = setting
+    (variedSetting.nodes, variedSetting.racks, variedSetting.isVirtual, variedSetting.cpus, variedSetting.memory) = (1, 1, true, "1", "1GiB")
+    variedSetting.runTime = "20ms"
+    try await BenchCluster.with(variedSetting) { cluster in
       Self.tell("freed", try await Self.letGo(on: cluster), report)
       Self.tell("ended", try await Self.ended(on: cluster), report)
     }
-    var many = setting
-    (many.nodes, many.isVirtual, many.cpus, many.memory) = (50, true, "64", "64GiB")
-    try await BenchCluster.with(many) { cluster in
+    var largeSetting = setting
+    (largeSetting.nodes, largeSetting.isVirtual, largeSetting.cpus, largeSetting.memory) = (50, true, "64", "64GiB")
+    try await BenchCluster.with(largeSetting) { cluster in
       try await Self.with(["busy"], on: cluster) { frameworks in
         // The first run is a warm-up.
         _ = try await Self.rate(of: frameworks[0], Self.each(Self.accept))
@@ -56,69 +56,69 @@ struct OffersScenario: Scenario {
     }
   }
 
-  private static func tell(_ how: String, _ samples: Samples, _ report: @Sendable (Figure) -> Void) {
-    report(Figure("offers.\(how)_to_offer_p50", samples.median * 1e3, "ms"))
-    report(Figure("offers.\(how)_to_offer_p99", samples.percentile(99) * 1e3, "ms"))
+  private static func tell(_ variant: String, _ samples: Samples, _ report: @Sendable (Figure) -> Void) {
+    report(Figure("offers.\(variant)_to_offer_p50", samples.median * 1e3, "ms"))
+    report(Figure("offers.\(variant)_to_offer_p99", samples.percentile(99) * 1e3, "ms"))
   }
 
   /// Runs `body` with frameworks of these ids.
   private static func with<R: Sendable>(
     _ ids: [String],
     on cluster: BenchCluster,
-    _ begun: [Framework] = [],
+    _ subscribed: [Framework] = [],
     _ body: @Sendable ([Framework]) async throws -> R
   ) async throws -> R {
-    guard begun.count < ids.count else { return try await body(begun) }
-    var options = FrameworkOptions(id: ids[begun.count])
+    guard subscribed.count < ids.count else { return try await body(subscribed) }
+    var options = FrameworkOptions(id: ids[subscribed.count])
     options.environment = cluster.variables
-    return try await Framework.with(options) { try await with(ids, on: cluster, begun + [$0], body) }
+    return try await Framework.with(options) { try await with(ids, on: cluster, subscribed + [$0], body) }
   }
 
   private static let slot = ReeveFramework.Resources(cpus: 1, memoryBytes: 1 << 20)
 
   /// Measures how soon a framework is offered the only slot, after another one has dropped its demand.
   private static func letGo(on cluster: BenchCluster) async throws -> Samples {
-    try await with(["one", "two"], on: cluster) { both in
-      var offers = both.map { $0.offers.makeAsyncIterator() }
-      try await both[0].demand([Demand(resources: slot, count: 1)])
+    try await with(["one", "two"], on: cluster) { frameworks in
+      var offers = frameworks.map { $0.offers.makeAsyncIterator() }
+      try await frameworks[0].demand([Demand(resources: slot, count: 1)])
       guard await offers[0].next() != nil else { throw noOffer }
-      var waits: [Double] = []
+      var waitTimes: [Double] = []
       for turn in 0..<turns {
         let (from, to) = (turn % 2, (turn + 1) % 2)
         // This framework wants the slot, and waits for it.
-        try await both[to].demand([Demand(key: UInt32(turn), resources: slot, count: 1)])
+        try await frameworks[to].demand([Demand(key: UInt32(turn), resources: slot, count: 1)])
         let letGo = ContinuousClock.now
-        async let rest: Void = both[from].demand([])
+        async let demandWithdrawal: Void = frameworks[from].demand([])
         guard await offers[to].next() != nil else { throw noOffer }
-        waits.append((ContinuousClock.now - letGo).seconds)
-        try await rest
+        waitTimes.append((ContinuousClock.now - letGo).seconds)
+        try await demandWithdrawal
       }
-      return Samples(waits)
+      return Samples(waitTimes)
     }
   }
 
   /// Measures how soon a framework is offered the only slot, after a task of another one has ended.
   private static func ended(on cluster: BenchCluster) async throws -> Samples {
-    try await with(["three", "four"], on: cluster) { both in
-      let drains = both.map { framework in Task { for await _ in framework.updates {} } }
+    try await with(["three", "four"], on: cluster) { frameworks in
+      let drains = frameworks.map { framework in Task { for await _ in framework.updates {} } }
       defer { for drain in drains { drain.cancel() } }
-      var offers = both.map { $0.offers.makeAsyncIterator() }
-      try await both[0].demand([Demand(resources: slot, count: 1)])
-      guard var held = await offers[0].next() else { throw noOffer }
-      var waits: [Double] = []
+      var offers = frameworks.map { $0.offers.makeAsyncIterator() }
+      try await frameworks[0].demand([Demand(resources: slot, count: 1)])
+      guard var openOffer = await offers[0].next() else { throw noOffer }
+      var waitTimes: [Double] = []
       for turn in 0..<turns {
         let (from, to) = (turn % 2, (turn + 1) % 2)
         let task = TaskSpec(id: "turn-\(turn)", command: ["true"], resources: slot)
-        try await both[from].accept(held, [task])
-        try await both[to].demand([Demand(key: UInt32(turn), resources: slot, count: 1)])
+        try await frameworks[from].accept(openOffer, [task])
+        try await frameworks[to].demand([Demand(key: UInt32(turn), resources: slot, count: 1)])
         guard let next = await offers[to].next() else { throw noOffer }
         let inHands = BootClock().now().wall
-        held = next
-        let what = TaskSelector(job: from == 0 ? "three" : "four", task: task.taskID)
-        let end = try await cluster.client.task(what, details: false).endTime.wall
-        waits.append(Double(inHands.microseconds - end.microseconds) / 1e6)
+        openOffer = next
+        let selector = TaskSelector(job: from == 0 ? "three" : "four", task: task.taskID)
+        let end = try await cluster.client.task(selector, details: false).endTime.wall
+        waitTimes.append(Double(inHands.microseconds - end.microseconds) / 1e6)
       }
-      return Samples(waits)
+      return Samples(waitTimes)
     }
   }
 
@@ -136,8 +136,8 @@ struct OffersScenario: Scenario {
     let drain = Task { for await _ in framework.updates {} }
     defer { drain.cancel() }
     let start = ContinuousClock.now
-    let (answered, told) = AsyncStream.makeStream(of: ArraySlice<Offer>.self)
-    told.yield([])
+    let (answered, offerContinuation) = AsyncStream.makeStream(of: ArraySlice<Offer>.self)
+    offerContinuation.yield([])
     let (failure, failed) = AsyncThrowingStream.makeStream(of: Never.self)
     let count = try await withThrowingTaskGroup(of: Int.self) { group in
       group.addTask {
@@ -150,13 +150,13 @@ struct OffersScenario: Scenario {
       }
       group.addTask {
         defer {
-          told.finish()
+          offerContinuation.finish()
           failed.finish()
         }
         return await answerAll(of: framework) { part in
           do {
             try await answer(framework, part)
-            told.yield(part)
+            offerContinuation.yield(part)
           } catch { failed.finish(throwing: error) }
         }
       }
@@ -191,12 +191,12 @@ struct OffersScenario: Scenario {
     renewing: Bool,
     _ answered: AsyncStream<ArraySlice<Offer>>
   ) async throws {
-    var wanted = (0..<keys).map { key in
+    var newDemands = (0..<keys).map { key in
       Demand(key: key, resources: .init(cpus: 0.01, memoryBytes: Int64(key % 16 + 1) << 20), count: 1)
     }
     for await offers in answered {
-      for offer in offers where renewing { wanted[Int(offer.demandKey % keys)].key = offer.demandKey &+ keys }
-      try await framework.demand(wanted)
+      for offer in offers where renewing { newDemands[Int(offer.demandKey % keys)].key = offer.demandKey &+ keys }
+      try await framework.demand(newDemands)
     }
   }
 

@@ -31,18 +31,18 @@ final class ProcessCosts {
   init(_ cluster: BenchCluster) { self.cluster = cluster }
 
   func during<R>(_ body: () async throws -> R) async rethrows -> R {
-    let before = look()
+    let startSample = look()
     let result = try await body()
-    let after = look()
-    for (process, seconds) in after.seconds {
+    let endSample = look()
+    for (process, seconds) in endSample.seconds {
       let owner = Owner(process: process.name, role: process.role)
-      used[owner, default: 0] += seconds - (before.seconds[process] ?? 0)
+      used[owner, default: 0] += seconds - (startSample.seconds[process] ?? 0)
     }
-    if after.ended > before.ended {
-      let known = before.seconds.filter { after.seconds[$0.key] == nil }.values.reduce(0, +)
-      used[Owner(process: "ended", role: "ended"), default: 0] += after.ended - before.ended - known
+    if endSample.ended > startSample.ended {
+      let endedProcessSeconds = startSample.seconds.filter { endSample.seconds[$0.key] == nil }.values.reduce(0, +)
+      used[Owner(process: "ended", role: "ended"), default: 0] += endSample.ended - startSample.ended - endedProcessSeconds
     }
-    bytes += after.bytes - before.bytes
+    bytes += endSample.bytes - startSample.bytes
     return result
   }
 
@@ -55,19 +55,19 @@ final class ProcessCosts {
 
   private func look() -> CostSample {
     noteMemory()
-    var look = CostSample()
+    var sample = CostSample()
     for process in cluster.processes {
       let times = ProcessTimes(of: process.pid)
-      look.seconds[process] = times.own
+      sample.seconds[process] = times.own
       // The tasks are children of the supervisors, which have waited for them.
       guard process.role == "supervisor" else { continue }
-      look.seconds[ClusterProcess(name: "tasks", role: "task", pid: 0), default: 0] += times.children
+      sample.seconds[ClusterProcess(name: "tasks", role: "task", pid: 0), default: 0] += times.children
     }
     let client = ClusterProcess(name: "client", role: "client", pid: getpid())
-    look.seconds[client] = ProcessTimes(of: client.pid).own
-    look.ended = ProcessTimes(of: cluster.starter).children
-    look.bytes = Self.loopbackBytes - cluster.relayedBytes()
-    return look
+    sample.seconds[client] = ProcessTimes(of: client.pid).own
+    sample.ended = ProcessTimes(of: cluster.starter).children
+    sample.bytes = Self.loopbackBytes - cluster.relayedBytes()
+    return sample
   }
 
   /// The CPU time of all processes, in seconds.
@@ -75,8 +75,8 @@ final class ProcessCosts {
 
   private static var loopbackBytes: Int {
     let lines = (readSmallFile("/proc/net/dev") ?? "").split(separator: "\n")
-    let own = lines.first { $0.contains(" lo:") }
-    return own?.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
+    let loopbackLine = lines.first { $0.contains(" lo:") }
+    return loopbackLine?.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
   }
 
   /// Reports all costs, in total and per task.
@@ -84,20 +84,20 @@ final class ProcessCosts {
     tell(scenario, tasks, of: "task", report)
   }
 
-  /// Reports all costs, in total and per `thing`.
-  func tell(_ scenario: String, _ count: Int, of thing: String, _ report: @Sendable (Figure) -> Void) {
+  /// Reports all costs, in total and per `noun`.
+  func tell(_ scenario: String, _ count: Int, of noun: String, _ report: @Sendable (Figure) -> Void) {
     var roles: OrderedDictionary<String, Double> = [:]
     for (owner, seconds) in used {
       report(Figure("\(scenario).cpu.\(owner.process)", seconds, "s"))
       roles[owner.role, default: 0] += seconds
     }
     for (role, seconds) in roles {
-      report(Figure("\(scenario).cpu_per_\(thing).\(role)", seconds * 1e6 / Double(count), "us"))
+      report(Figure("\(scenario).cpu_per_\(noun).\(role)", seconds * 1e6 / Double(count), "us"))
     }
-    report(Figure("\(scenario).cpu_per_\(thing)", self.seconds * 1e6 / Double(count), "us"))
+    report(Figure("\(scenario).cpu_per_\(noun)", self.seconds * 1e6 / Double(count), "us"))
     for (role, peak) in memory {
       report(Figure("\(scenario).memory.\(role)", Double(peak) / 1_024, "MiB"))
     }
-    report(Figure("\(scenario).wire_per_\(thing)", Double(bytes) / Double(count), "B"))
+    report(Figure("\(scenario).wire_per_\(noun)", Double(bytes) / Double(count), "B"))
   }
 }

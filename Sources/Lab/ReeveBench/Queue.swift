@@ -28,10 +28,10 @@ struct QueueScenario: Scenario {
   ///
   /// The queue contains a million separate tasks of a thousand shapes.
   private func measurePicks(_ report: @Sendable (Figure) -> Void) {
-    for order in QueueOrder.allCases {
+    for queueOrder in QueueOrder.allCases {
       var queue = ReadyQueue()
       var shapes = ShapeTable()
-      queue.begin(PolicySetting(order))
+      queue.begin(PolicySetting(queueOrder))
       var chance = SeededRandom(1)
       for number in 1...UInt64(Self.million) {
         let task = Candidate(
@@ -54,17 +54,17 @@ struct QueueScenario: Scenario {
         )
       }
       queue.weigh(in: ResourceSet(Resources(cpuMillis: 1 << 40))) { _ in UserAccount() }
-      var taken = 0
+      var pickedCount = 0
       let start = ContinuousClock.now
-      while let run = queue.first { taken += queue.accept(run, count: 1) { _, _ in true }.count }
+      while let run = queue.first { pickedCount += queue.accept(run, count: 1) { _, _ in true }.count }
       let time = ContinuousClock.now - start
-      report(Figure("queue.pick_\(order.word)", time.milliseconds * 1_000 / Double(taken), "us"))
+      report(Figure("queue.pick_\(queueOrder.word)", time.milliseconds * 1_000 / Double(pickedCount), "us"))
     }
   }
 
   private func measureArrays(_ cluster: BenchCluster, _ report: @Sendable (Figure) -> Void) async throws {
     var times: [Double] = []
-    let before = cluster.masterMemory
+    let memoryBefore = cluster.masterMemory
     for _ in 0..<100 {
       let job = JobSpec.bench(["/bin/true"]).ofOne(array: Self.million)
       let start = ContinuousClock.now
@@ -73,7 +73,7 @@ struct QueueScenario: Scenario {
     }
     report(Figure("queue.array_api_p50", Samples(times).median, "ms"))
     report(Figure("queue.array_api_p99", Samples(times).percentile(99), "ms"))
-    report(Figure("queue.array_memory", Double(cluster.masterMemory - before) / 100, "KiB"))
+    report(Figure("queue.array_memory", Double(cluster.masterMemory - memoryBefore) / 100, "KiB"))
     times = []
     for _ in 0..<20 {
       let arguments = ["submit", "-q", "--array", "0-\(Self.million - 1)", "--", "/bin/true"]
@@ -92,9 +92,9 @@ struct QueueScenario: Scenario {
     try await withThrowingTaskGroup(of: Void.self) { group in
       for _ in 0..<clients {
         group.addTask {
-          let left = Countdown(perClient)
+          let remaining = Countdown(perClient)
           try await client.submissions {
-            left.take() ? .bench(["/bin/true"]).ofOne() : nil
+            remaining.take() ? .bench(["/bin/true"]).ofOne() : nil
           } onAnswer: {
             _ = try $0.get()
           }
@@ -135,10 +135,10 @@ struct QueueScenario: Scenario {
 
   private func measureMillion(_ cluster: BenchCluster, _ report: @Sendable (Figure) -> Void) async throws {
     _ = try await cluster.client.submit(.distinct(Self.million))
-    for order in [Reeve_Api_V1_QueueOrder.priority, .sjf, .fair, .fcfs] {
+    for queueOrder in [Reeve_Api_V1_QueueOrder.priority, .sjf, .fair, .fcfs] {
       let start = ContinuousClock.now
-      _ = try await cluster.client.setPolicy(.with { $0.order = order })
-      report(Figure("queue.million_to_\(order.shown)", (ContinuousClock.now - start).milliseconds, "ms"))
+      _ = try await cluster.client.setPolicy(.with { $0.order = queueOrder })
+      report(Figure("queue.million_to_\(queueOrder.shown)", (ContinuousClock.now - start).milliseconds, "ms"))
     }
     try await cluster.cancelAll()
   }

@@ -90,32 +90,32 @@ struct SharingLoad {
   }
 
   private mutating func end(_ count: Int, on rack: Int) {
-    let ended = running[rack].prefix(count)
-    running[rack].removeFirst(ended.count)
-    report(on: rack, ending: Array(ended))
+    let endedAttempts = running[rack].prefix(count)
+    running[rack].removeFirst(endedAttempts.count)
+    report(on: rack, ending: Array(endedAttempts))
     answer()
   }
 
-  private mutating func report(on rack: Int, ending ended: [TaskAttempt]) {
+  private mutating func report(on rack: Int, ending endedAttempts: [TaskAttempt]) {
     var report = RackReport()
     report.countedIn = batches[rack]
-    report.ends = ended.map {
+    report.ends = endedAttempts.map {
       TaskEnd(attempt: $0.attempt, task: $0.task, node: NodeNumber(UInt32(rack) + 1))
     }
-    let held = core.state.registry.racks[rack].assigned - resources(of: ended)
-    let free = Self.rack - held
-    let profile = ended.isEmpty ? NodeProfile(name: "node-\(rack)", total: Self.rack) : nil
+    let assignedResources = core.state.registry.racks[rack].assigned - resources(of: endedAttempts)
+    let free = Self.rack - assignedResources
+    let profile = endedAttempts.isEmpty ? NodeProfile(name: "node-\(rack)", total: Self.rack) : nil
     report.offer = RackOffer(nodes: [
       NodeOffer(node: NodeNumber(UInt32(rack) + 1), free: free, profile: profile)
     ])
-    let before = offers.count
+    let countBefore = offers.count
     let time = turn(.rackReported(Self.rackSession(rack), report))
-    let slices = offers[before...].reduce(0) { $0 + $1.1.count }
+    let slices = offers[countBefore...].reduce(0) { $0 + $1.1.count }
     if slices > 0 { decisions.append(time / Double(slices)) }
   }
 
-  private func resources(of ended: [TaskAttempt]) -> Resources {
-    ended.reduce(.zero) { sum, name in
+  private func resources(of endedAttempts: [TaskAttempt]) -> Resources {
+    endedAttempts.reduce(.zero) { sum, name in
       guard let active = core.state.active[name.task] else { return sum }
       return sum + core.state.templates[active.template.index].resources
     }
@@ -123,9 +123,9 @@ struct SharingLoad {
 
   private mutating func answer() {
     while !offers.isEmpty {
-      let open = offers
+      let openOffers = offers
       offers = []
-      for (session, offer) in open {
+      for (session, offer) in openOffers {
         accepts += 1
         let framework = Int(session.rawValue) - 1_000
         let spec = JobSpec(filling: offer, of: JobID("f-\(framework)"), accept: accepts)
@@ -154,7 +154,7 @@ struct SharingLoad {
         let rack = Int(session.rawValue) - 1
         if commands.batch > 0 { batches[rack] = commands.batch }
         running[rack] += commands.launches.launches.map { TaskAttempt(attempt: $0.attempt, task: $0.task) }
-      case .offered(let session, let made): offers += made.map { (session, $0) }
+      case .offered(let session, let newOffers): offers += newOffers.map { (session, $0) }
       default: break
       }
     }

@@ -20,16 +20,16 @@ enum SpawnFloor: CaseIterable, Sendable {
     defer { directory.remove() }
     let runner = FloorRunner(self, tasks: tasks, directory: directory.path)
     let start = ContinuousClock.now
-    let done = DispatchGroup()
+    let completion = DispatchGroup()
     for _ in 0..<Self.threads {
-      done.enter()
+      completion.enter()
       let thread = Thread {
         runner.run()
-        done.leave()
+        completion.leave()
       }
       thread.start()
     }
-    done.wait()
+    completion.wait()
     let time = ContinuousClock.now - start
     guard !runner.hasFailed else { throw Refusal(.unavailable, "can't run /bin/true") }
     return Double(tasks) / time.seconds
@@ -80,9 +80,9 @@ private final class FloorRunner: Sendable {
   func runOne(_ task: Int) {
     var outputs = ["/dev/null", "/dev/null"]
     if floor == .directory {
-      let own = "\(directory)/\(task)"
-      if mkdir(own, 0o700) != 0 { failures.add(1, ordering: .relaxed) }
-      outputs = ["\(own)/stdout", "\(own)/stderr"]
+      let taskDirectory = "\(directory)/\(task)"
+      if mkdir(taskDirectory, 0o700) != 0 { failures.add(1, ordering: .relaxed) }
+      outputs = ["\(taskDirectory)/stdout", "\(taskDirectory)/stderr"]
     }
     var actions = posix_spawn_file_actions_t()
     posix_spawn_file_actions_init(&actions)

@@ -42,17 +42,17 @@ struct SubmitScenario: Scenario {
   }
 
   private func measureMillion(_ cluster: BenchCluster, _ report: @Sendable (Figure) -> Void) async throws {
-    let (job, small) = (JobSpec.distinct(1_000_000), JobSpec.distinct(10))
-    _ = try await cluster.client.submit(small)
-    let before = cluster.masterMemory
-    let asking = Task { try await cluster.counts(of: small.id, times: .max) }
+    let (job, smallJob) = (JobSpec.distinct(1_000_000), JobSpec.distinct(10))
+    _ = try await cluster.client.submit(smallJob)
+    let memoryBefore = cluster.masterMemory
+    let queryTask = Task { try await cluster.counts(of: smallJob.id, times: .max) }
     let accounts = ProcessCosts(cluster)
     let time = try await accounts.during { try await submit(job, cluster) }
-    asking.cancel()
+    queryTask.cancel()
     report(Figure("submit.million", time.seconds, "s"))
     accounts.tell("submit.million", tasks: job.count, report)
-    report(Figure("submit.million_counts_meanwhile_p99", try await asking.value.percentile(99), "ms"))
-    let bytes = Double(cluster.masterMemory - before) * 1_024 / Double(job.count)
+    report(Figure("submit.million_counts_meanwhile_p99", try await queryTask.value.percentile(99), "ms"))
+    let bytes = Double(cluster.masterMemory - memoryBefore) * 1_024 / Double(job.count)
     report(Figure("submit.million_memory", bytes, "B/task"))
     let counts = try await cluster.counts(of: job.id)
     report(Figure("submit.million_counts_p50", counts.median, "ms"))

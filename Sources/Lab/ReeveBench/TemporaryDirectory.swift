@@ -8,13 +8,13 @@ struct TemporaryDirectory: Sendable {
   init(_ name: String) throws(Refusal) {
     let parent = getenv("TMPDIR").map { String(cString: $0) } ?? "/tmp"
     var template = Array("\(parent)/reeve-bench-\(name).XXXXXX".utf8CString)
-    guard let made = mkdtemp(&template) else {
+    guard let createdPath = mkdtemp(&template) else {
       throw Refusal(
         .unavailable,
         "can't create a directory in \"\(parent)\": \(String(cString: strerror(errno)))"
       )
     }
-    path = String(cString: made)
+    path = String(cString: createdPath)
   }
 
   /// Removes the directory. Files that can't be removed stay.

@@ -81,15 +81,15 @@ struct ShapesScenario: Scenario {
   private static func agentArguments(for nodes: [NodeBlueprint], racks: Int) -> [[String]] {
     var counts: OrderedDictionary<NodeBlueprint, Int> = [:]
     for node in nodes { counts[node, default: 0] += 1 }
-    var dealt = 0
+    var assignedCount = 0
     return counts.map { node, count in
       var arguments = [
-        "agent", "--exit-with-parent", "--virtual", "\(count)", "--name", "recorded-\(dealt)",
+        "agent", "--exit-with-parent", "--virtual", "\(count)", "--name", "recorded-\(assignedCount)",
         "--cpus", "\(Double(node.resources.cpuMillis) / 1_000)", "--memory", "\(node.resources.memory)B",
       ]
       for unit in node.units { arguments += ["--resource", "\(unit.name)=\(unit.count)"] }
-      for i in 0..<min(count, racks) { arguments += ["--rack", "rack-\((dealt + i) % racks)"] }
-      dealt += count
+      for i in 0..<min(count, racks) { arguments += ["--rack", "rack-\((assignedCount + i) % racks)"] }
+      assignedCount += count
       return arguments
     }
   }
@@ -108,16 +108,16 @@ struct ShapesScenario: Scenario {
 }
 
 extension BenchCluster {
-  /// Reports the rates of the jobs for 1 and for `many`, and their ratio.
+  /// Reports the rates of the jobs for 1 and for `varietyCount`, and their ratio.
   fileprivate func compareRates(
     _ scenario: String,
-    with many: Int,
+    with varietyCount: Int,
     _ report: @Sendable (Figure) -> Void,
     jobs: (Int) -> [(job: JobSpec, client: ClusterClient)]
   ) async throws {
     _ = try await run(.array(20_000))
     var rates: [Double] = []
-    for count in [1, many] {
+    for count in [1, varietyCount] {
       let (submissions, start) = (jobs(count), ContinuousClock.now)
       try await withThrowingTaskGroup(of: Void.self) { group in
         for (job, client) in submissions { group.addTask { promises.note(try await client.submit(job)) } }

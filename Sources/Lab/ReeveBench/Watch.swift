@@ -27,26 +27,26 @@ struct WatchScenario: Scenario {
       let jobs = (0..<4).map { _ in JobSpec.trues(60_000 * setting.repeats) }
       for job in jobs { _ = try await cluster.client.submit(job) }
       try await Task.sleep(for: .seconds(3))
-      var (alone, watched) = ([Double](), [Double]())
+      var (unwatched, watched) = ([Double](), [Double]())
       let (ages, accounts) = (Ages(), ProcessCosts(cluster))
       for _ in 0..<setting.repeats {
-        alone.append(try await rate(cluster))
-        let before = cluster.masterMemory
+        unwatched.append(try await rate(cluster))
+        let memoryBefore = cluster.masterMemory
         let topics = Self.topics(of: jobs)
         let audience = try await Audience(cluster, topics, ages)
         try await Task.sleep(for: .seconds(1))
         ages.begin()
         watched.append(try await accounts.during { try await rate(cluster) })
         ages.end()
-        let more = cluster.masterMemory - before
-        report(Figure("watch.master_memory_per_client", Double(more) / Double(topics.count), "KiB"))
+        let memoryGrowth = cluster.masterMemory - memoryBefore
+        report(Figure("watch.master_memory_per_client", Double(memoryGrowth) / Double(topics.count), "KiB"))
         await audience.leave()
       }
       let tasks = watched.reduce(0, +) * Self.time.seconds
       accounts.tell(name, tasks: Int(tasks), report)
       let events = ages.all
       report(Figure("watch.tasks_per_second", Samples(watched).median, "tasks/s"))
-      report(Figure("watch.of_unwatched", Samples(watched).median / Samples(alone).median, "×"))
+      report(Figure("watch.of_unwatched", Samples(watched).median / Samples(unwatched).median, "×"))
       report(
         Figure(
           "watch.events_per_second",
@@ -61,17 +61,17 @@ struct WatchScenario: Scenario {
 
   /// The topic of each client.
   private static func topics(of jobs: [JobSpec]) -> [String] {
-    let many = (0..<900).map { $0 % 2 == 0 ? "overview=true" : "jobIds=\(jobs[$0 % jobs.count].id)" }
-    return many
+    let topicQueries = (0..<900).map { $0 % 2 == 0 ? "overview=true" : "jobIds=\(jobs[$0 % jobs.count].id)" }
+    return topicQueries
       + (0..<100).map { "tasks=\(jobs[0].id)/\(jobs[0].taskName(at: $0 * 100, TaskLayout(of: jobs[0])))" }
   }
 
   /// Measures the number of tasks that end per second.
   private func rate(_ cluster: BenchCluster) async throws -> Double {
-    let (start, before) = (ContinuousClock.now, try await cluster.client.overview().taskCounts.ended)
+    let (start, endedBefore) = (ContinuousClock.now, try await cluster.client.overview().taskCounts.ended)
     try await Task.sleep(for: Self.time)
-    let after = try await cluster.client.overview().taskCounts.ended
-    return Double(after - before) / (ContinuousClock.now - start).seconds
+    let endedAfter = try await cluster.client.overview().taskCounts.ended
+    return Double(endedAfter - endedBefore) / (ContinuousClock.now - start).seconds
   }
 }
 
@@ -134,9 +134,9 @@ private final class EventReader: ChannelInboundHandler, Sendable {
     let hours = digits[0] * 10 + digits[1]
     let minutes = hours * 60 + digits[3] * 10 + digits[4]
     let seconds = minutes * 60 + digits[6] * 10 + digits[7]
-    let made = seconds * 1_000 + digits[9] * 100 + digits[10] * 10 + digits[11]
+    let createdMillis = seconds * 1_000 + digits[9] * 100 + digits[10] * 10 + digits[11]
     let now = Int(BootClock().now().wall.microseconds / 1_000 % 86_400_000)
     // Events from before midnight are skipped, because they seem to come from the future.
-    if now >= made { ages.note(Double(now - made)) }
+    if now >= createdMillis { ages.note(Double(now - createdMillis)) }
   }
 }

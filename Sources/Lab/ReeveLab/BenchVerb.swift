@@ -27,7 +27,7 @@ struct BenchVerb: Verb {
 
 extension Bench {
   @concurrent fileprivate func measure() async throws -> Int32 {
-    let wanted = try wanted()
+    let selectedScenarios = try wanted()
     var setting = BenchSetting(
       executable: Executable.beside("reeve"),
       nodes: nodes,
@@ -46,7 +46,7 @@ extension Bench {
     }
     let running = Task { @concurrent in
       defer { end.give(ExitStatus.done) }
-      for scenario in wanted {
+      for scenario in selectedScenarios {
         try Task.checkCancellation()
         try await scenario.run(setting) { tell($0, orGive: end) }
       }
@@ -61,15 +61,15 @@ extension Bench {
 
   private func wanted() throws -> [any Scenario] {
     if scenario.isEmpty { return scenarios }
-    var wanted: [any Scenario] = []
+    var selectedScenarios: [any Scenario] = []
     for name in scenario {
-      guard let known = scenarios.first(where: { $0.name == name }) else {
+      guard let scenario = scenarios.first(where: { $0.name == name }) else {
         let names = scenarios.map(\.name).joined(separator: ", ")
         throw UsageError("unknown scenario \(name.quoted)", hint: "use one of: \(names)")
       }
-      wanted.append(known)
+      selectedScenarios.append(scenario)
     }
-    return wanted
+    return selectedScenarios
   }
 
   /// Prints a figure. If that fails, `end` gets the exit status.

@@ -68,11 +68,11 @@ struct ComparisonPlot {
       }
     }
     let lines = runs.map { run -> [(Double, Double)] in
-      let waits = run.result.waits.sorted()
-      guard !waits.isEmpty else { return [] }
+      let waitTimes = run.result.waits.sorted()
+      guard !waitTimes.isEmpty else { return [] }
       return (0...Self.steps).map { step in
-        let index = min(waits.count - 1, step * waits.count / Self.steps)
-        return (position(waits[index]), Double(step) / Double(Self.steps))
+        let index = min(waitTimes.count - 1, step * waitTimes.count / Self.steps)
+        return (position(waitTimes[index]), Double(step) / Double(Self.steps))
       }
     }
     return Self.panel("Started after at most this wait", left: 440, ticks: ticks, lines: lines)

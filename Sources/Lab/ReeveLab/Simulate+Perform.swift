@@ -69,10 +69,10 @@ extension Simulate: Verb {
   private func measure(_ bugs: [PlantedBug]) {
     for bug in bugs {
       let atMost = 1_000
-      let found = (0..<9 as Range<UInt64>).map {
+      let seedCounts = (0..<9 as Range<UInt64>).map {
         seedsUntilFound(bug, from: first + 10_000 * $0, atMost: atMost) ?? atMost + 1
       }
-      let sorted = found.sorted()
+      let sorted = seedCounts.sorted()
       StandardOutput.line("\(bug.rawValue): median \(sorted[4]) seeds until found, at most \(sorted[8])")
       StandardOutput.flush()
     }

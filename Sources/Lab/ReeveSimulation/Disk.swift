@@ -39,11 +39,11 @@ struct Disk: Sendable {
 
   /// - Returns: the entries of the current group that were written. They are any number of its first entries.
   mutating func crash(keeping share: Double) -> [JournalEntry] {
-    let kept = Array(inFlight.prefix(Int(Double(inFlight.count + 1) * share)))
-    durable += kept
+    let survivingWrites = Array(inFlight.prefix(Int(Double(inFlight.count + 1) * share)))
+    durable += survivingWrites
     inFlight.removeAll()
     waiting.removeAll()
-    return kept
+    return survivingWrites
   }
 
   /// Takes a snapshot of the durable entries, based on the last snapshot.
@@ -64,8 +64,8 @@ struct Disk: Sendable {
   /// The snapshot and the later entries that a new master reads. If the newest snapshot is damaged, it uses
   /// the older one.
   func recover(newestIsDamaged: Bool) -> (snapshot: Snapshot, after: ArraySlice<JournalEntry>) {
-    let kept = newestIsDamaged ? snapshots.first : snapshots.last
-    let snapshot = kept ?? Snapshot(position: 0, state: ClusterState())
+    let intactSnapshot = newestIsDamaged ? snapshots.first : snapshots.last
+    let snapshot = intactSnapshot ?? Snapshot(position: 0, state: ClusterState())
     return (snapshot, durable[min(snapshot.position, durable.count)...])
   }
 }

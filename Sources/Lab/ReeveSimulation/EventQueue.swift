@@ -22,9 +22,9 @@ struct EventQueue<Happening: Sendable>: Sendable {
   var isEmpty: Bool { entries.isEmpty }
   var nextTime: Instant? { entries.first?.time }
 
-  mutating func schedule(_ happening: Happening, at time: Instant) {
+  mutating func schedule(_ event: Happening, at time: Instant) {
     scheduled += 1
-    entries.append(HeapEntry(time: time, sequence: scheduled, slot: keep(happening)))
+    entries.append(HeapEntry(time: time, sequence: scheduled, slot: keep(event)))
     var child = entries.count - 1
     while child > 0 {
       let parent = (child - 1) / 2
@@ -44,25 +44,25 @@ struct EventQueue<Happening: Sendable>: Sendable {
     return slots[first.slot].take().map { (first.time, $0) }
   }
 
-  private mutating func keep(_ happening: Happening) -> Int {
+  private mutating func keep(_ event: Happening) -> Int {
     guard let slot = vacant.popLast() else {
-      slots.append(happening)
+      slots.append(event)
       return slots.count - 1
     }
-    slots[slot] = happening
+    slots[slot] = event
     return slot
   }
 
   private mutating func sink() {
     var parent = 0
     while true {
-      var least = parent
+      var smallest = parent
       for child in 2 * parent + 1...2 * parent + 2 where child < entries.count {
-        if entries[child].precedes(entries[least]) { least = child }
+        if entries[child].precedes(entries[smallest]) { smallest = child }
       }
-      guard least != parent else { return }
-      entries.swapAt(least, parent)
-      parent = least
+      guard smallest != parent else { return }
+      entries.swapAt(smallest, parent)
+      parent = smallest
     }
   }
 }

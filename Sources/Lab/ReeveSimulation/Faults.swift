@@ -69,22 +69,22 @@ extension World {
     return strikeDown(.framework(chance.below(frameworks.count)))
   }
 
-  private mutating func strikeDownNode(_ i: Int, wiped: Bool) -> Bool {
-    stopNode(i, wiped: wiped)
-    comeBack(.agent(i), within: .seconds(25))
+  private mutating func strikeDownNode(_ agentIndex: Int, wiped: Bool) -> Bool {
+    stopNode(agentIndex, wiped: wiped)
+    comeBack(.agent(agentIndex), within: .seconds(25))
     return true
   }
 
   /// Ends the tasks of a node, and then its agent. The agent comes back later.
-  private mutating func shutDown(_ i: Int) -> Bool {
-    guard endAll(on: i, as: .nodeLost) else { return false }
-    if agents[i].life.isUp { kill(.agent(i)) }
+  private mutating func shutDown(_ agentIndex: Int) -> Bool {
+    guard endAll(on: agentIndex, as: .nodeLost) else { return false }
+    if agents[agentIndex].life.isUp { kill(.agent(agentIndex)) }
     return true
   }
 
-  private mutating func silence(_ i: Int) -> Bool {
+  private mutating func silence(_ agentIndex: Int) -> Bool {
     let length = chance.span(.seconds(12), .seconds(45))
-    for peer in [.master] + racks.indices.map({ ProcessID.rack($0) }) { part(.agent(i), peer, for: length) }
+    for peer in [.master] + racks.indices.map({ ProcessID.rack($0) }) { part(.agent(agentIndex), peer, for: length) }
     return true
   }
 
@@ -109,10 +109,10 @@ extension World {
   /// Moves the wall clock of a process forwards or backwards. Boot clocks don't jump.
   private mutating func jumpClock() -> Bool {
     let process = chance.pick(everybody.filter { if case .client = $0 { false } else { true } })
-    let by = chance.skewedSpan(.milliseconds(1), .seconds(3_600))
+    let jump = chance.skewedSpan(.milliseconds(1), .seconds(3_600))
     let sign: Int64 = chance.chance(0.5) ? 1 : -1
-    self[process].wallSkew.microseconds += sign * by.microseconds
-    note(process, 67, "its wall clock jumps by \(sign * by.microseconds) us")
+    self[process].wallSkew.microseconds += sign * jump.microseconds
+    note(process, 67, "its wall clock jumps by \(sign * jump.microseconds) us")
     return true
   }
 
@@ -154,39 +154,39 @@ extension World {
 
   mutating func die(_ process: ProcessID) { kill(process) }
 
-  private mutating func succeed(_ i: Int, lasting least: TimeSpan = .milliseconds(100)) -> Bool {
-    let second = ProcessID.rack(i + rackNames)
-    guard racks[i].life.isUp, !self[second].isUp else { return false }
-    note(second, 65, "begins beside rack-\(i)")
+  private mutating func succeed(_ rackIndex: Int, lasting shortest: TimeSpan = .milliseconds(100)) -> Bool {
+    let second = ProcessID.rack(rackIndex + rackNames)
+    guard racks[rackIndex].life.isUp, !self[second].isUp else { return false }
+    note(second, 65, "begins beside rack-\(rackIndex)")
     restart(second)
-    let time = now + chance.skewedSpan(least, least + .seconds(20))
+    let time = now + chance.skewedSpan(shortest, shortest + .seconds(20))
     queue.schedule(.death(second, life: self[second].number), at: time)
-    restartAgents(of: i, until: time)
+    restartAgents(of: rackIndex, until: time)
     guard chance.chance(0.5) else { return true }
-    let earlier = now + chance.span(.zero, time - now)
-    queue.schedule(.death(.rack(i), life: racks[i].life.number), at: earlier)
+    let earlierTime = now + chance.span(.zero, time - now)
+    queue.schedule(.death(.rack(rackIndex), life: racks[rackIndex].life.number), at: earlierTime)
     return true
   }
 
   /// Kills some agents of a rack that has two schedulers. They may come back with the other one.
-  private mutating func restartAgents(of i: Int, until end: Instant) {
-    let its = agents.indices.filter { agents[$0].label == nil || agents[$0].label == racks[i].name }
-    for _ in 0..<(its.isEmpty ? 0 : chance.below(5)) {
-      let agent = ProcessID.agent(chance.pick(its))
+  private mutating func restartAgents(of rackIndex: Int, until end: Instant) {
+    let rackAgents = agents.indices.filter { agents[$0].label == nil || agents[$0].label == racks[rackIndex].name }
+    for _ in 0..<(rackAgents.isEmpty ? 0 : chance.below(5)) {
+      let agent = ProcessID.agent(chance.pick(rackAgents))
       queue.schedule(.death(agent, life: self[agent].number), at: now + chance.span(.zero, end - now))
     }
   }
 
   /// Restarts a process later. The second process of a rack comes back only if the fault occurs again.
-  private mutating func comeBack(_ process: ProcessID, within most: TimeSpan) {
+  private mutating func comeBack(_ process: ProcessID, within delayMax: TimeSpan) {
     if case .rack(let i) = process, isSecond(i) { return }
-    queue.schedule(.restart(process), at: now + chance.skewedSpan(.milliseconds(20), most))
+    queue.schedule(.restart(process), at: now + chance.skewedSpan(.milliseconds(20), delayMax))
   }
 
   private mutating func cutOne() -> Bool {
-    let open = connections.indices.filter { connections[$0].client.isOpen && connections[$0].server.isOpen }
-    guard !open.isEmpty else { return false }
-    cut(ConnectionID(index: chance.pick(open)), silently: chance.chance(0.3))
+    let openConnections = connections.indices.filter { connections[$0].client.isOpen && connections[$0].server.isOpen }
+    guard !openConnections.isEmpty else { return false }
+    cut(ConnectionID(index: chance.pick(openConnections)), silently: chance.chance(0.3))
     return true
   }
 
@@ -292,16 +292,16 @@ extension World {
   }
 
   mutating func findLiveness() {
-    var left: [String] = []
+    var unfinished: [String] = []
     for client in clients {
-      left += client.errands.filter { !$0.isDone }.map { "unanswered: \($0.request.summary)" }
+      unfinished += client.errands.filter { !$0.isDone }.map { "unanswered: \($0.request.summary)" }
     }
-    left += frameworks.filter { !$0.isDone }.map { "framework \($0.info.id) with \($0.tasks)" }
-    left += promises.ledger.unfinished + poolLeftovers
+    unfinished += frameworks.filter { !$0.isDone }.map { "framework \($0.info.id) with \($0.tasks)" }
+    unfinished += promises.ledger.unfinished + poolLeftovers
     for agent in agents {
-      left += agent.machine.running.map { "\(agent.name) runs \($0.spawn.attempt) of task \($0.spawn.task)" }
-      left += agent.machine.ends.map { "\(agent.name) keeps the end of \($0.attempt) of task \($0.task)" }
+      unfinished += agent.machine.running.map { "\(agent.name) runs \($0.spawn.attempt) of task \($0.spawn.task)" }
+      unfinished += agent.machine.ends.map { "\(agent.name) keeps the end of \($0.attempt) of task \($0.task)" }
     }
-    find("everything accepted ends", left.prefix(20).joined(separator: "; "))
+    find("everything accepted ends", unfinished.prefix(20).joined(separator: "; "))
   }
 }

@@ -31,9 +31,9 @@ struct Generator: Sendable {
     return result
   }
 
-  /// A number that is at least 0 and less than `n`. If `n` is 0, the result is 0.
-  mutating func below(_ n: Int) -> Int {
-    n > 0 ? Int(next().multipliedFullWidth(by: UInt64(n)).high) : 0
+  /// A number that is at least 0 and less than `bound`. If `bound` is 0, the result is 0.
+  mutating func below(_ bound: Int) -> Int {
+    bound > 0 ? Int(next().multipliedFullWidth(by: UInt64(bound)).high) : 0
   }
 
   mutating func within(_ range: ClosedRange<Int>) -> Int {
@@ -44,16 +44,16 @@ struct Generator: Sendable {
 
   mutating func chance(_ probability: Double) -> Bool { fraction() < probability }
 
-  mutating func span(_ least: TimeSpan, _ most: TimeSpan) -> TimeSpan {
-    let width = Int(most.microseconds - least.microseconds)
-    return .microseconds(least.microseconds + Int64(below(width + 1)))
+  mutating func span(_ shortest: TimeSpan, _ longest: TimeSpan) -> TimeSpan {
+    let width = Int(longest.microseconds - shortest.microseconds)
+    return .microseconds(shortest.microseconds + Int64(below(width + 1)))
   }
 
-  /// Draws a time between `least` and `most`. Short times are more frequent, as in normal operation.
-  mutating func skewedSpan(_ least: TimeSpan, _ most: TimeSpan) -> TimeSpan {
-    let f = fraction()
-    let width = Double(most.microseconds - least.microseconds)
-    return .microseconds(least.microseconds + Int64(width * f * f * f))
+  /// Draws a time between `shortest` and `longest`. Short times are more frequent, as in normal operation.
+  mutating func skewedSpan(_ shortest: TimeSpan, _ longest: TimeSpan) -> TimeSpan {
+    let randomFraction = fraction()
+    let width = Double(longest.microseconds - shortest.microseconds)
+    return .microseconds(shortest.microseconds + Int64(width * randomFraction * randomFraction * randomFraction))
   }
 
   /// A random element of a list, which must not be empty.

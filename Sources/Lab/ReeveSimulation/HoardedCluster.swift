@@ -71,8 +71,8 @@ package struct HoardedCluster {
   /// The mean utilization after `span`. The time before that is left out, because the cluster is empty at
   /// first.
   package func utilization(after span: TimeSpan) -> Double {
-    let counted = samples.dropFirst(Int(span.microseconds / 100_000))
-    return counted.reduce(0, +) / Double(max(1, counted.count))
+    let countedSamples = samples.dropFirst(Int(span.microseconds / 100_000))
+    return countedSamples.reduce(0, +) / Double(max(1, countedSamples.count))
   }
 
   private var used: Double {
@@ -81,14 +81,14 @@ package struct HoardedCluster {
   }
 
   private mutating func report(on rack: Int) {
-    let over = running[rack].filter { $0.ends <= now }.map(\.name)
+    let endedAttempts = running[rack].filter { $0.ends <= now }.map(\.name)
     running[rack].removeAll { $0.ends <= now }
     var report = RackReport()
     report.countedIn = batches[rack]
-    report.ends = over.map {
+    report.ends = endedAttempts.map {
       TaskEnd(attempt: $0.attempt, task: $0.task, node: NodeNumber(UInt32(rack) + 1))
     }
-    let free = Self.rack - core.state.registry.racks[rack].assigned + Self.slot * over.count
+    let free = Self.rack - core.state.registry.racks[rack].assigned + Self.slot * endedAttempts.count
     let profile = NodeProfile(name: "node-\(rack)", total: Self.rack)
     report.offer = RackOffer(nodes: [
       NodeOffer(node: NodeNumber(UInt32(rack) + 1), free: free, profile: profile)

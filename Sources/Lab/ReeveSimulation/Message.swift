@@ -75,9 +75,9 @@ enum Request: Sendable {
   var summary: String {
     switch self {
     case .submit(let spec): "submit \(spec.id) of \(spec.count) tasks"
-    case .order(let order, let what): "\(order) of \(what.map(\.description))"
+    case .order(let command, let selectors): "\(command) of \(selectors.map(\.description))"
     case .watch(let job): "watch \(job)"
-    case .follow(let what): "follow \(what.description)"
+    case .follow(let selector): "follow \(selector.description)"
     case .ask: "ask"
     }
   }

@@ -222,8 +222,8 @@ extension World {
       connections[id.index][keyPath: path].limit =
         min(pipe.limit, pipe.arrived + chance.below(pipe.sent - pipe.arrived + 1))
       guard !silently else { continue }
-      let soon = chance.span(.microseconds(100), chance.chance(0.3) ? .seconds(4) : .milliseconds(20))
-      queue.schedule(.closed(id, toServer: toServer), at: max(pipe.lastArrival, now + soon))
+      let shortDelay = chance.span(.microseconds(100), chance.chance(0.3) ? .seconds(4) : .milliseconds(20))
+      queue.schedule(.closed(id, toServer: toServer), at: max(pipe.lastArrival, now + shortDelay))
     }
   }
 

@@ -277,11 +277,11 @@ extension World {
   /// Schedules a turn for the next deadline of a core.
   mutating func wake(_ process: ProcessID, at deadline: Instant?) {
     guard let deadline else { return }
-    let life = self[process]
-    let time = max(now, Instant(microseconds: deadline.microseconds - life.bootOffset.microseconds))
-    if let due = life.wakeAt, due <= time, due > now { return }
+    let lifecycle = self[process]
+    let time = max(now, Instant(microseconds: deadline.microseconds - lifecycle.bootOffset.microseconds))
+    if let dueAt = lifecycle.wakeAt, dueAt <= time, dueAt > now { return }
     self[process].wakeAt = time
-    queue.schedule(.wake(process, life: life.number), at: time)
+    queue.schedule(.wake(process, life: lifecycle.number), at: time)
   }
 
   mutating func begin(_ process: ProcessID) {
@@ -316,8 +316,8 @@ extension World {
   mutating func retryLater(_ process: ProcessID) {
     let tries = min(self[process].attemptsToConnect, 5)
     self[process].attemptsToConnect += 1
-    let most = TimeSpan.milliseconds(100 << tries)
-    let time = now + chance.span(.milliseconds(20), most)
+    let delayMax = TimeSpan.milliseconds(100 << tries)
+    let time = now + chance.span(.milliseconds(20), delayMax)
     queue.schedule(.retry(process, life: self[process].number), at: time)
   }
 

@@ -11,19 +11,19 @@ final class Trace {
 
   init(keepsLines: Bool) { self.keepsLines = keepsLines }
 
-  func add(_ time: Instant, _ who: ProcessID, _ code: UInt64, _ what: () -> String) {
-    for word in [UInt64(bitPattern: time.microseconds), who.code, code] {
+  func add(_ time: Instant, _ process: ProcessID, _ code: UInt64, _ describe: () -> String) {
+    for word in [UInt64(bitPattern: time.microseconds), process.code, code] {
       hash = (hash ^ word) &* 0x100_0000_01b3
     }
     guard keepsLines else { return }
-    lines.append("\(Self.padded(time)) \(who): \(what())")
+    lines.append("\(Self.padded(time)) \(process): \(describe())")
   }
 
   /// Formats a time in seconds with six decimals, aligned in a column.
   private static func padded(_ time: Instant) -> String {
-    let whole = String(time.microseconds / 1_000_000)
+    let wholeSeconds = String(time.microseconds / 1_000_000)
     let part = String(time.microseconds % 1_000_000)
-    return String(repeating: " ", count: max(0, 5 - whole.count)) + whole + "."
+    return String(repeating: " ", count: max(0, 5 - wholeSeconds.count)) + wholeSeconds + "."
       + String(repeating: "0", count: 6 - part.count) + part
   }
 }

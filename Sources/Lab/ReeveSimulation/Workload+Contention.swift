@@ -28,8 +28,8 @@ extension Workload {
     )
   }
 
-  private mutating func addErrand(_ request: Request, at time: Instant, after earlier: Int) -> Int {
-    clients[clients.count - 1].append(Client.Errand(request: request, time: time, after: earlier))
+  private mutating func addErrand(_ request: Request, at time: Instant, after prerequisite: Int) -> Int {
+    clients[clients.count - 1].append(Client.Errand(request: request, time: time, after: prerequisite))
     return clients[clients.count - 1].count - 1
   }
 
@@ -59,18 +59,18 @@ extension Workload {
     let first = chance.below(nodes.count - 1)
     let pair = nodes[first...first + 1].sorted { $0.total.cpuMillis < $1.total.cpuMillis }
     var filler = JobSpec(id: JobID("filler"), user: "filler")
-    var large = part(1, of: pair[0], priority: chance.within(4...5))
-    large.constraints = [AttributeConstraint("node", in: pair.map(\.name))].normalised
-    large.placement.isExclusive = chance.chance(0.3)
+    var largeTemplate = part(1, of: pair[0], priority: chance.within(4...5))
+    largeTemplate.constraints = [AttributeConstraint("node", in: pair.map(\.name))].normalised
+    largeTemplate.placement.isExclusive = chance.chance(0.3)
     for node in pair {
-      var small = part(3, of: node, priority: 4)
-      small.constraints = [AttributeConstraint("node", in: [node.name])]
-      if node.name == pair[0].name, chance.chance(0.4) { filler.append(small, [.nearlyEndless]) }
-      if chance.chance(0.3) { small.timeLimit = .seconds(4) }
-      filler.append(small, behaviours(60))
+      var smallTemplate = part(3, of: node, priority: 4)
+      smallTemplate.constraints = [AttributeConstraint("node", in: [node.name])]
+      if node.name == pair[0].name, chance.chance(0.4) { filler.append(smallTemplate, [.nearlyEndless]) }
+      if chance.chance(0.3) { smallTemplate.timeLimit = .seconds(4) }
+      filler.append(smallTemplate, behaviours(60))
     }
     var job = JobSpec(id: JobID("large"), user: "large")
-    job.append(large, behaviours(1))
+    job.append(largeTemplate, behaviours(1))
     return (filler, [job])
   }
 

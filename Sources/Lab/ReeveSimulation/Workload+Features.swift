@@ -73,34 +73,34 @@ extension Workload {
   mutating func add(_ feature: WorkloadFeature, to job: FirstSubmission, mustEnd: Bool) {
     let task = chance.below(job.spec.count)
     let entry = TaskLayout(of: job.spec).entry(at: task)
-    let one = TaskSelector(job: job.spec.id, task: job.spec.taskName(at: task, TaskLayout(of: job.spec)))
-    let all = TaskSelector(job: job.spec.id)
+    let taskSelector = TaskSelector(job: job.spec.id, task: job.spec.taskName(at: task, TaskLayout(of: job.spec)))
+    let jobSelector = TaskSelector(job: job.spec.id)
     switch feature {
-    case .cancelsTask: add(.order(.cancel, [one]), to: job, within: .seconds(6))
-    case .cancelsJob: add(.order(.cancel, [all]), to: job, within: .seconds(20))
+    case .cancelsTask: add(.order(.cancel, [taskSelector]), to: job, within: .seconds(6))
+    case .cancelsJob: add(.order(.cancel, [jobSelector]), to: job, within: .seconds(20))
     case .cancelsTwice:
-      add(.order(.cancel, [one, all]), to: job, within: .seconds(6))
-      add(.order(.cancel, [all]), to: job, within: .seconds(6))
+      add(.order(.cancel, [taskSelector, jobSelector]), to: job, within: .seconds(6))
+      add(.order(.cancel, [jobSelector]), to: job, within: .seconds(6))
     case .cancelsBefore:
-      var errand = Client.Errand(request: .order(.cancel, [one]), time: job.time)
-      errand.mayBeUnknown = true
-      clients[job.client].append(errand)
+      var plannedRequest = Client.Errand(request: .order(.cancel, [taskSelector]), time: job.time)
+      plannedRequest.mayBeUnknown = true
+      clients[job.client].append(plannedRequest)
     case .cancelsAtTheEnd:
       let length = Behaviour(arguments: job.spec.arguments[entry]).milliseconds
       guard length < Behaviour.endless.milliseconds else { return }
       let end = job.time + .milliseconds(length)
-      add(.order(.cancel, [one]), to: job, at: end + chance.span(.zero, .milliseconds(60)))
-    case .follows: add(.follow(one), to: job, within: .seconds(6))
-    case .holdsTask: holdForAWhile(one, of: job)
-    case .holdsJob: holdForAWhile(all, of: job)
+      add(.order(.cancel, [taskSelector]), to: job, at: end + chance.span(.zero, .milliseconds(60)))
+    case .follows: add(.follow(taskSelector), to: job, within: .seconds(6))
+    case .holdsTask: holdForAWhile(taskSelector, of: job)
+    case .holdsJob: holdForAWhile(jobSelector, of: job)
     case .prioritises:
       let priority = Int32(chance.within(-3...3))
-      add(.order(.priority(priority), [chance.pick([one, all])]), to: job, within: .seconds(6))
+      add(.order(.priority(priority), [chance.pick([taskSelector, jobSelector])]), to: job, within: .seconds(6))
     case .retries:
       // Endless tasks aren't retried, because their new round would never end.
       guard !mustEnd else { return }
       let alsoCancelled = chance.chance(0.3) && !isEndless(job.spec)
-      add(.order(.retry(alsoCancelled: alsoCancelled), [all]), to: job, within: .seconds(30))
+      add(.order(.retry(alsoCancelled: alsoCancelled), [jobSelector]), to: job, within: .seconds(30))
     case .setsPolicy:
       add(.order(.policy(policySetting()), []), to: job, within: .seconds(20))
     case .setsRole:
@@ -108,10 +108,10 @@ extension Workload {
       clients[job.client][clients[job.client].count - 1].mayBeUnknown = true
     case .drains: drainForAWhile(job)
     case .moves: moveSomething(job)
-    case .asksWhy: add(.ask(.explain(one)), to: job, within: .seconds(6))
+    case .asksWhy: add(.ask(.explain(taskSelector)), to: job, within: .seconds(6))
     case .asksTasks:
-      let what = TaskSelector(job: job.spec.id)
-      add(.ask(.tasks(Query.TaskFilter(what: what, details: true))), to: job, within: .seconds(20))
+      let selector = TaskSelector(job: job.spec.id)
+      add(.ask(.tasks(Query.TaskFilter(what: selector, details: true))), to: job, within: .seconds(20))
     case .asksCluster:
       let query = chance.pick([
         Query.jobs(Query.JobFilter(all: true)), .nodes, .racks, .queue(limit: 50), .policy,
@@ -151,18 +151,18 @@ extension Workload {
   /// Adds tasks to an open job, and closes it. Some additions may come too late.
   mutating func addMore(to job: FirstSubmission) {
     for k in 0..<chance.within(1...4) {
-      var more = JobSpec(id: job.spec.id, user: job.spec.user)
-      more.addition = "more\(k)"
-      more.templates = [template(isTooLarge: false, isEndless: false)]
-      fill(&more, isEndless: false)
-      more.taskNames = PackedStrings((0..<more.entryCount).map { "more\(k)-\($0)" })
+      var addition = JobSpec(id: job.spec.id, user: job.spec.user)
+      addition.addition = "more\(k)"
+      addition.templates = [template(isTooLarge: false, isEndless: false)]
+      fill(&addition, isEndless: false)
+      addition.taskNames = PackedStrings((0..<addition.entryCount).map { "more\(k)-\($0)" })
       if chance.chance(0.5) {
         let kind = DependencyKind(chance.pick(DependencyKind.Condition.allCases))
-        more.externalDependencies = [
+        addition.externalDependencies = [
           ExternalDependency(entry: 0, job: JobID(""), task: job.spec.taskNames[0], kind)
         ]
       }
-      add(.submit(more), to: job, within: .seconds(20))
+      add(.submit(addition), to: job, within: .seconds(20))
       clients[job.client][clients[job.client].count - 1].mayBeRefused = true
     }
     add(.order(.close, [TaskSelector(job: job.spec.id)]), to: job, within: .seconds(25))
@@ -187,19 +187,19 @@ extension Workload {
     }
   }
 
-  private mutating func holdForAWhile(_ what: TaskSelector, of job: FirstSubmission) {
-    add(.order(.hold, [what]), thenAfterAWhile: .order(.release, [what]), to: job, within: .seconds(6))
+  private mutating func holdForAWhile(_ selector: TaskSelector, of job: FirstSubmission) {
+    add(.order(.hold, [selector]), thenAfterAWhile: .order(.release, [selector]), to: job, within: .seconds(6))
   }
 
   private mutating func policySetting() -> PolicySetting {
     let criteria = chance.pick([PriorityCriteria.plain, Self.criteria])
-    let order = chance.pick(QueueOrder.allCases)
+    let queueOrder = chance.pick(QueueOrder.allCases)
     let backfills = chance.chance(0.5)
     return PolicySetting(
-      order,
+      queueOrder,
       backfills: backfills,
       reservationsMax: backfills ? chance.pick([nil, 1, 2]) : nil,
-      preempts: order == .priority && chance.chance(0.7),
+      preempts: queueOrder == .priority && chance.chance(0.7),
       criteria: criteria,
       placement: chance.pick([nil] + PlacementRule.allCases)
     )
@@ -228,16 +228,16 @@ extension Workload {
     _ request: Request,
     thenAfterAWhile undo: Request,
     to job: FirstSubmission,
-    within most: TimeSpan
+    within delayMax: TimeSpan
   ) {
-    add(request, to: job, within: most)
+    add(request, to: job, within: delayMax)
     let first = clients[job.client].count - 1
     let time = clients[job.client][first].time + chance.skewedSpan(.milliseconds(1), .seconds(20))
     clients[job.client].append(Client.Errand(request: undo, time: time, after: first))
   }
 
-  private mutating func add(_ request: Request, to job: FirstSubmission, within most: TimeSpan) {
-    add(request, to: job, at: job.time + chance.skewedSpan(.zero, most))
+  private mutating func add(_ request: Request, to job: FirstSubmission, within delayMax: TimeSpan) {
+    add(request, to: job, at: job.time + chance.skewedSpan(.zero, delayMax))
   }
 
   private mutating func add(_ request: Request, to job: FirstSubmission, at time: Instant) {
@@ -249,10 +249,10 @@ extension Workload {
   private mutating func submitAtOnce(_ job: FirstSubmission, isOther: Bool) {
     let spec = isOther ? other(job.spec) : job.spec
     let time = job.time + chance.skewedSpan(.zero, .milliseconds(50))
-    var errand = Client.Errand(request: .submit(spec), time: time)
-    errand.mayBeRefused = isOther
+    var plannedRequest = Client.Errand(request: .submit(spec), time: time)
+    plannedRequest.mayBeRefused = isOther
     if isOther { clients[job.client][job.errand].mayBeRefused = true }
-    clients[chance.below(clients.count)].append(errand)
+    clients[chance.below(clients.count)].append(plannedRequest)
   }
 
   /// Submits a short job that the master numbers. Any client may repeat the call, with the same key.
@@ -279,7 +279,7 @@ extension Workload {
       let words = Behaviour(milliseconds: Int64(chance.within(1...500)), status: 0).arguments
       spec.append(name: "t\(i)", template: i % 2, arguments: words, after: EmptyCollection<UInt32>())
     }
-    let own = FirstSubmission(
+    let submission = FirstSubmission(
       spec: spec,
       time: job.time,
       client: job.client,
@@ -287,7 +287,7 @@ extension Workload {
     )
     clients[job.client].append(Client.Errand(request: .submit(spec), time: job.time))
     for feature in [WorkloadFeature.asksWhy, .asksCluster, .cancelsJob] {
-      add(feature, to: own, mustEnd: true)
+      add(feature, to: submission, mustEnd: true)
     }
   }
 

@@ -8,24 +8,24 @@ extension Workload {
   mutating func addPools() -> SimulatedCloud {
     let pools = [pool("small", cpus: 4), pool("large", cpus: 8)]
     let start = Instant(microseconds: 0)
-    var errands = [Client.Errand(request: .order(.pools(.set(pools)), []), time: start)]
+    var plannedRequests = [Client.Errand(request: .order(.pools(.set(pools)), []), time: start)]
     func add(_ request: Request, at time: Instant) -> Int {
-      errands.append(Client.Errand(request: request, time: time, after: 0))
-      return errands.count - 1
+      plannedRequests.append(Client.Errand(request: request, time: time, after: 0))
+      return plannedRequests.count - 1
     }
     let limit = PoolCommand.limit(machines: chance.within(3...8), machineTime: nil)
     _ = add(.order(.pools(limit), []), at: start + chance.span(.zero, .seconds(30)))
     if chance.chance(0.2) {
       let index = add(.order(.pools(.remove("small")), []), at: start + chance.span(.zero, .seconds(60)))
       // The command may be repeated after the pool is gone.
-      errands[index].mayBeUnknown = true
+      plannedRequests[index].mayBeUnknown = true
     }
     for j in 0..<chance.within(1...4) {
       let time = start + chance.span(.zero, .seconds(50))
       _ = add(.submit(poolJob(j)), at: time)
       _ = add(.ask(.pools), at: time + .seconds(2))
     }
-    clients.append(errands)
+    clients.append(plannedRequests)
     var cloud = SimulatedCloud()
     cloud.faultRate = chance.pick([0, 0.1, 0.3])
     cloud.noticesLeft = chance.pick([0, 2, 5])
@@ -50,8 +50,8 @@ extension Workload {
   private mutating func poolJob(_ j: Int) -> JobSpec {
     var spec = JobSpec(id: JobID("p\(j)"), name: "pool job", user: "operator")
     // A role may be limited to the largest node, and each task must fit into that.
-    let most = nodes.map(\.total.cpuMillis).max() ?? 0
-    let resources = Resources(cpuMillis: min(most, chance.pick([500, 2_000, 4_000, 8_000])), memory: 1 << 30)
+    let largestCPUMillis = nodes.map(\.total.cpuMillis).max() ?? 0
+    let resources = Resources(cpuMillis: min(largestCPUMillis, chance.pick([500, 2_000, 4_000, 8_000])), memory: 1 << 30)
     var template = TaskTemplate(command: ["work"], resources: resources)
     template.constraints = [AttributeConstraint("elastic", in: ["yes"])]
     if chance.chance(0.2) {

@@ -98,9 +98,9 @@ struct Workload: Sendable {
   mutating func template(isTooLarge: Bool, isEndless: Bool) -> TaskTemplate {
     let node = chance.pick(nodes)
     let largest = node.total
-    let whole = chance.chance(0.1)
+    let needsWholeNode = chance.chance(0.1)
     let resources = Resources(
-      cpuMillis: whole
+      cpuMillis: needsWholeNode
         ? largest.cpuMillis : min(largest.cpuMillis, chance.pick([100, 250, 500, 1_000, 2_000])),
       memory: min(largest.memory, chance.pick([32 << 20, 128 << 20, 512 << 20, 1 << 30, 2 << 30])),
       disk: chance.chance(0.2) ? 1 << 30 : 0
@@ -247,12 +247,12 @@ struct Workload: Sendable {
     let runs = array(at: entry).runs
     for index in [entry, entry + 1] { spec.arrays.append(TaskArray(entry: UInt32(index), runs: runs)) }
     // The new arrays may depend on such arrays of an earlier job, task by task.
-    if let earlier = pairs.last, chance.chance(0.5) {
-      for index in 0..<2 { spec.arrays[spec.arrays.count - 2 + index].runs = earlier.runs }
+    if let earlierPair = pairs.last, chance.chance(0.5) {
+      for index in 0..<2 { spec.arrays[spec.arrays.count - 2 + index].runs = earlierPair.runs }
       spec.externalDependencies.append(
         ExternalDependency(
           entry: UInt32(entry),
-          job: earlier.job,
+          job: earlierPair.job,
           task: "b",
           DependencyKind(chance.pick(DependencyKind.Condition.allCases), isEach: true)
         )
@@ -271,7 +271,7 @@ struct Workload: Sendable {
     let slowest = chance.pick(kind == 5 ? [2, 10, 30] : [20, 200, 2_000, 5_000])
     let failing = chance.chance(0.3) ? 0.1 : 0
     for i in 0..<count {
-      let after: [UInt32] =
+      let dependencies: [UInt32] =
         switch kind {
         case 1: i == 0 ? [] : [UInt32(i - 1)]
         case 2: i == 0 ? [] : i == count - 1 ? (1..<max(2, i)).map { UInt32($0) } : [0]
@@ -290,7 +290,7 @@ struct Workload: Sendable {
         name: "t\(i)",
         template: template,
         arguments: (isEndless && chance.chance(0.5) ? .endless : behaviour).arguments,
-        after: after.filter { $0 < UInt32(i) }
+        after: dependencies.filter { $0 < UInt32(i) }
       )
     }
   }

@@ -8,7 +8,7 @@ struct Client: Sendable {
   var connection: ConnectionID?
   var isBackingOff = false
 
-  init(_ errands: [Errand]) { self.errands = errands }
+  init(_ plannedRequests: [Errand]) { self.errands = plannedRequests }
 
   struct Errand: Sendable {
     var request: Request
@@ -31,97 +31,97 @@ struct Client: Sendable {
 }
 
 extension World {
-  mutating func clientTurn(_ i: Int) {
-    let inbox = clients[i].life.inbox
-    clients[i].life.inbox.removeAll()
+  mutating func clientTurn(_ clientIndex: Int) {
+    let inbox = clients[clientIndex].life.inbox
+    clients[clientIndex].life.inbox.removeAll()
     for item in inbox {
       switch item {
-      case .closed(let id) where clients[i].connection == id:
-        disconnected(i)
+      case .closed(let id) where clients[clientIndex].connection == id:
+        disconnected(clientIndex)
       case .heard(let id, .answer(let tag, let effect)):
-        noteHeard(id, by: .client(i))
-        answered(tag, effect, i)
+        noteHeard(id, by: .client(clientIndex))
+        answered(tag, effect, clientIndex)
       default: break
       }
     }
-    if clients[i].life.isTickDue {
-      clients[i].life.isTickDue = false
-      giveUpOnSilence(i)
+    if clients[clientIndex].life.isTickDue {
+      clients[clientIndex].life.isTickDue = false
+      giveUpOnSilence(clientIndex)
     }
-    if clients[i].life.isRetryDue {
-      clients[i].life.isRetryDue = false
-      clients[i].isBackingOff = false
+    if clients[clientIndex].life.isRetryDue {
+      clients[clientIndex].life.isRetryDue = false
+      clients[clientIndex].isBackingOff = false
     }
-    if !clients[i].isBackingOff { runErrands(i) }
+    if !clients[clientIndex].isBackingOff { runErrands(clientIndex) }
   }
 
-  private mutating func disconnected(_ i: Int) {
-    clients[i].connection = nil
-    clients[i].isBackingOff = true
-    retryLater(.client(i))
+  private mutating func disconnected(_ clientIndex: Int) {
+    clients[clientIndex].connection = nil
+    clients[clientIndex].isBackingOff = true
+    retryLater(.client(clientIndex))
   }
 
-  private mutating func runErrands(_ i: Int) {
-    for e in clients[i].errands.indices {
-      let errand = clients[i].errands[e]
-      guard !errand.isDone, errand.time <= now, errand.after.map({ clients[i].errands[$0].isDone }) ?? true
+  private mutating func runErrands(_ clientIndex: Int) {
+    for requestIndex in clients[clientIndex].errands.indices {
+      let plannedRequest = clients[clientIndex].errands[requestIndex]
+      guard !plannedRequest.isDone, plannedRequest.time <= now, plannedRequest.after.map({ clients[clientIndex].errands[$0].isDone }) ?? true
       else {
         continue
       }
-      if let first = errand.after, clients[i].errands[first].wasRefused {
-        clients[i].errands[e].wasRefused = true
-        clients[i].errands[e].isDone = true
+      if let first = plannedRequest.after, clients[clientIndex].errands[first].wasRefused {
+        clients[clientIndex].errands[requestIndex].wasRefused = true
+        clients[clientIndex].errands[requestIndex].isDone = true
         continue
       }
-      let id = clients[i].connection ?? dial(.user, from: .client(i), to: .master)
-      clients[i].connection = id
-      guard errand.askedOn != id else { continue }
-      clients[i].errands[e].askedOn = id
-      clients[i].errands[e].askedAt = now
-      send(.request(e, errand.request), on: id, from: .client(i))
+      let id = clients[clientIndex].connection ?? dial(.user, from: .client(clientIndex), to: .master)
+      clients[clientIndex].connection = id
+      guard plannedRequest.askedOn != id else { continue }
+      clients[clientIndex].errands[requestIndex].askedOn = id
+      clients[clientIndex].errands[requestIndex].askedAt = now
+      send(.request(requestIndex, plannedRequest.request), on: id, from: .client(clientIndex))
     }
   }
 
   /// Closes a connection with an overdue request, which is then sent again. Watches may take longer.
-  private mutating func giveUpOnSilence(_ i: Int) {
-    guard let id = clients[i].connection else { return }
-    let isOverdue = clients[i].errands.contains { errand in
-      guard !errand.isDone, errand.askedOn == id else { return false }
-      return now - errand.askedAt > (errand.request.isLong ? .seconds(30) : .seconds(4))
+  private mutating func giveUpOnSilence(_ clientIndex: Int) {
+    guard let id = clients[clientIndex].connection else { return }
+    let isOverdue = clients[clientIndex].errands.contains { plannedRequest in
+      guard !plannedRequest.isDone, plannedRequest.askedOn == id else { return false }
+      return now - plannedRequest.askedAt > (plannedRequest.request.isLong ? .seconds(30) : .seconds(4))
     }
     guard isOverdue else { return }
-    close(id, by: .client(i))
-    disconnected(i)
+    close(id, by: .client(clientIndex))
+    disconnected(clientIndex)
   }
 
-  private mutating func answered(_ tag: Int, _ effect: MasterEffect, _ i: Int) {
-    note(.client(i), 50, "hears \(effect)")
-    clients[i].life.attemptsToConnect = 0
+  private mutating func answered(_ tag: Int, _ effect: MasterEffect, _ clientIndex: Int) {
+    note(.client(clientIndex), 50, "hears \(effect)")
+    clients[clientIndex].life.attemptsToConnect = 0
     switch effect {
     case .submitted(_, .success(let submission)):
       if submission.known { promises.tally[.sameJobAgain] += 1 }
-      if clients[i].errands[tag].mustBeRefused { find("an id names one job", "\(effect)") }
-      checkKey(of: submission, clients[i].errands[tag].request)
-      clients[i].errands[tag].isDone = true
+      if clients[clientIndex].errands[tag].mustBeRefused { find("an id names one job", "\(effect)") }
+      checkKey(of: submission, clients[clientIndex].errands[tag].request)
+      clients[clientIndex].errands[tag].isDone = true
     case .submitted(_, .failure(let refusal)):
       if refusal.code == .conflict { promises.tally[.otherJobAgain] += 1 }
-      if !clients[i].errands[tag].mayBeRefused, !clients[i].errands[tag].mustBeRefused {
+      if !clients[clientIndex].errands[tag].mayBeRefused, !clients[clientIndex].errands[tag].mustBeRefused {
         find("valid jobs are accepted", "\(refusal)")
       }
-      clients[i].errands[tag].wasRefused = true
-      clients[i].errands[tag].isDone = true
+      clients[clientIndex].errands[tag].wasRefused = true
+      clients[clientIndex].errands[tag].isDone = true
     case .obeyed(_, .success(let count)):
-      if case .order(.cancel, _) = clients[i].errands[tag].request, count == 0 {
+      if case .order(.cancel, _) = clients[clientIndex].errands[tag].request, count == 0 {
         promises.tally[.cancelledEnded] += 1
       }
-      clients[i].errands[tag].isDone = true
-    case .obeyed(_, .failure) where clients[i].errands[tag].mayBeUnknown:
-      clients[i].errands[tag].isDone = true
-    case .answered, .watchEnded(_, nil): clients[i].errands[tag].isDone = true
+      clients[clientIndex].errands[tag].isDone = true
+    case .obeyed(_, .failure) where clients[clientIndex].errands[tag].mayBeUnknown:
+      clients[clientIndex].errands[tag].isDone = true
+    case .answered, .watchEnded(_, nil): clients[clientIndex].errands[tag].isDone = true
     case .obeyed(_, .failure(let refusal)), .watchEnded(_, .some(let refusal)),
       .followRefused(_, let refusal):
-      find("what was acknowledged is known", "\(clients[i].errands[tag].request.summary): \(refusal)")
-    case .followed(_, let view, _): if view.state.isTerminal { clients[i].errands[tag].isDone = true }
+      find("what was acknowledged is known", "\(clients[clientIndex].errands[tag].request.summary): \(refusal)")
+    case .followed(_, let view, _): if view.state.isTerminal { clients[clientIndex].errands[tag].isDone = true }
     default: break
     }
   }

@@ -7,51 +7,51 @@ extension World {
   static var cacheBytes: Int64 { 64 << 10 }
 
   /// Stores the output files of a task, before its end is reported.
-  mutating func publish(_ spawn: AgentEffect.Spawn, on i: Int) {
+  mutating func publish(_ spawn: AgentEffect.Spawn, on agentIndex: Int) {
     guard !spawn.template.outputs.isEmpty, let paths = try? spawn.outputPatterns() else { return }
-    var stored: [HeldData] = []
+    var storedData: [HeldData] = []
     for path in paths {
       guard let name = try? DataName(set: spawn.job.text, path: path),
         let checksum = DataChecksum(bytes: (0..<32).map { _ in UInt8(chance.below(256)) })
       else { continue }
       let size = Int64(chance.pick([0, 1, 1 << 10, 20 << 10]))
       let item = DataItem(name: name, size: size, checksum: checksum, origin: spawn.attempt)
-      stored.append(HeldData(item, isCopy: false))
+      storedData.append(HeldData(item, isCopy: false))
     }
-    for data in stored { agents[i].machine.data[data.item.name] = data }
-    if agents[i].life.isUp { post(.stored(stored), to: .agent(i)) }
+    for data in storedData { agents[agentIndex].machine.data[data.item.name] = data }
+    if agents[agentIndex].life.isUp { post(.stored(storedData), to: .agent(agentIndex)) }
   }
 
-  mutating func fetch(_ item: DataItem, from address: String, to i: Int) {
-    let life = agents[i].life.number
+  mutating func fetch(_ item: DataItem, from address: String, to agentIndex: Int) {
+    let incarnation = agents[agentIndex].life.number
     let time = now + chance.skewedSpan(.milliseconds(1), .seconds(1))
-    queue.schedule(.transferred(agent: i, life: life, item, from: address), at: time)
+    queue.schedule(.transferred(agent: agentIndex, life: incarnation, item, from: address), at: time)
   }
 
   /// Ends the transfer of a file. Some transfers fail without a reason.
-  mutating func transferred(_ item: DataItem, from address: String, to i: Int) {
+  mutating func transferred(_ item: DataItem, from address: String, to agentIndex: Int) {
     let source = agents.firstIndex { $0.name == address }
     let isServed = source.map { agent in
       agents[agent].life.isUp && agents[agent].machine.data[item.name]?.item.isSame(as: item) == true
-        && !isParted(.agent(agent), .agent(i))
+        && !isParted(.agent(agent), .agent(agentIndex))
     }
     guard isServed == true, chance.chance(0.9) else {
       promises.tally[.fetchFailed] += 1
-      return post(.fetchFailed(item, from: address), to: .agent(i))
+      return post(.fetchFailed(item, from: address), to: .agent(agentIndex))
     }
     promises.tally[.fetched] += 1
-    agents[i].machine.data[item.name] = HeldData(item, isCopy: true)
-    post(.fetched(item), to: .agent(i))
+    agents[agentIndex].machine.data[item.name] = HeldData(item, isCopy: true)
+    post(.fetched(item), to: .agent(agentIndex))
   }
 
   /// Checks that a starting task has its inputs.
-  mutating func checkInputs(of spawn: AgentEffect.Spawn, on i: Int) {
+  mutating func checkInputs(of spawn: AgentEffect.Spawn, on agentIndex: Int) {
     guard !spawn.template.inputs.isEmpty, let names = try? spawn.inputNames() else { return }
     promises.tally[.readData] += 1
-    for name in names where agents[i].machine.data[name] == nil {
+    for name in names where agents[agentIndex].machine.data[name] == nil {
       find(
         "a task starts with its inputs there",
-        "\(spawn.attempt) starts on node \(i), which does not have \(name)"
+        "\(spawn.attempt) starts on node \(agentIndex), which does not have \(name)"
       )
     }
   }

@@ -65,220 +65,220 @@ enum SimulatedFrameworkMessage: Sendable {
 }
 
 extension World {
-  mutating func frameworkTurn(_ i: Int) {
-    let inbox = frameworks[i].life.inbox
-    frameworks[i].life.inbox.removeAll()
+  mutating func frameworkTurn(_ frameworkIndex: Int) {
+    let inbox = frameworks[frameworkIndex].life.inbox
+    frameworks[frameworkIndex].life.inbox.removeAll()
     for item in inbox {
       switch item {
-      case .closed(let id) where frameworks[i].connection == id: lostMaster(i)
-      case .heard(let id, .framework(let message)) where frameworks[i].connection == id:
-        noteHeard(id, by: .framework(i))
-        handle(message, i)
-      case .heard(let id, .beat): noteHeard(id, by: .framework(i))
+      case .closed(let id) where frameworks[frameworkIndex].connection == id: lostMaster(frameworkIndex)
+      case .heard(let id, .framework(let message)) where frameworks[frameworkIndex].connection == id:
+        noteHeard(id, by: .framework(frameworkIndex))
+        handle(message, frameworkIndex)
+      case .heard(let id, .beat): noteHeard(id, by: .framework(frameworkIndex))
       default: break
       }
-      guard frameworks[i].life.isUp else { return }
+      guard frameworks[frameworkIndex].life.isUp else { return }
     }
-    if frameworks[i].life.isTickDue {
-      frameworks[i].life.isTickDue = false
-      if let id = frameworks[i].connection {
-        send(.beat(hasMaster: true), on: id, from: .framework(i))
-        if isSilent(id, for: .framework(i)) {
-          close(id, by: .framework(i))
-          lostMaster(i)
+    if frameworks[frameworkIndex].life.isTickDue {
+      frameworks[frameworkIndex].life.isTickDue = false
+      if let id = frameworks[frameworkIndex].connection {
+        send(.beat(hasMaster: true), on: id, from: .framework(frameworkIndex))
+        if isSilent(id, for: .framework(frameworkIndex)) {
+          close(id, by: .framework(frameworkIndex))
+          lostMaster(frameworkIndex)
         }
       }
-      useHoard(i)
+      useHoard(frameworkIndex)
     }
-    guard frameworks[i].life.isRetryDue else { return }
-    frameworks[i].life.isRetryDue = false
-    if frameworks[i].connection == nil, !frameworks[i].isDone { subscribe(i) }
+    guard frameworks[frameworkIndex].life.isRetryDue else { return }
+    frameworks[frameworkIndex].life.isRetryDue = false
+    if frameworks[frameworkIndex].connection == nil, !frameworks[frameworkIndex].isDone { subscribe(frameworkIndex) }
   }
 
-  private mutating func subscribe(_ i: Int) {
-    let id = dial(.frameworkSession, from: .framework(i), to: .master)
-    frameworks[i].connection = id
-    send(.framework(.subscribe(frameworks[i].info)), on: id, from: .framework(i))
+  private mutating func subscribe(_ frameworkIndex: Int) {
+    let id = dial(.frameworkSession, from: .framework(frameworkIndex), to: .master)
+    frameworks[frameworkIndex].connection = id
+    send(.framework(.subscribe(frameworks[frameworkIndex].info)), on: id, from: .framework(frameworkIndex))
   }
 
-  private mutating func lostMaster(_ i: Int) {
-    forgetStream(i)
-    retryLater(.framework(i))
+  private mutating func lostMaster(_ frameworkIndex: Int) {
+    forgetStream(frameworkIndex)
+    retryLater(.framework(frameworkIndex))
   }
 
   /// Drops the state that belongs to a stream.
-  mutating func forgetStream(_ i: Int) {
-    frameworks[i].connection = nil
-    frameworks[i].isWelcome = false
-    frameworks[i].said = [:]
-    frameworks[i].hoarded = []
+  mutating func forgetStream(_ frameworkIndex: Int) {
+    frameworks[frameworkIndex].connection = nil
+    frameworks[frameworkIndex].isWelcome = false
+    frameworks[frameworkIndex].said = [:]
+    frameworks[frameworkIndex].hoarded = []
   }
 
   private mutating func say(
     _ request: FrameworkRequest,
-    as what: FrameworkProcess.RequestPurpose = .other,
-    _ i: Int
+    as purpose: FrameworkProcess.RequestPurpose = .other,
+    _ frameworkIndex: Int
   ) {
-    guard let id = frameworks[i].connection else { return }
-    frameworks[i].lastSerial += 1
-    let serial = frameworks[i].lastSerial
-    frameworks[i].said[serial] = what
-    send(.framework(.say(serial, request)), on: id, from: .framework(i))
+    guard let id = frameworks[frameworkIndex].connection else { return }
+    frameworks[frameworkIndex].lastSerial += 1
+    let serial = frameworks[frameworkIndex].lastSerial
+    frameworks[frameworkIndex].said[serial] = purpose
+    send(.framework(.say(serial, request)), on: id, from: .framework(frameworkIndex))
   }
 
-  private mutating func handle(_ message: SimulatedFrameworkMessage, _ i: Int) {
-    note(.framework(i), 70, "hears \(message)")
+  private mutating func handle(_ message: SimulatedFrameworkMessage, _ frameworkIndex: Int) {
+    note(.framework(frameworkIndex), 70, "hears \(message)")
     switch message {
     case .welcome(let welcome):
-      frameworks[i].isWelcome = true
-      frameworks[i].life.attemptsToConnect = 0
+      frameworks[frameworkIndex].isWelcome = true
+      frameworks[frameworkIndex].life.attemptsToConnect = 0
       if welcome.isResumed { promises.tally[.resubscribed] += 1 }
       // Unanswered accepts have arrived or never will. The answer to this request shows which.
-      say(.reconcile(frameworks[i].names(.sent)), i)
-      want(i)
-      finish(i)
-    case .offers(let offers): for offer in offers { answer(offer, i) }
+      say(.reconcile(frameworks[frameworkIndex].names(.sent)), frameworkIndex)
+      want(frameworkIndex)
+      finish(frameworkIndex)
+    case .offers(let offers): for offer in offers { answer(offer, frameworkIndex) }
     case .rescinded(let ids):
       promises.tally[.rescinded] += ids.count
-      frameworks[i].hoarded.removeAll { ids.contains($0.id) }
-    case .updates(let updates): handle(updates, i)
-    case .reply(let serial, let result): handle(result, to: serial, i)
+      frameworks[frameworkIndex].hoarded.removeAll { ids.contains($0.id) }
+    case .updates(let updates): handle(updates, frameworkIndex)
+    case .reply(let serial, let result): handle(result, to: serial, frameworkIndex)
     case .refused(let refusal):
       // The framework was removed, because it was torn down or away for too long.
       if refusal.message.contains("newer stream") { break }
-      frameworks[i].isDone = true
+      frameworks[frameworkIndex].isDone = true
     case .subscribe, .say: break
     }
   }
 
-  private mutating func want(_ i: Int) {
-    let count = frameworks[i].names(.toDo).count
-    let shape = frameworks[i].template.shape
+  private mutating func want(_ frameworkIndex: Int) {
+    let count = frameworks[frameworkIndex].names(.toDo).count
+    let shape = frameworks[frameworkIndex].template.shape
     let demand = ShapeDemand(
       key: 1,
       resources: shape.resources,
       constraints: shape.constraints,
       count: count,
-      isPinned: frameworks[i].isPinned
+      isPinned: frameworks[frameworkIndex].isPinned
     )
-    say(.demand([demand]), i)
+    say(.demand([demand]), frameworkIndex)
   }
 
-  private mutating func answer(_ offer: FrameworkOffer, _ i: Int) {
+  private mutating func answer(_ offer: FrameworkOffer, _ frameworkIndex: Int) {
     promises.tally[.offered] += offer.count
     if offer.node != nil { promises.tally[.offeredPinned] += offer.count }
     if chance.chance(0.1) {
       promises.tally[.declined] += 1
-      return say(.decline([offer.id]), i)
+      return say(.decline([offer.id]), frameworkIndex)
     }
     if chance.chance(0.15) {
-      frameworks[i].hoarded.append(offer)
+      frameworks[frameworkIndex].hoarded.append(offer)
     } else {
-      accept(offer, i)
+      accept(offer, frameworkIndex)
     }
   }
 
   /// Accepts an offer late, if at all.
-  private mutating func useHoard(_ i: Int) {
-    guard frameworks[i].isWelcome, !frameworks[i].hoarded.isEmpty, chance.chance(0.3) else { return }
-    accept(frameworks[i].hoarded.removeFirst(), i)
+  private mutating func useHoard(_ frameworkIndex: Int) {
+    guard frameworks[frameworkIndex].isWelcome, !frameworks[frameworkIndex].hoarded.isEmpty, chance.chance(0.3) else { return }
+    accept(frameworks[frameworkIndex].hoarded.removeFirst(), frameworkIndex)
   }
 
-  private mutating func accept(_ offer: FrameworkOffer, _ i: Int) {
-    let most = chance.chance(0.2) ? chance.within(1...offer.count) : offer.count
-    let names = Array(frameworks[i].names(.toDo).prefix(most))
-    guard !names.isEmpty else { return say(.decline([offer.id]), i) }
-    frameworks[i].accepts += 1
-    var spec = JobSpec(id: frameworks[i].info.id)
-    spec.addition = "a\(frameworks[i].accepts)"
-    spec.templates = [frameworks[i].template]
+  private mutating func accept(_ offer: FrameworkOffer, _ frameworkIndex: Int) {
+    let launchCount = chance.chance(0.2) ? chance.within(1...offer.count) : offer.count
+    let names = Array(frameworks[frameworkIndex].names(.toDo).prefix(launchCount))
+    guard !names.isEmpty else { return say(.decline([offer.id]), frameworkIndex) }
+    frameworks[frameworkIndex].accepts += 1
+    var spec = JobSpec(id: frameworks[frameworkIndex].info.id)
+    spec.addition = "a\(frameworks[frameworkIndex].accepts)"
+    spec.templates = [frameworks[frameworkIndex].template]
     // The demand has already contained the constraints.
     spec.templates[0].constraints = []
     for name in names {
       spec.append(name: name, template: 0, arguments: [], after: [])
-      frameworks[i].tasks[name] = .sent
+      frameworks[frameworkIndex].tasks[name] = .sent
     }
-    say(.accept([offer.id], spec, hasRoom: true), as: .accept(names), i)
+    say(.accept([offer.id], spec, hasRoom: true), as: .accept(names), frameworkIndex)
   }
 
-  private mutating func handle(_ result: Result<Int, Refusal>, to serial: UInt64, _ i: Int) {
-    guard let said = frameworks[i].said.removeValue(forKey: serial) else { return }
-    switch (said, result) {
+  private mutating func handle(_ result: Result<Int, Refusal>, to serial: UInt64, _ frameworkIndex: Int) {
+    guard let sentRequest = frameworks[frameworkIndex].said.removeValue(forKey: serial) else { return }
+    switch (sentRequest, result) {
     case (.accept(let names), .success):
-      for name in names where frameworks[i].tasks[name] == .sent { frameworks[i].tasks[name] = .accepted }
+      for name in names where frameworks[frameworkIndex].tasks[name] == .sent { frameworks[frameworkIndex].tasks[name] = .accepted }
     case (.accept(let names), .failure(let refusal)):
       if refusal.code != .conflict, refusal.code != .unavailable {
         find("an accept that fits is taken", "\(refusal)")
       }
       promises.tally[.acceptRefused] += 1
-      for name in names where frameworks[i].tasks[name] == .sent { frameworks[i].tasks[name] = .toDo }
-      want(i)
-    case (.tearDown, _): frameworks[i].isDone = true
+      for name in names where frameworks[frameworkIndex].tasks[name] == .sent { frameworks[frameworkIndex].tasks[name] = .toDo }
+      want(frameworkIndex)
+    case (.tearDown, _): frameworks[frameworkIndex].isDone = true
     case (.other, .failure(let refusal)):
       // A declined offer may have been rescinded, and the present nodes may not suit the shape.
-      if [.exceedsLargestNode, .noMatchingNode].contains(refusal.code) { frameworks[i].isDone = true }
+      if [.exceedsLargestNode, .noMatchingNode].contains(refusal.code) { frameworks[frameworkIndex].isDone = true }
     case (.other, .success): break
     }
   }
 
-  private mutating func handle(_ updates: [TaskUpdate], _ i: Int) {
+  private mutating func handle(_ updates: [TaskUpdate], _ frameworkIndex: Int) {
     for update in updates {
       guard let state = update.state else {
-        if frameworks[i].tasks[update.task] == .accepted {
-          find("what was acknowledged is known", "\(frameworks[i].info.id)/\(update.task)")
+        if frameworks[frameworkIndex].tasks[update.task] == .accepted {
+          find("what was acknowledged is known", "\(frameworks[frameworkIndex].info.id)/\(update.task)")
         }
-        frameworks[i].tasks[update.task] = .toDo
+        frameworks[frameworkIndex].tasks[update.task] = .toDo
         continue
       }
-      if state == .running { message(update.task, i) }
+      if state == .running { message(update.task, frameworkIndex) }
       if state.isTerminal {
-        frameworks[i].tasks[update.task] = .ended
-        if let before = frameworks[i].ends.updateValue(state, forKey: update.task), before != state {
-          find("a task ends once", "\(update.task) was \(before), and is \(state)")
+        frameworks[frameworkIndex].tasks[update.task] = .ended
+        if let previousState = frameworks[frameworkIndex].ends.updateValue(state, forKey: update.task), previousState != state {
+          find("a task ends once", "\(update.task) was \(previousState), and is \(state)")
         }
-      } else if frameworks[i].tasks[update.task] != .ended {
-        frameworks[i].tasks[update.task] = .accepted
+      } else if frameworks[frameworkIndex].tasks[update.task] != .ended {
+        frameworks[frameworkIndex].tasks[update.task] = .accepted
       } else {
         find("a task ends once", "\(update.task) had ended, and is \(state)")
       }
     }
     // The framework may die before it acknowledges the updates.
-    if meetsItsDoom(.framework(i)) { return }
-    say(.acknowledge(updates.map(\.id).filter { $0 != 0 }), i)
-    if updates.contains(where: { $0.state == nil }) { want(i) }
-    finish(i)
+    if meetsItsDoom(.framework(frameworkIndex)) { return }
+    say(.acknowledge(updates.map(\.id).filter { $0 != 0 }), frameworkIndex)
+    if updates.contains(where: { $0.state == nil }) { want(frameworkIndex) }
+    finish(frameworkIndex)
   }
 
-  private mutating func finish(_ i: Int) {
-    guard frameworks[i].hasEnded else { return }
-    if chance.chance(0.9) { say(.tearDown, as: .tearDown, i) } else { frameworks[i].isDone = true }
+  private mutating func finish(_ frameworkIndex: Int) {
+    guard frameworks[frameworkIndex].hasEnded else { return }
+    if chance.chance(0.9) { say(.tearDown, as: .tearDown, frameworkIndex) } else { frameworks[frameworkIndex].isDone = true }
   }
 
-  mutating func stopFramework(_ i: Int) {
-    end(.framework(i), silently: false)
-    forgetStream(i)
+  mutating func stopFramework(_ frameworkIndex: Int) {
+    end(.framework(frameworkIndex), silently: false)
+    forgetStream(frameworkIndex)
     promises.tally[.frameworkDied] += 1
-    note(.framework(i), 71, "dies")
+    note(.framework(frameworkIndex), 71, "dies")
   }
 }
 
 // Messages from frameworks to tasks. They contain growing numbers, because lines may be lost but must stay in
 // order.
 extension World {
-  private mutating func message(_ task: String, _ i: Int) {
+  private mutating func message(_ task: String, _ frameworkIndex: Int) {
     guard chance.chance(0.3) else { return }
-    frameworks[i].lastMessage += 1
-    let number = frameworks[i].lastMessage
-    say(.message(task, (0..<8).reversed().map { UInt8(truncatingIfNeeded: number >> ($0 * 8)) }), i)
+    frameworks[frameworkIndex].lastMessage += 1
+    let number = frameworks[frameworkIndex].lastMessage
+    say(.message(task, (0..<8).reversed().map { UInt8(truncatingIfNeeded: number >> ($0 * 8)) }), frameworkIndex)
   }
 
-  mutating func tell(_ message: TaskMessage, on i: Int) {
-    guard let index = agents[i].machine.running.firstIndex(where: { $0.spawn.attempt == message.attempt })
+  mutating func tell(_ message: TaskMessage, on agentIndex: Int) {
+    guard let index = agents[agentIndex].machine.running.firstIndex(where: { $0.spawn.attempt == message.attempt })
     else { return }
-    if message.line.lexicographicallyPrecedes(agents[i].machine.running[index].lastMessage) {
-      find("messages come in order", "\(message) after \(agents[i].machine.running[index].lastMessage)")
+    if message.line.lexicographicallyPrecedes(agents[agentIndex].machine.running[index].lastMessage) {
+      find("messages come in order", "\(message) after \(agents[agentIndex].machine.running[index].lastMessage)")
     }
-    agents[i].machine.running[index].lastMessage = message.line
+    agents[agentIndex].machine.running[index].lastMessage = message.line
   }
 }
 

@@ -3,11 +3,11 @@ import ReeveModel
 
 // The supervisor on each machine: its processes, their results and its records.
 extension World {
-  mutating func spawn(_ spawn: AgentEffect.Spawn, on i: Int) {
-    let serial = agents[i].machine.nextSerial
-    agents[i].machine.nextSerial += 1
-    agents[i].machine.changedAt = now
-    let wall = wallClock(of: .agent(i))
+  mutating func spawn(_ spawn: AgentEffect.Spawn, on agentIndex: Int) {
+    let serial = agents[agentIndex].machine.nextSerial
+    agents[agentIndex].machine.nextSerial += 1
+    agents[agentIndex].machine.changedAt = now
+    let wall = wallClock(of: .agent(agentIndex))
     var process = SimulatedMachine.Process(
       serial: serial,
       spawn: spawn,
@@ -15,51 +15,51 @@ extension World {
       started: wall,
       startedAt: now
     )
-    process.isSwallowed = agents[i].machine.failsUntil.map { now < $0 } ?? false
+    process.isSwallowed = agents[agentIndex].machine.failsUntil.map { now < $0 } ?? false
     if process.isSwallowed { promises.tally[.swallowed] += 1 }
-    agents[i].machine.running.append(process)
-    note(.agent(i), 40, "spawns \(spawn.attempt) of task \(spawn.task)")
-    let stream = agents[i].launchedOn.removeValue(forKey: spawn.attempt)
+    agents[agentIndex].machine.running.append(process)
+    note(.agent(agentIndex), 40, "spawns \(spawn.attempt) of task \(spawn.task)")
+    let stream = agents[agentIndex].launchedOn.removeValue(forKey: spawn.attempt)
     let generation = stream.map { connections[$0.index].generation } ?? .none
-    let used = agents[i].machine.used
-    if agents[i].failedChecks >= AgentSettings().healthFailures, agents[i].checkedAt < now {
-      find("a node that is unwell starts nothing", "node \(i) starts \(spawn.attempt) of task \(spawn.task)")
+    let usedResources = agents[agentIndex].machine.used
+    if agents[agentIndex].failedChecks >= AgentSettings().healthFailures, agents[agentIndex].checkedAt < now {
+      find("a node that is unwell starts nothing", "node \(agentIndex) starts \(spawn.attempt) of task \(spawn.task)")
     }
     if !spawn.template.constraints.isEmpty { promises.tally[.constrained] += 1 }
     if spawn.template.placement.claims { promises.tally[.claimed] += 1 }
-    see(.spawned(agent: i, spawn, under: generation, used: used, total: agents[i].total))
+    see(.spawned(agent: agentIndex, spawn, under: generation, used: usedResources, total: agents[agentIndex].total))
     noteStart(of: spawn.task)
-    checkInputs(of: spawn, on: i)
-    checkInterruption(before: spawn, on: i)
-    planInterruption(of: i)
-    queue.schedule(.born(agent: i, serial: serial), at: now + chance.skewedSpan(.zero, .milliseconds(20)))
-    let life =
+    checkInputs(of: spawn, on: agentIndex)
+    checkInterruption(before: spawn, on: agentIndex)
+    planInterruption(of: agentIndex)
+    queue.schedule(.born(agent: agentIndex, serial: serial), at: now + chance.skewedSpan(.zero, .milliseconds(20)))
+    let runTime =
       process.isSwallowed
       ? .milliseconds(1) : TimeSpan.milliseconds(Behaviour(arguments: spawn.arguments).milliseconds)
-    queue.schedule(.exit(agent: i, serial: serial), at: now + life)
+    queue.schedule(.exit(agent: agentIndex, serial: serial), at: now + runTime)
   }
 
-  mutating func born(_ i: Int, _ serial: Int) {
-    guard let process = agents[i].machine.running.first(where: { $0.serial == serial }) else { return }
-    guard agents[i].life.isUp else { return }
-    post(.born(process.spawn.attempt, process.started), to: .agent(i))
+  mutating func born(_ agentIndex: Int, _ serial: Int) {
+    guard let process = agents[agentIndex].machine.running.first(where: { $0.serial == serial }) else { return }
+    guard agents[agentIndex].life.isUp else { return }
+    post(.born(process.spawn.attempt, process.started), to: .agent(agentIndex))
   }
 
   /// Ends a process with its whole tree, by itself or because of a signal.
-  mutating func exit(_ i: Int, _ serial: Int) {
-    guard let index = agents[i].machine.running.firstIndex(where: { $0.serial == serial }) else { return }
-    let process = agents[i].machine.running.remove(at: index)
-    agents[i].machine.changedAt = now
+  mutating func exit(_ agentIndex: Int, _ serial: Int) {
+    guard let index = agents[agentIndex].machine.running.firstIndex(where: { $0.serial == serial }) else { return }
+    let process = agents[agentIndex].machine.running.remove(at: index)
+    agents[agentIndex].machine.changedAt = now
     let behaviour = Behaviour(arguments: process.spawn.arguments)
-    let own = process.isSwallowed ? 127 : behaviour.status
-    let status = process.kill == .none ? own : behaviour.statusWhenTold
+    let exitStatus = process.isSwallowed ? 127 : behaviour.status
+    let status = process.kill == .none ? exitStatus : behaviour.statusWhenTold
     var end = TaskEnd(
       attempt: process.spawn.attempt,
       task: process.spawn.task,
       reason: planted(reason(of: process, status), status),
       status: status,
       started: process.started,
-      ended: wallClock(of: .agent(i))
+      ended: wallClock(of: .agent(agentIndex))
     )
     if process.kill != .none, status == 0 { promises.tally[.endedWellWhenTold] += 1 }
     end.usage.cpu = now - process.startedAt
@@ -69,12 +69,12 @@ extension World {
       end.reason == .none
       ? TaskEnd.Detail(outputs: References.outputs(of: process.spawn))
       : TaskEnd.Detail(message: "as it was told to")
-    agents[i].machine.ends.append(end)
-    if options.hasPowerCuts { agents[i].machine.writes.unsynced.append(end.attempt) }
-    note(.agent(i), 41, "\(end.attempt) of task \(end.task) ends: \(end.reason)")
-    see(.exited(agent: i, end))
-    if end.reason == .none { publish(process.spawn, on: i) }
-    if agents[i].life.isUp { post(.ended(end), to: .agent(i)) }
+    agents[agentIndex].machine.ends.append(end)
+    if options.hasPowerCuts { agents[agentIndex].machine.writes.unsynced.append(end.attempt) }
+    note(.agent(agentIndex), 41, "\(end.attempt) of task \(end.task) ends: \(end.reason)")
+    see(.exited(agent: agentIndex, end))
+    if end.reason == .none { publish(process.spawn, on: agentIndex) }
+    if agents[agentIndex].life.isUp { post(.ended(end), to: .agent(agentIndex)) }
   }
 
   /// The reason for an end. The first kill command counts, whatever the exit code.
@@ -90,41 +90,41 @@ extension World {
   ///
   /// If the supervisor was killed, the disk shows only that the tasks ran. If it was told to end, it has
   /// reported them as lost with the node.
-  mutating func endAll(on i: Int, as reason: FailureReason) -> Bool {
-    let serials = agents[i].machine.running.map(\.serial)
+  mutating func endAll(on agentIndex: Int, as reason: FailureReason) -> Bool {
+    let serials = agents[agentIndex].machine.running.map(\.serial)
     guard !serials.isEmpty else { return false }
-    note(.agent(i), 43, "its supervisor ends (\(reason)), with \(serials.count) processes")
-    for process in agents[i].machine.running.indices { agents[i].machine.running[process].lostAs = reason }
-    for serial in serials { exit(i, serial) }
+    note(.agent(agentIndex), 43, "its supervisor ends (\(reason)), with \(serials.count) processes")
+    for process in agents[agentIndex].machine.running.indices { agents[agentIndex].machine.running[process].lostAs = reason }
+    for serial in serials { exit(agentIndex, serial) }
     return true
   }
 
-  mutating func resize(_ attempt: AttemptID, to resources: Resources, on i: Int) {
-    guard let index = agents[i].machine.running.firstIndex(where: { $0.spawn.attempt == attempt }) else {
+  mutating func resize(_ attempt: AttemptID, to resources: Resources, on agentIndex: Int) {
+    guard let index = agents[agentIndex].machine.running.firstIndex(where: { $0.spawn.attempt == attempt }) else {
       return
     }
-    agents[i].machine.running[index].resources = resources
+    agents[agentIndex].machine.running[index].resources = resources
     promises.tally[.resized] += 1
   }
 
   /// Records the reason and signals an attempt. A later kill command can only shorten the grace period.
-  mutating func kill(_ attempt: AttemptID, _ reason: FailureReason, _ grace: TimeSpan, on i: Int) {
-    guard let index = agents[i].machine.running.firstIndex(where: { $0.spawn.attempt == attempt })
+  mutating func kill(_ attempt: AttemptID, _ reason: FailureReason, _ grace: TimeSpan, on agentIndex: Int) {
+    guard let index = agents[agentIndex].machine.running.firstIndex(where: { $0.spawn.attempt == attempt })
     else { return }
-    let serial = agents[i].machine.running[index].serial
-    guard agents[i].machine.running[index].kill == .none else {
-      return queue.schedule(.exit(agent: i, serial: serial), at: now + grace)
+    let serial = agents[agentIndex].machine.running[index].serial
+    guard agents[agentIndex].machine.running[index].kill == .none else {
+      return queue.schedule(.exit(agent: agentIndex, serial: serial), at: now + grace)
     }
-    note(.agent(i), 42, "signals \(attempt): \(reason)")
-    agents[i].machine.running[index].kill = reason
+    note(.agent(agentIndex), 42, "signals \(attempt): \(reason)")
+    agents[agentIndex].machine.running[index].kill = reason
     see(.signalled(attempt, reason))
-    queue.schedule(.exit(agent: i, serial: serial), at: now + chance.skewedSpan(.milliseconds(1), grace))
+    queue.schedule(.exit(agent: agentIndex, serial: serial), at: now + chance.skewedSpan(.milliseconds(1), grace))
   }
 
-  mutating func forget(_ attempts: [AttemptID], on i: Int) {
+  mutating func forget(_ attempts: [AttemptID], on agentIndex: Int) {
     for attempt in attempts {
-      see(.forgotten(agent: i, attempt))
-      agents[i].machine.ends.removeAll { $0.attempt == attempt }
+      see(.forgotten(agent: agentIndex, attempt))
+      agents[agentIndex].machine.ends.removeAll { $0.attempt == attempt }
     }
   }
 }

@@ -27,10 +27,10 @@ extension World {
   /// Restores the core from the newest readable snapshot and the later entries.
   private mutating func recover() {
     if plants(.forgetsCancel) { return recoverWithoutCancels() }
-    let (snapshot, after) = master.disk.recover(newestIsDamaged: options.faults && chance.chance(0.1))
+    let (snapshot, laterEntries) = master.disk.recover(newestIsDamaged: options.faults && chance.chance(0.1))
     if snapshot.position > 0 { promises.tally[.restartsFromSnapshot] += 1 }
     master.core = MasterCore(settings: options.master, restoring: snapshot.state)
-    for entry in after { master.core.replay(entry) }
+    for entry in laterEntries { master.core.replay(entry) }
   }
 
   /// Takes snapshots at random times, even while the master decides or writes a group.
@@ -66,12 +66,12 @@ extension World {
     let time = clock(of: .master)
     master.core.decide(at: time, into: &effects)
     noteDecisions(effects)
-    var leaving: [MasterEffect] = []
+    var outgoingEffects: [MasterEffect] = []
     // Early effects may leave now, because all entries of earlier turns are durable.
-    let early = master.held.isEmpty && master.disk.isIdle ? effects.takeEarly() : []
+    let earlyEffects = master.held.isEmpty && master.disk.isIdle ? effects.takeEarly() : []
     for effect in effects {
       guard case .record(let entry) = effect else {
-        leaving.append(effect)
+        outgoingEffects.append(effect)
         continue
       }
       note(.master, 18, "records \(entry)")
@@ -81,12 +81,12 @@ extension World {
     note(.master, 11, "decides \(effects.count) effects, journal at \(master.disk.end)")
     let core = master.core
     see(.decided(core, at: time))
-    for effect in early {
+    for effect in earlyEffects {
       if meetsItsDoom(.master) { return }
       perform(effect)
     }
-    if !leaving.isEmpty { master.held.append((master.disk.end, leaving)) }
-    if plants(.answersDuplicateEarly) { answerDuplicates(in: leaving) }
+    if !outgoingEffects.isEmpty { master.held.append((master.disk.end, outgoingEffects)) }
+    if plants(.answersDuplicateEarly) { answerDuplicates(in: outgoingEffects) }
     if plants(.acknowledgesEarly), chance.chance(0.1) { release(upTo: .max) }
     beginSync()
     release(upTo: master.disk.durable.count)
@@ -155,19 +155,19 @@ extension World {
       if !strikes(.losesUpdates) { tell(session, .updates(updates)) }
     case .refuseFramework(let session, let refusal): tell(session, .refused(refusal))
     case .replied(let request, let result):
-      guard let said = master.said.removeValue(forKey: request) else { return }
-      tell(said.session, .reply(said.serial, result))
+      guard let sentRequest = master.said.removeValue(forKey: request) else { return }
+      tell(sentRequest.session, .reply(sentRequest.serial, result))
     case .located(let request, let result):
-      guard let asked = master.requests.removeValue(forKey: request) else { return }
-      send(.located(result), on: asked.connection, from: .master)
+      guard let pendingRequest = master.requests.removeValue(forKey: request) else { return }
+      send(.located(result), on: pendingRequest.connection, from: .master)
     case .submitted(let request, _), .obeyed(let request, _), .forgotten(let request, _),
       .answered(let request, _), .copied(let request, _), .holdersFound(let request, _),
       .watchEnded(let request, _), .followRefused(let request, _), .accessAnswered(let request, _):
-      guard let asked = master.requests.removeValue(forKey: request) else { return }
-      send(.answer(asked.tag, effect), on: asked.connection, from: .master)
+      guard let pendingRequest = master.requests.removeValue(forKey: request) else { return }
+      send(.answer(pendingRequest.tag, effect), on: pendingRequest.connection, from: .master)
     case .progress(let request, _), .followed(let request, _, _):
-      guard let asked = master.requests[request] else { return }
-      send(.answer(asked.tag, effect), on: asked.connection, from: .master)
+      guard let pendingRequest = master.requests[request] else { return }
+      send(.answer(pendingRequest.tag, effect), on: pendingRequest.connection, from: .master)
     }
   }
 
@@ -215,9 +215,9 @@ extension World {
 
   /// Reports an answered cancel to the checkers.
   private mutating func seeCancelled(_ effect: MasterEffect) {
-    guard case .obeyed(let request, .success) = effect, let asked = master.requests[request],
-      case .client(let i) = connections[asked.connection.index].client.process,
-      case .order(.cancel, let selectors) = clients[i].errands[asked.tag].request
+    guard case .obeyed(let request, .success) = effect, let pendingRequest = master.requests[request],
+      case .client(let i) = connections[pendingRequest.connection.index].client.process,
+      case .order(.cancel, let selectors) = clients[i].errands[pendingRequest.tag].request
     else { return }
     see(.cancelAcknowledged(selectors))
   }
@@ -225,9 +225,9 @@ extension World {
   private func masterEvent(_ request: Request, _ number: RequestNumber) -> MasterEvent {
     switch request {
     case .submit(let spec): .submitted(number, planted(spec))
-    case .order(let order, let what): .ordered(number, order, what)
+    case .order(let command, let selectors): .ordered(number, command, selectors)
     case .watch(let job): .watchOpened(number, [job])
-    case .follow(let what): .followOpened(number, what)
+    case .follow(let selector): .followOpened(number, selector)
     case .ask(let query): .asked(number, query)
     }
   }
@@ -255,9 +255,9 @@ extension World {
   /// Closes the watches and other requests of a client that has disconnected.
   private mutating func forgetRequests(on id: ConnectionID) {
     let time = clock(of: .master)
-    let gone = master.requests.filter { $0.value.connection == id }.map(\.key).sorted()
+    let droppedRequests = master.requests.filter { $0.value.connection == id }.map(\.key).sorted()
     var effects: [MasterEffect] = []
-    for request in gone {
+    for request in droppedRequests {
       master.requests[request] = nil
       master.core.handle(.closed(request), at: time, into: &effects)
     }

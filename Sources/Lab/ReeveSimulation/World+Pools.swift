@@ -100,9 +100,9 @@ extension World {
     queue.schedule(.cloud(.call(call, life: master.life.number)), at: time)
   }
 
-  mutating func happen(_ happening: CloudHappening) {
-    switch happening {
-    case .call(let call, let life):
+  mutating func happen(_ event: CloudHappening) {
+    switch event {
+    case .call(let call, let incarnation):
       var (reply, delay) = (answer(call), chance.skewedSpan(.milliseconds(1), .seconds(2)))
       if occurs(.providerHung, times: 0.3) {
         (reply, delay) = (
@@ -112,12 +112,12 @@ extension World {
         reply = call.reply(ProviderFailure(.failed, "the answer isn't JSON"))
       }
       note(.master, 70, "calls \(call.operation) of pool \(call.pool.name): \(reply) in \(delay)")
-      queue.schedule(.cloud(.reply(reply, life: life)), at: now + delay)
-    case .reply(let reply, let life):
-      if master.life.isUp, master.life.number == life { post(.providerReplied(reply), to: .master) }
-    case .save(let request, let life): save(request, life: life)
-    case .saveReply(let request, let problem, let life):
-      if master.life.isUp, master.life.number == life {
+      queue.schedule(.cloud(.reply(reply, life: incarnation)), at: now + delay)
+    case .reply(let reply, let incarnation):
+      if master.life.isUp, master.life.number == incarnation { post(.providerReplied(reply), to: .master) }
+    case .save(let request, let incarnation): save(request, life: incarnation)
+    case .saveReply(let request, let problem, let incarnation):
+      if master.life.isUp, master.life.number == incarnation {
         post(.filesSaved(request, problem: problem), to: .master)
       }
     case .boot(let i):
@@ -128,7 +128,7 @@ extension World {
       cloud.machines[i]?.hasBooted = true
       restart(.agent(i))
       planInterruption(of: i)
-    case .interruption(let happening, let i): happen(happening, to: i)
+    case .interruption(let event, let i): happen(event, to: i)
     case .vanish(let i): vanish(i)
     case .powerOff(let i):
       guard cloud.machines[i]?.isGone == false else { return }
@@ -141,13 +141,13 @@ extension World {
   ///
   /// A machine with a node waits until the journal has it. Otherwise a master may never learn that the node
   /// was of a pool, and an operator has to forget it.
-  private mutating func vanish(_ i: Int) {
-    guard let machine = cloud.machines[i], !machine.isGone else { return }
+  private mutating func vanish(_ agentIndex: Int) {
+    guard let machine = cloud.machines[agentIndex], !machine.isGone else { return }
     let isKnown =
       master.life.isUp && master.disk.isIdle
-      && master.core.state.pools.table.machine("m\(i)", of: machine.pool) != nil
-    guard machine.hasBooted, !isKnown else { return happen(CloudHappening.powerOff(agent: i)) }
-    queue.schedule(.cloud(.vanish(agent: i)), at: now + .seconds(1))
+      && master.core.state.pools.table.machine("m\(agentIndex)", of: machine.pool) != nil
+    guard machine.hasBooted, !isKnown else { return happen(CloudHappening.powerOff(agent: agentIndex)) }
+    queue.schedule(.cloud(.vanish(agent: agentIndex)), at: now + .seconds(1))
   }
 
   /// Draws whether a fault occurs, and counts it. `times` scales its probability.
@@ -168,7 +168,7 @@ extension World {
       if occurs(.listFailed, times: 0.3) {
         return call.reply(ProviderFailure(.denied, "the token has expired"))
       }
-      let listed = cloud.living.compactMap { i -> ListedMachine? in
+      let listedMachines = cloud.living.compactMap { i -> ListedMachine? in
         guard let machine = cloud.machines[i], machine.pool == pool, machine.listedFrom <= now else {
           return nil
         }
@@ -177,7 +177,7 @@ extension World {
         if machine.isStopping || machine.hasExited { entry.state = .stopping }
         return entry
       }
-      return .listed(pool: pool, .success(listed))
+      return .listed(pool: pool, .success(listedMachines))
     case .start(let count, let key):
       if let started = cloud.keys[key] {
         promises.tally[.startRepeated] += 1
@@ -225,8 +225,8 @@ extension World {
     guard !hasExited, !occurs(.neverBooted) else { return }
     let start = occurs(.waitedInQueue) ? now + chance.span(.seconds(1), .seconds(90)) : now
     cloud.machines[i]?.queuedUntil = start
-    let late = occurs(.bootedLate) ? pool.joinWithin : .zero
-    queue.schedule(.cloud(.boot(agent: i)), at: start + late + chance.span(.milliseconds(100), .seconds(5)))
+    let bootDelay = occurs(.bootedLate) ? pool.joinWithin : .zero
+    queue.schedule(.cloud(.boot(agent: i)), at: start + bootDelay + chance.span(.milliseconds(100), .seconds(5)))
   }
 
   /// Gives pools the time to recover from the faults.

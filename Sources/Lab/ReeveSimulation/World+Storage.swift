@@ -18,14 +18,14 @@ extension World {
 
   private mutating func copyFiles(for request: FileSaveRequest) -> Bool {
     guard let i = agent(at: request.address), !occurs(.saveFailed) else { return false }
-    let own = agents[i].machine.data.values.filter { !$0.isCopy }.sorted { $0.item.name < $1.item.name }
+    let originals = agents[i].machine.data.values.filter { !$0.isCopy }.sorted { $0.item.name < $1.item.name }
     if let address = request.keeper {
       guard let keeper = agent(at: address), cloud.machines[keeper] == nil else { return false }
-      let new = own.filter { agents[keeper].machine.data[$0.item.name]?.item.supersedes($0.item) != true }
-      for data in new { agents[keeper].machine.data[data.item.name] = data }
-      post(.stored(new), to: .agent(keeper))
+      let newData = originals.filter { agents[keeper].machine.data[$0.item.name]?.item.supersedes($0.item) != true }
+      for data in newData { agents[keeper].machine.data[data.item.name] = data }
+      post(.stored(newData), to: .agent(keeper))
     } else {
-      for data in own where cloud.bucket[data.item.name]?.supersedes(data.item) != true {
+      for data in originals where cloud.bucket[data.item.name]?.supersedes(data.item) != true {
         cloud.bucket[data.item.name] = data.item
       }
     }
@@ -37,8 +37,8 @@ extension World {
   /// The running agent with an address.
   private func agent(at address: String) -> Int? { agents.firstIndex { $0.name == address && $0.life.isUp } }
 
-  mutating func searchStorage(for names: [DataName], by i: Int) {
-    let found = names.compactMap { cloud.bucket[$0] }
-    if !found.isEmpty { post(.foundInStorage(found), to: .agent(i)) }
+  mutating func searchStorage(for names: [DataName], by agentIndex: Int) {
+    let storedItems = names.compactMap { cloud.bucket[$0] }
+    if !storedItems.isEmpty { post(.foundInStorage(storedItems), to: .agent(agentIndex)) }
   }
 }

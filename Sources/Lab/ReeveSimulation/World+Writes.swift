@@ -13,38 +13,38 @@ struct SimulatedWrites: Sendable {
 // Syncs and power cuts. Without the option, machines lose no files.
 extension World {
   /// Gives a new agent its record, and the results that the supervisor has kept.
-  mutating func recoverWrites(of i: Int) {
-    let (machine, time) = (agents[i].machine, clock(of: .agent(i)))
+  mutating func recoverWrites(of agentIndex: Int) {
+    let (machine, time) = (agents[agentIndex].machine, clock(of: .agent(agentIndex)))
     let boot = "\(machine.writes.boots)"
     let record =
       machine.writes.record?.reopened(in: boot, results: machine.ends.map(\.attempt))
       ?? WriteRecord(boot: boot, first: WriteEpoch(UInt32(1 + chance.below(1 << 27))))
-    agents[i].machine.writes.record = record
-    agents[i].core?.trackWrites(from: record, at: time)
+    agents[agentIndex].machine.writes.record = record
+    agents[agentIndex].core?.trackWrites(from: record, at: time)
     var effects: [AgentEffect] = []
     for var end in machine.ends {
       if end.reason == .none, record.doubtedResults.contains(end.attempt) { end.override(by: .exitUnknown) }
-      agents[i].core?.handle(.ended(end), at: time, into: &effects)
+      agents[agentIndex].core?.handle(.ended(end), at: time, into: &effects)
     }
   }
 
-  mutating func beginSync(_ sync: WriteTracker.Sync, on i: Int) {
-    let attempts = sync.hasFiles ? agents[i].machine.writes.unsynced : []
+  mutating func beginSync(_ sync: WriteTracker.Sync, on agentIndex: Int) {
+    let attempts = sync.hasFiles ? agents[agentIndex].machine.writes.unsynced : []
     queue.schedule(
-      .writesSynced(agent: i, life: agents[i].life.number, sync.record, attempts),
+      .writesSynced(agent: agentIndex, life: agents[agentIndex].life.number, sync.record, attempts),
       at: now + chance.skewedSpan(.zero, .seconds(5))
     )
   }
 
-  mutating func endSync(_ record: WriteRecord, of attempts: [AttemptID], on i: Int) {
-    agents[i].machine.writes.record = record
-    agents[i].machine.writes.unsynced.removeAll(where: attempts.contains)
-    post(.synced(record), to: .agent(i))
+  mutating func endSync(_ record: WriteRecord, of attempts: [AttemptID], on agentIndex: Int) {
+    agents[agentIndex].machine.writes.record = record
+    agents[agentIndex].machine.writes.unsynced.removeAll(where: attempts.contains)
+    post(.synced(record), to: .agent(agentIndex))
   }
 
-  mutating func cutPower(of i: Int) {
-    see(.filesLost(agent: i, agents[i].machine.writes.unsynced))
-    agents[i].machine.writes.unsynced = []
-    if !plants(.hidesPowerCut) { agents[i].machine.writes.boots += 1 }
+  mutating func cutPower(of agentIndex: Int) {
+    see(.filesLost(agent: agentIndex, agents[agentIndex].machine.writes.unsynced))
+    agents[agentIndex].machine.writes.unsynced = []
+    if !plants(.hidesPowerCut) { agents[agentIndex].machine.writes.boots += 1 }
   }
 }

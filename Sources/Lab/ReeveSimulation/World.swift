@@ -118,47 +118,47 @@ struct World {
       + clients.indices.map { .client($0) } + frameworks.indices.map { .framework($0) }
   }
 
-  private mutating func happen(_ happening: Happening) {
-    switch happening {
-    case .turn(let process, let life): if lives(process, life) { turn(of: process) }
-    case .wake(let process, let life):
-      if lives(process, life), self[process].wakeAt == now {
+  private mutating func happen(_ event: Happening) {
+    switch event {
+    case .turn(let process, let incarnation): if lives(process, incarnation) { turn(of: process) }
+    case .wake(let process, let incarnation):
+      if lives(process, incarnation), self[process].wakeAt == now {
         self[process].wakeAt = nil
         wantTurn(process)
       }
-    case .tick(let process, let life):
-      guard lives(process, life) else { return }
+    case .tick(let process, let incarnation):
+      guard lives(process, incarnation) else { return }
       self[process].isTickDue = true
-      queue.schedule(.tick(process, life: life), at: now + Self.tickInterval)
+      queue.schedule(.tick(process, life: incarnation), at: now + Self.tickInterval)
       wantTurn(process)
-    case .retry(let process, let life):
-      guard lives(process, life) else { return }
+    case .retry(let process, let incarnation):
+      guard lives(process, incarnation) else { return }
       self[process].isRetryDue = true
       wantTurn(process)
     case .dialled(let id): accept(id)
     case .arrival(let id, let toServer, let index, let message):
       arrive(id, toServer: toServer, index, message)
     case .closed(let id, let toServer): hearClosed(id, toServer: toServer)
-    case .synced(let life): if lives(.master, life) { synced() }
+    case .synced(let incarnation): if lives(.master, incarnation) { synced() }
     case .born(let agent, let serial): born(agent, serial)
     case .exit(let agent, let serial): exit(agent, serial)
-    case .transferred(let agent, let life, let item, let address):
-      if lives(.agent(agent), life) { transferred(item, from: address, to: agent) }
-    case .writesSynced(let agent, let life, let record, let attempts):
-      if lives(.agent(agent), life) { endSync(record, of: attempts, on: agent) }
+    case .transferred(let agent, let incarnation, let item, let address):
+      if lives(.agent(agent), incarnation) { transferred(item, from: address, to: agent) }
+    case .writesSynced(let agent, let incarnation, let record, let attempts):
+      if lives(.agent(agent), incarnation) { endSync(record, of: attempts, on: agent) }
     case .fault(let fault): strike(fault)
     case .snapshot: snapshotNowAndThen()
     case .restart(let process): restart(process)
-    case .death(let process, let life): if !faults.isHealed, lives(process, life) { die(process) }
-    case .goOn(let process, let life): if lives(process, life) { goOn(process) }
+    case .death(let process, let incarnation): if !faults.isHealed, lives(process, incarnation) { die(process) }
+    case .goOn(let process, let incarnation): if lives(process, incarnation) { goOn(process) }
     case .heal: heal()
     case .inspection: inspect()
-    case .cloud(let happening): happen(happening)
+    case .cloud(let event): happen(event)
     }
   }
 
-  private func lives(_ process: ProcessID, _ life: Int) -> Bool {
-    self[process].isUp && self[process].number == life
+  private func lives(_ process: ProcessID, _ incarnation: Int) -> Bool {
+    self[process].isUp && self[process].number == incarnation
   }
 
   mutating func restart(_ process: ProcessID) {
@@ -172,19 +172,19 @@ struct World {
   }
 
   /// Adds a line to the trace, and a part to its hash. `code` is the kind of the line.
-  func note(_ who: ProcessID, _ code: UInt64, _ what: @autoclosure () -> String) {
-    trace.add(now, who, code, what)
+  func note(_ process: ProcessID, _ code: UInt64, _ describe: @autoclosure () -> String) {
+    trace.add(now, process, code, describe)
   }
 
-  mutating func find(_ invariant: String, _ what: String) {
-    promises.findings.append(Finding(invariant: invariant, what: what, at: now))
-    note(.master, 99, "FOUND against \"\(invariant)\": \(what)")
+  mutating func find(_ invariant: String, _ violation: String) {
+    promises.findings.append(Finding(invariant: invariant, what: violation, at: now))
+    note(.master, 99, "FOUND against \"\(invariant)\": \(violation)")
   }
 
   mutating func see(_ event: SimulationEvent) {
-    let before = promises.findings.count
+    let countBefore = promises.findings.count
     promises.see(event, at: now)
-    for finding in promises.findings.dropFirst(before) {
+    for finding in promises.findings.dropFirst(countBefore) {
       note(.master, 99, "FOUND against \"\(finding.invariant)\": \(finding.what)")
     }
   }

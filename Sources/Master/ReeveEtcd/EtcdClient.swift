@@ -156,7 +156,7 @@ package final class EtcdClient: Sendable {
 
   private func token(on channel: Channel, within time: Duration) async throws -> String? {
     guard let user = url.user else { return nil }
-    if let known = state.withLock({ $0.token }) { return known }
+    if let cachedToken = state.withLock({ $0.token }) { return cachedToken }
     var request = Etcdserverpb_AuthenticateRequest()
     (request.name, request.password) = (user.name, user.password)
     let token = try await Etcdserverpb_Auth.Client(wrapping: channel)

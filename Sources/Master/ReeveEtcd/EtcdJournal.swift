@@ -44,13 +44,13 @@ package final class EtcdJournal: Journal, Sendable {
     var last = after
     var hasMore = true
     while hasMore {
-      let (found, more) = try wait { [log, last] in
-        var found: [(UInt64, [UInt8])] = []
-        let hasMore = try await log.read(after: last) { found.append(($0, $1)) }
-        return (found, hasMore)
+      let (pageEntries, hasNextPage) = try wait { [log, last] in
+        var pageEntries: [(UInt64, [UInt8])] = []
+        let hasMore = try await log.read(after: last) { pageEntries.append(($0, $1)) }
+        return (pageEntries, hasMore)
       }
-      for (position, payload) in found { try body(position, payload) }
-      (last, hasMore) = (found.last?.0 ?? last, more)
+      for (position, payload) in pageEntries { try body(position, payload) }
+      (last, hasMore) = (pageEntries.last?.0 ?? last, hasNextPage)
     }
   }
 
@@ -66,14 +66,14 @@ package final class EtcdJournal: Journal, Sendable {
 
   /// The reason why etcd has no space for new jobs. `nil`: it has enough. This calls etcd every few seconds.
   package var shortage: JournalError? {
-    look.withLock { look in
-      if let at = look.at, .now - at < Self.lookEvery { return look.shortage }
-      look.at = .now
+    look.withLock { lastCheck in
+      if let checkedAt = lastCheck.at, .now - checkedAt < Self.lookEvery { return lastCheck.shortage }
+      lastCheck.at = .now
       // If etcd doesn't answer, the last result remains.
       if case .success(let shortage) = Result(catching: { try wait { [log] in try await log.shortage() } }) {
-        look.shortage = shortage
+        lastCheck.shortage = shortage
       }
-      return look.shortage
+      return lastCheck.shortage
     }
   }
 

@@ -89,9 +89,9 @@ package final class EtcdLease: Lease {
       else: [.range(store.key("leader"))]
     )
     // If an earlier answer was lost, this master already leads.
-    let own = answer.responses.first?.responseRange.kvs.first { $0.lease == id }
-    guard answer.succeeded || own != nil else { return false }
-    state.withLock { $0.term = own?.createRevision ?? answer.header.revision }
+    let ownPair = answer.responses.first?.responseRange.kvs.first { $0.lease == id }
+    guard answer.succeeded || ownPair != nil else { return false }
+    state.withLock { $0.term = ownPair?.createRevision ?? answer.header.revision }
     return true
   }
 
@@ -158,8 +158,8 @@ package final class EtcdLease: Lease {
   }
 
   package func masters() -> [MasterRecord] {
-    guard let found = try? wait({ [store] in try await store.masters() }) else { return [] }
-    return [found.leader].compactMap(\.self) + found.others
+    guard let storedMasters = try? wait({ [store] in try await store.masters() }) else { return [] }
+    return [storedMasters.leader].compactMap(\.self) + storedMasters.others
   }
 }
 
@@ -169,12 +169,12 @@ package func wait<R: Sendable>(_ body: @escaping @Sendable () async throws -> R)
   let result = Mutex<Result<R, any Error>?>(nil)
   let isDone = MonotonicSemaphore()
   Task.detached {
-    let done: Result<R, any Error>
-    do { done = .success(try await body()) } catch { done = .failure(error) }
-    result.withLock { $0 = done }
+    let outcome: Result<R, any Error>
+    do { outcome = .success(try await body()) } catch { outcome = .failure(error) }
+    result.withLock { $0 = outcome }
     isDone.signal()
   }
   isDone.wait()
-  guard let done = result.withLock({ $0 }) else { preconditionFailure("signalled without a result") }
-  return try done.get()
+  guard let outcome = result.withLock({ $0 }) else { preconditionFailure("signalled without a result") }
+  return try outcome.get()
 }

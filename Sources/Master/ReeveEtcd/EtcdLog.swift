@@ -76,10 +76,10 @@ package final class EtcdLog: Sendable {
     let bytes = snapshot.parts.reduce(0) { $0 + Int64($1.bytes) }
     // Old data is deleted before the snapshot is written.
     try wait { [self] in
-      let use = try await store.use()
-      if use.isNearlyFull, let known = try await snapshotPosition() {
-        try await trim(through: known, digest, under: lease)
-        try await dropDigests(through: known, use, under: lease)
+      let usage = try await store.use()
+      if usage.isNearlyFull, let storedPosition = try await snapshotPosition() {
+        try await trim(through: storedPosition, digest, under: lease)
+        try await dropDigests(through: storedPosition, usage, under: lease)
       }
       guard try await store.use().hasRoom(for: bytes) else {
         throw JournalError(
@@ -107,19 +107,19 @@ package final class EtcdLog: Sendable {
         [.put(store.key("snapshot"), Data(text.utf8)), .delete(store.key("snapshots/"), through: replaced)],
         under: lease
       )
-      let use = try await store.use()
+      let usage = try await store.use()
       // Masters that lack the trimmed entries start with the snapshot.
-      try await trim(through: use.isNearlyFull ? position : needless, digest, under: lease)
-      try await dropDigests(through: position, use, under: lease)
+      try await trim(through: usage.isNearlyFull ? position : needless, digest, under: lease)
+      try await dropDigests(through: position, usage, under: lease)
     }
   }
 
   /// Deletes old digests if etcd runs out of space. It also frees the space of everything that was deleted
   /// before.
-  private func dropDigests(through position: UInt64, _ use: EtcdUsage, under lease: EtcdLease) async throws {
-    let last = use.trim(from: try await firstPosition(in: "digests") ?? 1, through: position)
-    let gone = store.key("digests/\(Self.name(last + 1))")
-    let revision = try await write([.delete(store.key("digests/"), through: gone)], under: lease)
+  private func dropDigests(through position: UInt64, _ usage: EtcdUsage, under lease: EtcdLease) async throws {
+    let last = usage.trim(from: try await firstPosition(in: "digests") ?? 1, through: position)
+    let firstKeptKey = store.key("digests/\(Self.name(last + 1))")
+    let revision = try await write([.delete(store.key("digests/"), through: firstKeptKey)], under: lease)
     try await store.client.compact(before: revision, within: .seconds(30))
   }
 
@@ -150,8 +150,8 @@ package final class EtcdLog: Sendable {
         Etcdserverpb_RequestOp.put(store.key("digests/\(Self.name(last))/\(Self.name(i))"), piece)
       }
       while operations.count > 1 { try await write([operations.removeFirst()], under: lease) }
-      let rest = store.key("journal/\(Self.name(last + 1))")
-      try await write(operations + [.delete(store.key("journal/"), through: rest)], under: lease)
+      let firstKeptKey = store.key("journal/\(Self.name(last + 1))")
+      try await write(operations + [.delete(store.key("journal/"), through: firstKeptKey)], under: lease)
       (payloads, bytes) = ([], 0)
     }
   }
@@ -189,9 +189,9 @@ package final class EtcdLog: Sendable {
           else: [.range(store.key("leader")), .range(store.key("head"))]
         )
         if answer.succeeded { return answer.header.revision }
-        let found = answer.responses.map { $0.responseRange.kvs.first }
-        let isOwn = found.first.flatMap(\.self)?.createRevision == lease.isLeading.createRevision
-        if isOwn, let position, found.last.flatMap(\.self)?.value == Self.text(position) {
+        let storedPairs = answer.responses.map { $0.responseRange.kvs.first }
+        let isOwn = storedPairs.first.flatMap(\.self)?.createRevision == lease.isLeading.createRevision
+        if isOwn, let position, storedPairs.last.flatMap(\.self)?.value == Self.text(position) {
           return answer.header.revision
         }
         throw JournalError(.locked, "the leader lease expired, and another master is the leader")
@@ -215,8 +215,8 @@ package final class EtcdLog: Sendable {
   }
 
   private func firstPosition(in folder: String) async throws -> UInt64? {
-    let all = (store.key("\(folder)/"), store.key("\(folder)0"))
-    let answer = try await store.transact([.range(all.0, through: all.1, limit: 1, keysOnly: true)])
+    let keyRange = (store.key("\(folder)/"), store.key("\(folder)0"))
+    let answer = try await store.transact([.range(keyRange.0, through: keyRange.1, limit: 1, keysOnly: true)])
     return answer.responses.first?.responseRange.kvs.first.flatMap(Self.position)
   }
 
@@ -231,10 +231,10 @@ package final class EtcdLog: Sendable {
         [.range(next, through: store.key("digests0"), limit: Self.piecesRead)],
         within: Self.readPatience
       )
-      guard let found = answer.responses.first?.responseRange else { return }
-      pieces += found.kvs
-      hasMore = found.more
-      next = (found.kvs.last?.key ?? next) + [0]
+      guard let rangeResponse = answer.responses.first?.responseRange else { return }
+      pieces += rangeResponse.kvs
+      hasMore = rangeResponse.more
+      next = (rangeResponse.kvs.last?.key ?? next) + [0]
       let frames = Self.frames(pieces, hasMore: hasMore)
       // If a leader died while it wrote a digest, only a part of it exists. The next leader has written it
       // again.
@@ -242,8 +242,8 @@ package final class EtcdLog: Sendable {
         let digest = codec.withLock { $0.decode(frame.bytes, position: frame.position) }
         if let digest { try body(digest) }
       }
-      let taken = frames.last?.position
-      pieces.removeAll { piece in taken.map { Self.position(of: piece) ?? 0 <= $0 } ?? false }
+      let lastPosition = frames.last?.position
+      pieces.removeAll { piece in lastPosition.map { Self.position(of: piece) ?? 0 <= $0 } ?? false }
     }
   }
 
@@ -264,12 +264,12 @@ package final class EtcdLog: Sendable {
         [.range(store.key("head")), .range(next, through: end, limit: Self.piecesRead)],
         within: Self.readPatience
       )
-      let found = answer.responses.map(\.responseRange)
-      guard found.count == 2, let head = found[0].kvs.first.flatMap({ UInt64($0.text) }) else { return false }
+      let rangeResponses = answer.responses.map(\.responseRange)
+      guard rangeResponses.count == 2, let head = rangeResponses[0].kvs.first.flatMap({ UInt64($0.text) }) else { return false }
       try check(head, isNotBefore: position)
       guard head > position else { return false }
-      pieces += found[1].kvs
-      let hasMore = found[1].more
+      pieces += rangeResponses[1].kvs
+      let hasMore = rangeResponses[1].more
       let frames = Self.frames(pieces, hasMore: hasMore).prefix { $0.position <= head }
       if frames.isEmpty, hasMore, let last = pieces.last {
         // The payload is longer than one answer. Continue after the last key.
@@ -305,7 +305,7 @@ package final class EtcdLog: Sendable {
   /// - Returns: The position of the snapshot. `nil`: there is none.
   /// - Throws: `JournalError`, or the error of `body`.
   package func readSnapshot(
-    content known: UInt32,
+    content contentVersion: UInt32,
     _ body: ([UInt8]) throws -> Void
   ) async throws -> UInt64? {
     let answer = try await store.transact([.range(store.key("snapshot"))])
@@ -313,10 +313,10 @@ package final class EtcdLog: Sendable {
     guard words.count == 3, let position = UInt64(words[0]), let count = Int(words[1]),
       let content = UInt32(words[2])
     else { return nil }
-    guard content == known else {
+    guard content == contentVersion else {
       throw JournalError(
-        content > known ? .newerFormat : .olderFormat,
-        "the snapshot in etcd has version \(content), but this version of Reeve reads \(known)",
+        content > contentVersion ? .newerFormat : .olderFormat,
+        "the snapshot in etcd has version \(content), but this version of Reeve reads \(contentVersion)",
         hint: "start the version that wrote it"
       )
     }
@@ -326,8 +326,8 @@ package final class EtcdLog: Sendable {
         [.range(store.key("\(folder)/"), through: store.key("\(folder)0"))],
         within: .seconds(30)
       )
-      let found = answer.responses.first?.responseRange.kvs ?? []
-      let bytes = found.reduce(into: [UInt8]()) { $0 += $1.value }
+      let storedPairs = answer.responses.first?.responseRange.kvs ?? []
+      let bytes = storedPairs.reduce(into: [UInt8]()) { $0 += $1.value }
       guard let part = codec.withLock({ $0.decode(bytes, position: UInt64(number)) }) else {
         throw JournalError(
           .damaged,

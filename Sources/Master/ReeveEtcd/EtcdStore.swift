@@ -43,17 +43,17 @@ package struct EtcdStore: Sendable {
 
   func key(_ name: String) -> Data { Data((prefix + name).utf8) }
 
-  /// Runs `operations` in one transaction if all comparisons hold, and `others` if not. If it fails, the
+  /// Runs `operations` in one transaction if all comparisons hold, and `failureOperations` if not. If it fails, the
   /// changes may still have been made.
   /// - Throws: `JournalError`.
   func transact(
     if comparisons: [Etcdserverpb_Compare] = [],
     _ operations: [Etcdserverpb_RequestOp],
-    else others: [Etcdserverpb_RequestOp] = [],
+    else failureOperations: [Etcdserverpb_RequestOp] = [],
     within time: Duration = timeout
   ) async throws -> Etcdserverpb_TxnResponse {
     var request = Etcdserverpb_TxnRequest()
-    (request.compare, request.success, request.failure) = (comparisons, operations, others)
+    (request.compare, request.success, request.failure) = (comparisons, operations, failureOperations)
     return try await client.transact(request, within: time)
   }
 
@@ -73,8 +73,8 @@ package struct EtcdStore: Sendable {
       else: [.range(key("cluster"))]
     )
     if answer.succeeded { return proposed }
-    let found = try read(answer.responses.first?.responseRange.kvs.first?.text ?? "")
-    guard found.token == token else {
+    let storedID = try read(answer.responses.first?.responseRange.kvs.first?.text ?? "")
+    guard storedID.token == token else {
       throw JournalError(
         .otherCluster,
         "this master's token differs from the token of the cluster in this store",
@@ -82,7 +82,7 @@ package struct EtcdStore: Sendable {
           + "store's address"
       )
     }
-    return found.cluster
+    return storedID.cluster
   }
 
   /// Reads the ID of the cluster.
@@ -144,13 +144,13 @@ package struct EtcdStore: Sendable {
     let answer = try await transact([
       .range(key("leader")), .range(key("masters/"), through: key("masters0")), .range(key("successor")),
     ])
-    let found = answer.responses.map(\.responseRange.kvs)
-    guard found.count == 3 else { return EtcdMasters(leader: nil, others: [], successor: "") }
-    let leader = found[0].first.flatMap { MasterRecord([UInt8]($0.value)) }
-    let others = found[1].compactMap { MasterRecord([UInt8]($0.value)) }.filter {
+    let storedPairs = answer.responses.map(\.responseRange.kvs)
+    guard storedPairs.count == 3 else { return EtcdMasters(leader: nil, others: [], successor: "") }
+    let leader = storedPairs[0].first.flatMap { MasterRecord([UInt8]($0.value)) }
+    let standbys = storedPairs[1].compactMap { MasterRecord([UInt8]($0.value)) }.filter {
       $0.address != leader?.address
     }
-    return EtcdMasters(leader: leader, others: others, successor: found[2].first?.text ?? "")
+    return EtcdMasters(leader: leader, others: standbys, successor: storedPairs[2].first?.text ?? "")
   }
 }
 

@@ -40,19 +40,19 @@ package struct EtcdURL: Sendable {
       maxSplits: 1,
       omittingEmptySubsequences: false
     )
-    var rest = parts[0]
-    if let at = rest.lastIndex(of: "@") {
-      let words = rest[..<at].split(separator: ":", maxSplits: 1).map(String.init)
+    var unparsed = parts[0]
+    if let atSignIndex = unparsed.lastIndex(of: "@") {
+      let words = unparsed[..<atSignIndex].split(separator: ":", maxSplits: 1).map(String.init)
       guard words.count == 2 else { throw Self.refusal("expected USER:PASSWORD before the @") }
       user = EtcdUser(name: words[0], password: words[1])
-      rest = rest[rest.index(after: at)...]
+      unparsed = unparsed[unparsed.index(after: atSignIndex)...]
     }
-    if let slash = rest.firstIndex(of: "/") {
-      let name = rest[rest.index(after: slash)...].split(separator: "/").joined(separator: "/")
+    if let slash = unparsed.firstIndex(of: "/") {
+      let name = unparsed[unparsed.index(after: slash)...].split(separator: "/").joined(separator: "/")
       if !name.isEmpty { prefix = "/\(name)/" }
-      rest = rest[..<slash]
+      unparsed = unparsed[..<slash]
     }
-    for endpoint in rest.split(separator: ",") { endpoints.append(try Address(parsing: String(endpoint))) }
+    for endpoint in unparsed.split(separator: ",") { endpoints.append(try Address(parsing: String(endpoint))) }
     guard !endpoints.isEmpty else { throw Self.refusal("HOST:PORT is missing") }
     if parts.count > 1 { try take(options: parts[1]) }
   }

@@ -20,9 +20,9 @@ package struct EtcdUsage: Equatable, Sendable {
   /// Whether the remaining space must be kept for entries that can't be refused, such as results.
   package var isNearlyFull: Bool { bytes > quota / 10 * 9 || fileBytes > quota / 50 * 49 }
 
-  /// Whether the database can grow by `more` bytes and still has space for results. Above its quota, etcd
+  /// Whether the database can grow by `extraBytes` bytes and still has space for results. Above its quota, etcd
   /// rejects all writes.
-  package func hasRoom(for more: Int64) -> Bool { bytes + more <= quota / 20 * 19 }
+  package func hasRoom(for extraBytes: Int64) -> Bool { bytes + extraBytes <= quota / 20 * 19 }
 
   /// Selects the digests to delete. They are kept as long as there is enough space.
   /// - Parameters:

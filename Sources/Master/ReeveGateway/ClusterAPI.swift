@@ -7,7 +7,7 @@ package protocol ClusterAPI: Sendable {
   func answer(_ query: Query) async -> Answer
 
   /// - Returns: copies of the matching jobs, up to the requested number.
-  func copies(_ wanted: JobCopy.Wanted) async -> [JobCopy]
+  func copies(_ selection: JobCopy.Wanted) async -> [JobCopy]
 
   /// - Returns: the progress of those jobs that exist, in the given order.
   func jobs(_ numbers: [JobNumber]) async -> [JobProgress]
@@ -22,7 +22,7 @@ package protocol ClusterAPI: Sendable {
 
   /// - Returns: the number of affected tasks, or another count that depends on the command.
   /// - Throws: the reason if the command is rejected. Nothing has changed then.
-  func order(_ order: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int
+  func order(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String) async throws(Refusal) -> Int
 
   /// Reports a job's progress now and after each change.
   ///

@@ -21,10 +21,10 @@ struct ClusterMetrics: Sendable {
 
   private static func write(_ overview: ClusterOverview, to text: inout MetricsText) {
     text.add(.tasks, by: "phase", TaskState.allCases.map { ($0.phase, Double(overview.tasks[$0])) })
-    let open = Double(overview.openJobs)
-    text.add(.jobs, by: "state", [("open", open), ("ended", Double(overview.jobs) - open)])
-    let up = Double(overview.nodesUp)
-    text.add(.nodes, by: "state", [("up", up), ("out", Double(overview.nodes) - up)])
+    let openJobs = Double(overview.openJobs)
+    text.add(.jobs, by: "state", [("open", openJobs), ("ended", Double(overview.jobs) - openJobs)])
+    let nodesUp = Double(overview.nodesUp)
+    text.add(.nodes, by: "state", [("up", nodesUp), ("out", Double(overview.nodes) - nodesUp)])
     let connected = Double(overview.racksConnected)
     text.add(.racks, by: "state", [("connected", connected), ("away", Double(overview.racks) - connected)])
     let (total, free) = (overview.total, overview.free)

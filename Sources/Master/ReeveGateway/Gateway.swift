@@ -56,7 +56,7 @@ package struct Gateway: Sendable {
     at address: Address,
     listening: @escaping @Sendable (Address) -> Void
   ) async throws {
-    let plain = HTTPServerBuilder.http1(
+    let httpServer = HTTPServerBuilder.http1(
       configuration: HTTP1Channel.Configuration(
         additionalChannelHandlers: [WebConnections.Registrar(connections)],
         idleTimeout: Self.idleTime
@@ -64,7 +64,7 @@ package struct Gateway: Sendable {
     )
     let application = Application(
       router: router(),
-      server: try settings.tls.map { try .tls(plain, tlsConfiguration: $0) } ?? plain,
+      server: try settings.tls.map { try .tls(httpServer, tlsConfiguration: $0) } ?? httpServer,
       configuration: ApplicationConfiguration(
         address: .hostname(address.host, port: address.port),
         availableConnectionsDelegate: MaximumAvailableConnections(WebConnections.countMax)

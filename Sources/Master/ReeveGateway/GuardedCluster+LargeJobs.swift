@@ -12,9 +12,9 @@ extension GuardedCluster {
   package func admitLargeJob() async -> AsyncSemaphore.Pass? {
     guard caller.access != .operator else { return nil }
     let semaphore = Self.largeJobs.withLock { byUser in
-      let own = byUser[caller.user] ?? AsyncSemaphore(Self.largeJobsMax)
-      byUser[caller.user] = own
-      return own
+      let userSemaphore = byUser[caller.user] ?? AsyncSemaphore(Self.largeJobsMax)
+      byUser[caller.user] = userSemaphore
+      return userSemaphore
     }
     return await semaphore.pass()
   }

@@ -10,8 +10,8 @@ extension GuardedCluster {
   /// filter for each name isn't counted, so that one filter can apply to many jobs or tasks.
   static func bounded(_ selectors: [TaskSelector]) throws(Refusal) -> [TaskSelector] {
     guard selectors.count > 1 else { return selectors }
-    var seen = Set<TaskSelector>(minimumCapacity: selectors.count)
-    let distinct = selectors.filter { seen.insert($0).inserted }
+    var seenSelectors = Set<TaskSelector>(minimumCapacity: selectors.count)
+    let distinct = selectors.filter { seenSelectors.insert($0).inserted }
     var searched: Set<TaskSelector> = []
     let searches = distinct.count { selector in
       if selector.job.isEmpty { return true }

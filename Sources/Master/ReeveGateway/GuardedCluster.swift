@@ -31,7 +31,7 @@ package struct GuardedCluster: Sendable {
   }
 
   /// Copies of jobs, for their names, states and dependencies. Only `TextSearch` may read their commands.
-  package func copies(_ wanted: JobCopy.Wanted) async -> [JobCopy] { await cluster.copies(wanted) }
+  package func copies(_ selection: JobCopy.Wanted) async -> [JobCopy] { await cluster.copies(selection) }
 
   package func jobs(_ numbers: [JobNumber]) async -> [JobProgress] { await cluster.jobs(numbers) }
   func masters() async -> [MasterView] { await cluster.masters() }

@@ -29,11 +29,11 @@ struct Login: Sendable {
     }
     router.post("login") { request, context in
       let body = try await readBody(of: request, upTo: Self.bodyMax, within: Self.bodyTime)
-      guard let given = try? JSONDecoder().decode(LoginBody.self, from: Data(body)) else {
+      guard let loginBody = try? JSONDecoder().decode(LoginBody.self, from: Data(body)) else {
         throw Refusal(.invalid, field: "token", "the request has no token", hint: "send {\"token\": \"…\"}")
       }
       let user: UserToken
-      do throws(Refusal) { user = try authenticator.verifier.verify(given.token) } catch {
+      do throws(Refusal) { user = try authenticator.verifier.verify(loginBody.token) } catch {
         gate.recordRejection(of: request.uri.path, from: context.peer)
         throw APIFailure.loginRequired(error)
       }

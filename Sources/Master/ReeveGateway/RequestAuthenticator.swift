@@ -53,8 +53,8 @@ struct RequestAuthenticator: Sendable {
   /// - Throws: `denied` with the reason and the next step.
   func user(of headers: HTTPFields, key: String?) throws(Refusal) -> UserToken {
     if let header = Self.bearer(in: headers) { return try verifier.verify(header: header) }
-    let own = secrets(in: headers).first { sessions.isPageKey(key ?? "", ofSession: $0) }
-    if let user = own.flatMap({ sessions.user(ofSession: $0) }) { return user }
+    let sessionSecret = secrets(in: headers).first { sessions.isPageKey(key ?? "", ofSession: $0) }
+    if let user = sessionSecret.flatMap({ sessions.user(ofSession: $0) }) { return user }
     throw Refusal(
       .denied,
       "you aren't logged in",

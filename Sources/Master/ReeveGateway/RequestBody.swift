@@ -5,12 +5,12 @@ import ReeveOutput
 
 /// Reads the body of a request.
 /// - Throws: if it is too long, incomplete or too slow.
-func readBody(of request: Request, upTo most: Int, within time: Duration) async throws -> [UInt8] {
+func readBody(of request: Request, upTo bytesMax: Int, within time: Duration) async throws -> [UInt8] {
   try await withThrowingTaskGroup(of: [UInt8]?.self) { group in
     group.addTask {
       var request = request
-      do { return Array(buffer: try await request.collectBody(upTo: most)) } catch is NIOTooManyBytesError {
-        throw Refusal(.tooLarge, "the request is larger than \(Amounts.size(Int64(most)))")
+      do { return Array(buffer: try await request.collectBody(upTo: bytesMax)) } catch is NIOTooManyBytesError {
+        throw Refusal(.tooLarge, "the request is larger than \(Amounts.size(Int64(bytesMax)))")
       } catch { return nil }
     }
     group.addTask {

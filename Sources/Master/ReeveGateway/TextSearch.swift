@@ -43,7 +43,7 @@ package struct TextSearch: Sendable {
       let isWanted = hasLabel || selector.label.map { template.labels.contains($0) } ?? true
       return (command: command, isFound: readsCommands && isIn(command), isWanted: isWanted)
     }
-    var found: [TaskNumber] = []
+    var matchingTasks: [TaskNumber] = []
     // These buffers are reused for all tasks. A job can have a million of them.
     var (id, command) = (Array("\(spec.id)/".utf8), [UInt8]())
     let stem = id.count
@@ -72,20 +72,20 @@ package struct TextSearch: Sendable {
           id.append(digitsOf: array.index(index - indices.lowerBound))
           guard isIn(id) else { continue }
         }
-        found.append(TaskNumber(number))
-        if found.count == limit { return found }
+        matchingTasks.append(TaskNumber(number))
+        if matchingTasks.count == limit { return matchingTasks }
       }
     }
-    return found
+    return matchingTasks
   }
 
   /// Searches an entry's command line, which consists of the template's command and the entry's arguments.
   private func isIn(_ entry: Int, of spec: JobSpec, after first: [UInt8], _ line: inout [UInt8]) -> Bool {
-    let own = spec.arguments.range(entry)
-    guard !own.isEmpty else { return false }
+    let argumentRange = spec.arguments.range(entry)
+    guard !argumentRange.isEmpty else { return false }
     line.removeAll(keepingCapacity: true)
     line += first
-    for word in own {
+    for word in argumentRange {
       line.append(UInt8(ascii: " "))
       line += spec.arguments.strings.bytes[spec.arguments.strings.range(word)]
     }
@@ -108,8 +108,8 @@ package struct TextSearch: Sendable {
 
 extension [UInt8] {
   fileprivate mutating func append(digitsOf number: UInt32) {
-    var (rest, unit) = (number, 1 as UInt32)
-    while rest >= 10 { (rest, unit) = (rest / 10, unit * 10) }
+    var (remainder, unit) = (number, 1 as UInt32)
+    while remainder >= 10 { (remainder, unit) = (remainder / 10, unit * 10) }
     while unit > 0 {
       append(UInt8(0x30 + number / unit % 10))
       unit /= 10

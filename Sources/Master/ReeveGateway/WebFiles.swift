@@ -4,10 +4,10 @@ import CWeb
 enum WebFiles {
   /// Files by name, such as `index.html`.
   static let all: [String: [UInt8]] = {
-    var all: [String: [UInt8]] = [:]
-    while let file = reeve_web_file(all.count)?.pointee {
-      all[String(cString: file.name)] = Array(UnsafeBufferPointer(start: file.bytes, count: file.size))
+    var contentByName: [String: [UInt8]] = [:]
+    while let file = reeve_web_file(contentByName.count)?.pointee {
+      contentByName[String(cString: file.name)] = Array(UnsafeBufferPointer(start: file.bytes, count: file.size))
     }
-    return all
+    return contentByName
   }()
 }

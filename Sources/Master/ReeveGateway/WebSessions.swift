@@ -91,15 +91,15 @@ package final class WebSessions: Sendable {
   private static func insert(
     _ grant: Grant,
     for key: String,
-    into all: inout [String: Grant],
+    into allGrants: inout [String: Grant],
     at now: WallTime
   ) {
-    all = all.filter { now.wholeSeconds < $0.value.end }
-    let own = all.filter { $0.value.token.caller.user == grant.token.caller.user }
-    if own.count >= perUserMax, let first = own.min(by: { $0.value.end < $1.value.end }) {
-      all[first.key] = nil
+    allGrants = allGrants.filter { now.wholeSeconds < $0.value.end }
+    let userGrants = allGrants.filter { $0.value.token.caller.user == grant.token.caller.user }
+    if userGrants.count >= perUserMax, let first = userGrants.min(by: { $0.value.end < $1.value.end }) {
+      allGrants[first.key] = nil
     }
-    all[key] = grant
+    allGrants[key] = grant
   }
 
   private static func newSecret() -> String { (0..<24).map { _ in UInt8.random(in: 0 ... .max) }.hexadecimal }

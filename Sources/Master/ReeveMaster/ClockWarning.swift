@@ -8,12 +8,12 @@ package import ReeveRuntime
 /// same.
 /// - Returns: `nil` if the difference is at most a minute. Synchronised clocks never differ by more.
 package func clockWarning(_ clock: BootClock) -> String? {
-  let lead = clock.lead
-  guard lead > .seconds(60) else { return nil }
+  let clockLead = clock.lead
+  guard clockLead > .seconds(60) else { return nil }
   let recorded = clock.now().wall.microseconds
   return "the journal was last written at \(text(recorded)), but this machine's clock shows "
-    + "\(text(recorded - lead.microseconds)); events get the later time for the next "
-    + "\(Int(lead.seconds.rounded(.up))) s, unless you correct the clock"
+    + "\(text(recorded - clockLead.microseconds)); events get the later time for the next "
+    + "\(Int(clockLead.seconds.rounded(.up))) s, unless you correct the clock"
 }
 
 private func text(_ microseconds: Int64) -> String {

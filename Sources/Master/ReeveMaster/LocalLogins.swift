@@ -17,8 +17,8 @@ struct LocalLogins: Sendable {
   func serve(log: Logger) {
     let isService = LoginSocket.isOfService
     // Other users must pass through the directory. They can neither list it nor read its files.
-    var found = stat()
-    if access != nil, !isService, stat(data, &found) == 0 { chmod(data, found.st_mode & 0o7777 | 0o011) }
+    var fileStatus = stat()
+    if access != nil, !isService, stat(data, &fileStatus) == 0 { chmod(data, fileStatus.st_mode & 0o7777 | 0o011) }
     LoginSocket.serve(
       at: "\(isService ? LoginSocket.serviceDirectory : data)/\(LoginSocket.name)",
       isPublic: true,

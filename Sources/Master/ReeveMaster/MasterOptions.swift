@@ -62,13 +62,13 @@ package struct MasterOptions: Sendable {
     self.storage = storage
   }
 
-  /// The addresses to try for HTTP, in order of preference. `own` is the address for gRPC.
-  func httpAddresses(beside own: Address) -> [Address] {
+  /// The addresses to try for HTTP, in order of preference. `ownAddress` is the address for gRPC.
+  func httpAddresses(beside ownAddress: Address) -> [Address] {
     if let http { return [http] }
     // The next ports may belong to other masters on this machine, so this one is ten higher.
-    let near = own.port + 10
-    let host = web.usesHTTPS || own.isLoopback ? own.host : "127.0.0.1"
-    return [Address(host: host, port: near < 65_536 ? near : 0), Address(host: host, port: 0)]
+    let preferredPort = ownAddress.port + 10
+    let host = web.usesHTTPS || ownAddress.isLoopback ? ownAddress.host : "127.0.0.1"
+    return [Address(host: host, port: preferredPort < 65_536 ? preferredPort : 0), Address(host: host, port: 0)]
   }
 }
 

@@ -13,17 +13,17 @@ extension MasterRuntime {
   /// Deletes output, files and data of ended jobs.
   /// - Throws: `Refusal` if there was nothing to delete, or a node can't be reached.
   @concurrent func deleteFiles(of jobs: [JobID]) async throws(Refusal) {
-    let known = await nodeAddresses()
+    let addressesByNode = await nodeAddresses()
     // Virtual nodes share an address.
-    let addresses = Dictionary(known.filter { !$1.isEmpty }.map { ($1, $0) }, uniquingKeysWith: min)
-    var found: Set<JobID> = []
+    let addresses = Dictionary(addressesByNode.filter { !$1.isEmpty }.map { ($1, $0) }, uniquingKeysWith: min)
+    var jobsWithFiles: Set<JobID> = []
     // A new master doesn't know the address of a node before its rack has reported.
-    var silent = Set(known.filter { $1.isEmpty }.keys)
+    var silent = Set(addressesByNode.filter { $1.isEmpty }.keys)
     await withTaskGroup(of: (String, JobID, Bool?).self) { group in
       var running = 0
       func take(_ answer: (node: String, job: JobID, found: Bool?)?) {
         guard let answer else { return }
-        if answer.found == true { found.insert(answer.job) }
+        if answer.found == true { jobsWithFiles.insert(answer.job) }
         if answer.found == nil { silent.insert(answer.node) }
       }
       for job in jobs {
@@ -35,7 +35,7 @@ extension MasterRuntime {
       for await answer in group { take(answer) }
     }
     // The nodes come first, because they may still be copying.
-    found.formUnion(try await deleteStoredFiles(of: jobs))
+    jobsWithFiles.formUnion(try await deleteStoredFiles(of: jobs))
     guard silent.isEmpty else {
       throw Refusal(
         .unavailable,
@@ -43,11 +43,11 @@ extension MasterRuntime {
         hint: "run the command again when the nodes are back"
       )
     }
-    guard let missing = jobs.first(where: { !found.contains($0) }) else { return }
-    let places = "on any node that is up\(storage == nil ? "" : " or in the object storage")"
+    guard let missingJob = jobs.first(where: { !jobsWithFiles.contains($0) }) else { return }
+    let searchedText = "on any node that is up\(storage == nil ? "" : " or in the object storage")"
     throw Refusal(
       .notFound,
-      "no files of job \"\(missing)\" found \(places)",
+      "no files of job \"\(missingJob)\" found \(searchedText)",
       hint: "if `reeve nodes` shows a lost node, run the command again when it is back"
     )
   }
@@ -55,9 +55,9 @@ extension MasterRuntime {
   /// - Returns: The jobs that had files in the object storage.
   @concurrent private func deleteStoredFiles(of jobs: [JobID]) async throws(Refusal) -> [JobID] {
     guard let storage else { return [] }
-    var found: [JobID] = []
+    var jobsWithFiles: [JobID] = []
     do {
-      for job in jobs where try await storage.delete(job) { found.append(job) }
+      for job in jobs where try await storage.delete(job) { jobsWithFiles.append(job) }
     } catch {
       throw Refusal(
         .unavailable,
@@ -65,7 +65,7 @@ extension MasterRuntime {
         hint: "run the command again when the storage works"
       )
     }
-    return found
+    return jobsWithFiles
   }
 
   /// - Returns: Whether the node had files of the job. `nil`: it can't be reached.

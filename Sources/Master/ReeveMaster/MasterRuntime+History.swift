@@ -45,9 +45,9 @@ extension MasterRuntime {
   private func completeDetails(of view: inout TaskView) throws {
     view.nameAttempt()
     if let dependency = view.details?.failedDependency.take() {
-      var ended = [TaskView(dependency, of: view.job)]
-      try history.fill(&ended)
-      view.details?.end = TaskEnd.Detail(message: "not run: \(ended[0].name) \(ended[0].outcome)")
+      var dependencyViews = [TaskView(dependency, of: view.job)]
+      try history.fill(&dependencyViews)
+      view.details?.end = TaskEnd.Detail(message: "not run: \(dependencyViews[0].name) \(dependencyViews[0].outcome)")
     }
     if let hint = view.shellHint, let message = view.details?.end?.message {
       view.details?.end?.message = "\(message) \(hint)"

@@ -26,24 +26,24 @@ extension MasterRuntime {
     let attempts = Dictionary(grouping: running, by: { views[$0].node }).mapValues {
       $0.map { views[$0].attempt }
     }
-    let found = await withTaskGroup(of: [AttemptUse].self) { group in
+    let usageByAttempt = await withTaskGroup(of: [AttemptUse].self) { group in
       for (node, attempts) in attempts {
         guard let address = addresses[node] else { continue }
         group.addTask { await self.readUse(of: attempts, at: address) }
       }
-      return await group.reduce(into: [AttemptID: AttemptUse]()) { uses, some in
-        for use in some { uses[use.attempt] = use }
+      return await group.reduce(into: [AttemptID: AttemptUse]()) { usages, nodeUsages in
+        for usage in nodeUsages { usages[usage.attempt] = usage }
       }
     }
     for i in running {
-      guard let use = found[views[i].attempt] else { continue }
-      views[i].usage = use.total
+      guard let usage = usageByAttempt[views[i].attempt] else { continue }
+      views[i].usage = usage.total
       if let last = views[i].details?.attempts.indices.last {
-        views[i].details?.attempts[last].image = use.image
+        views[i].details?.attempts[last].image = usage.image
       }
       // A node reports the image before it has measured anything.
-      if use.image == nil || use.live != LiveUse() { views[i].details?.live = use.live }
-      if let resources = use.resources { views[i].resources = resources }
+      if usage.image == nil || usage.live != LiveUse() { views[i].details?.live = usage.live }
+      if let resources = usage.resources { views[i].resources = resources }
     }
     return .tasks(views, next: next)
   }
@@ -67,11 +67,11 @@ extension MasterRuntime {
   /// Waits for the node's address. After the start of a master, nodes take a second or two to register.
   private func awaitAddress(ofNode name: String) async -> String {
     let end = ContinuousClock.now + .seconds(5)
-    var found = await address(ofNode: name)
-    while found.isEmpty, .now < end, (try? await Task.sleep(for: .milliseconds(50))) != nil {
-      found = await address(ofNode: name)
+    var nodeAddress = await address(ofNode: name)
+    while nodeAddress.isEmpty, .now < end, (try? await Task.sleep(for: .milliseconds(50))) != nil {
+      nodeAddress = await address(ofNode: name)
     }
-    return found
+    return nodeAddress
   }
 
   /// Reads the usage of attempts from a node. Empty: the node can't be reached.

@@ -104,7 +104,7 @@ final class MasterRuntime: Sendable {
     /// Records the result here, because the client may disconnect before it reads the reply.
     func finish(_ result: Result<Submission, Refusal>) {
       switch result {
-      case .success(let done): permit.record("submit", object: done.id.text)
+      case .success(let submission): permit.record("submit", object: submission.id.text)
       case .failure(let refusal): permit.record("submit", object: id.text, refusal: refusal)
       }
       reply.give(result)
@@ -140,7 +140,7 @@ final class MasterRuntime: Sendable {
     _ compactor: Compactor,
     _ settings: MasterCore.Settings,
     under lease: any Lease,
-    after given: Term
+    after knownTerm: Term
   ) throws -> JournalWriter {
     var core = MasterCore(settings: settings, restoring: files.takeState())
     clock.goOn(after: files.restored.wall)
@@ -153,7 +153,7 @@ final class MasterRuntime: Sendable {
       log.warning("clock behind journal", metadata: ["reason": "\(warning)"])
     }
     activeCredentials.replace(with: Set(core.state.credentials.records.keys))
-    let term = try files.nextTerm(after: core.state.term, given)
+    let term = try files.nextTerm(after: core.state.term, knownTerm)
     let writer = JournalWriter(
       under: lease,
       clock: clock,
@@ -219,16 +219,16 @@ final class MasterRuntime: Sendable {
   func handle(_ request: FrameworkRequest, serial: UInt64, on session: SessionNumber) throws(Refusal)
     -> MasterEvent
   {
-    var (request, promised) = (request, 0)
+    var (request, promisedBytes) = (request, 0)
     if case .accept(let offers, let spec, _) = request {
       let bytes = spec.wireBytesMax
       if let refusal = Self.refusal(ofBytes: bytes) { throw refusal }
       let hasRoom = room.promise(bytes)
-      promised = hasRoom ? bytes : 0
+      promisedBytes = hasRoom ? bytes : 0
       request = .accept(offers, spec, hasRoom: hasRoom)
     }
     let number = nextRequest()
-    said.insert(PendingRequest(session: session, serial: serial, room: promised), for: number)
+    said.insert(PendingRequest(session: session, serial: serial, room: promisedBytes), for: number)
     return .frameworkSaid(session, number, request)
   }
 
@@ -324,13 +324,13 @@ final class MasterRuntime: Sendable {
     case .located(let request, let location): locations.remove(request)?.give(location)
     case .provider(let call): callProvider(call)
     case .saveFiles(let request): saveFiles(request)
-    case .holdersFound(let request, let found): holders.remove(request)?.give(found)
+    case .holdersFound(let request, let checkpointHolders): holders.remove(request)?.give(checkpointHolders)
     case .submitted(let request, let result): answer(request, result)
     case .obeyed(let request, let result): commands.remove(request)?.give(result)
     case .forgotten(let request, let result): forgets.remove(request)?.give(result)
     case .accessAnswered(let request, let result): accessRequests.remove(request)?.give(result)
     case .answered(let request, let answer): answers.remove(request)?.give(answer)
-    case .copied(let request, let found): copies.remove(request)?.give(found)
+    case .copied(let request, let jobCopies): copies.remove(request)?.give(jobCopies)
     case .progress(let request, let progress): watches[request]?.post(.progress(progress))
     case .welcomed(let session, let welcome):
       subscribers.remove(session)?.record(nil)

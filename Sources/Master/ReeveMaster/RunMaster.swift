@@ -38,8 +38,8 @@ private struct MasterEnding {
   let news: AsyncStream<Never>
 
   init() {
-    let (news, end) = AsyncStream.makeStream(of: Never.self)
-    self.news = news
+    let (endSignal, end) = AsyncStream.makeStream(of: Never.self)
+    self.news = endSignal
     Task { [isNear] in
       await waitForTermination()
       isNear.value = true
@@ -125,18 +125,18 @@ private struct MasterEnding {
     let port = try await start(listener, in: &group)
     group.addTask { for await _ in ending.news {} }
     group.addTask { await entrances.history.run(runtime) }
-    let own = Address(host: address.host, port: port)
+    let ownAddress = Address(host: address.host, port: port)
     let http = try await entrances.gateway.open(
-      at: (succession.proxies.map { [$0.http] } ?? []) + options.httpAddresses(beside: own),
+      at: (succession.proxies.map { [$0.http] } ?? []) + options.httpAddresses(beside: ownAddress),
       in: &group,
       log
     )
     // If HTTP listens on all interfaces, others can reach it at the host name of `own`.
-    let page = http.isAnywhere ? Address(host: own.host, port: http.port) : http
-    keeper.listens(at: own, http: page)
-    cluster.masterGroup.listens(at: "\(own)", http: "\(page)")
-    runtime.entrance.value = (own, cluster.masterGroup)
-    log.info("listening", metadata: ["address": "\(own)", "http": "\(http)"])
+    let page = http.isAnywhere ? Address(host: ownAddress.host, port: http.port) : http
+    keeper.listens(at: ownAddress, http: page)
+    cluster.masterGroup.listens(at: "\(ownAddress)", http: "\(page)")
+    runtime.entrance.value = (ownAddress, cluster.masterGroup)
+    log.info("listening", metadata: ["address": "\(ownAddress)", "http": "\(http)"])
     defer { group.cancelAll() }
     try await group.next()
     entrances.health.stop()

@@ -45,8 +45,8 @@ extension AgentMembership {
     guard !missingLimits.isEmpty, !attributes.contains(where: { $0.name == "unlimited" }) else {
       return attributes
     }
-    let lack = TaskTemplate.Variable(name: "unlimited", value: missingLimits.joined(separator: "-"))
-    return (attributes + [lack]).sorted { $0.name < $1.name }
+    let unlimitedAttribute = TaskTemplate.Variable(name: "unlimited", value: missingLimits.joined(separator: "-"))
+    return (attributes + [unlimitedAttribute]).sorted { $0.name < $1.name }
   }
 }
 

@@ -52,9 +52,9 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
         )
         exit(1)
       }
-    case .state(let session, let statement): racks[session]?.post(.statement(statement))
+    case .state(let session, let registration): racks[session]?.post(.statement(registration))
     case .report(let session, let report):
-      if let use = report.use { measure(use) }
+      if let usage = report.use { measure(usage) }
       racks[session]?.post(.report(report))
     case .spawn(let spawns):
       launches.increment(by: spawns.count)
@@ -80,11 +80,11 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     }
   }
 
-  private func measure(_ use: NodeUse) {
-    self.use.cpus.set(Double(use.cpuMillis) / 1_000)
-    self.use.memory.set(use.memory)
-    self.use.disk.set(use.diskFree)
-    self.use.load.set(Double(use.load) / 1_000)
+  private func measure(_ usage: NodeUse) {
+    self.use.cpus.set(Double(usage.cpuMillis) / 1_000)
+    self.use.memory.set(usage.memory)
+    self.use.disk.set(usage.diskFree)
+    self.use.load.set(Double(usage.load) / 1_000)
   }
 }
 

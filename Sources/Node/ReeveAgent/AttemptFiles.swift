@@ -18,24 +18,24 @@ final class AttemptFiles: Sendable {
   init(directory: String, keeping attempts: Set<AttemptID>) throws {
     self.directory = directory
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
-    var known: Set<AttemptID> = []
+    var knownAttempts: Set<AttemptID> = []
     for name in try FileManager.default.contentsOfDirectory(atPath: directory) {
       if let attempt = UInt64(name).map({ AttemptID($0) }), attempts.contains(attempt) {
-        known.insert(attempt)
+        knownAttempts.insert(attempt)
       } else {
         try? FileManager.default.removeItem(atPath: "\(directory)/\(name)")
       }
     }
-    self.known = Mutex(known)
+    self.known = Mutex(knownAttempts)
   }
 
   private func path(_ attempt: AttemptID) -> String { "\(directory)/\(attempt.rawValue)" }
 
   /// Replaces the file atomically. Concurrent readers get the old content.
   func write(_ bytes: Data, of attempt: AttemptID) throws {
-    let (path, new) = (path(attempt), "\(path(attempt)).new")
-    try bytes.write(to: URL(filePath: new))
-    guard rename(new, path) == 0 else {
+    let (path, newPath) = (path(attempt), "\(path(attempt)).new")
+    try bytes.write(to: URL(filePath: newPath))
+    guard rename(newPath, path) == 0 else {
       throw DataError(.system, "can't write \(path): \(String(cString: strerror(errno)))")
     }
     known.withLock { _ = $0.insert(attempt) }
@@ -48,7 +48,7 @@ final class AttemptFiles: Sendable {
   }
 
   func remove(_ attempts: [AttemptID]) {
-    let gone = known.withLock { known in attempts.filter { known.remove($0) != nil } }
-    for attempt in gone { unlink(path(attempt)) }
+    let removedAttempts = known.withLock { knownAttempts in attempts.filter { knownAttempts.remove($0) != nil } }
+    for attempt in removedAttempts { unlink(path(attempt)) }
   }
 }

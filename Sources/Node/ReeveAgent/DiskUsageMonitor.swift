@@ -39,14 +39,14 @@ struct DiskUsageMonitor: Sendable {
       // No task is stopped for space that old files can free.
       if processes.disk.sample()?.isLow == true { cleaner.removeOldFiles() }
       let (start, isLow) = (clock.now, processes.disk.sample()?.isLow ?? false)
-      var uses: [AttemptID: DiskUse] = [:]
+      var usages: [AttemptID: DiskUse] = [:]
       if attemptsDue <= start || isLow && !wasLow {
-        uses = processes.disk.measure(processes.started.filter { isLow || $0.value.resources.disk > 0 })
+        usages = processes.disk.measure(processes.started.filter { isLow || $0.value.resources.disk > 0 })
         attemptsDue = clock.now + (clock.now - start) * Self.rest
       }
       wasLow = isLow
       if var sample = processes.disk.sample() {
-        sample.uses = uses
+        sample.uses = usages
         // Without all attempts, the largest consumer is unknown.
         if isLow || !sample.isLow { post(.diskMeasured(sample)) }
         processes.disk.noteLargestConsumer(in: sample)

@@ -54,14 +54,14 @@ final class FencingRecord: Sendable {
   /// Binds the node to the first cluster that it meets.
   func belong(to cluster: ClusterID) throws {
     try state.withLock { state in
-      guard let known = state.cluster else {
+      guard let storedCluster = state.cluster else {
         return try write(FencingRecordState(cluster: cluster, obeyed: state.obeyed), to: &state)
       }
-      guard known == cluster else {
+      guard storedCluster == cluster else {
         throw Refusal(
           .conflict,
           field: "master",
-          "the master belongs to cluster \(cluster), not to \(known)",
+          "the master belongs to cluster \(cluster), not to \(storedCluster)",
           hint: "use another --data directory, or the node's own master"
         )
       }
@@ -74,13 +74,13 @@ final class FencingRecord: Sendable {
     }
   }
 
-  private func write(_ new: FencingRecordState, to state: inout FencingRecordState) throws {
+  private func write(_ newState: FencingRecordState, to state: inout FencingRecordState) throws {
     // The node obeys no generation before it knows its cluster.
-    guard let cluster = new.cluster else { return }
+    guard let cluster = newState.cluster else { return }
     if let path {
-      try writeWhole("\(Self.format)\n\(cluster)\n\(new.obeyed.term).\(new.obeyed.number)\n", to: path)
+      try writeWhole("\(Self.format)\n\(cluster)\n\(newState.obeyed.term).\(newState.obeyed.number)\n", to: path)
     }
-    state = new
+    state = newState
   }
 
   private static func generation(_ text: Substring) -> Generation? {

@@ -100,12 +100,12 @@ struct FileCleaner: Sendable {
     let jobs = archive.jobs(in: group)
     let needs = try await ask(Array(jobs), withInputs: false)
     retention.keep(for: needs.keptFor)
-    let needed = Set(needs.unfinished + needs.recent)
+    let neededJobs = Set(needs.unfinished + needs.recent)
     log.info(
       "expired files removed",
-      metadata: ["jobs": "\(jobs.count - needed.count)", "kept_jobs": "\(needed.count)"]
+      metadata: ["jobs": "\(jobs.count - neededJobs.count)", "kept_jobs": "\(neededJobs.count)"]
     )
-    return archive.remove(group, except: needed)
+    return archive.remove(group, except: neededJobs)
   }
 
   // MARK: Free space
@@ -113,8 +113,8 @@ struct FileCleaner: Sendable {
   /// Whether the disk will soon be too full for tasks.
   private var isNearlyFull: Bool {
     guard let room = try? directory.room() else { return false }
-    let least = health.reserve(of: room)
-    return room.available < 2 * least || least > 0 && room.hasFewInodes
+    let reservedBytes = health.reserve(of: room)
+    return room.available < 2 * reservedBytes || reservedBytes > 0 && room.hasFewInodes
   }
 
   /// Removes the oldest files until enough space is free. Files of failed tasks go last.
@@ -153,8 +153,8 @@ struct FileCleaner: Sendable {
     let sets = store.writtenSets
     let needs = try await ask(sets.map(\.job), withInputs: true)
     // The age of unknown jobs isn't known either. Their data is only removed to make room.
-    let needed = Set(needs.unfinished + needs.recent + needs.inputs + needs.unknown)
-    remove(sets.filter { !needed.contains($0.job) }.flatMap(\.names))
+    let neededJobs = Set(needs.unfinished + needs.recent + needs.inputs + needs.unknown)
+    remove(sets.filter { !neededJobs.contains($0.job) }.flatMap(\.names))
     return needs
   }
 
@@ -166,8 +166,8 @@ struct FileCleaner: Sendable {
     let sets = store.writtenSets.filter { $0.modified <= latest }
     guard !sets.isEmpty else { return }
     let needs = try await ask(sets.map(\.job), withInputs: true)
-    let needed = Set(needs.unfinished + needs.inputs)
-    for set in sets where !needed.contains(set.job) {
+    let neededJobs = Set(needs.unfinished + needs.inputs)
+    for set in sets where !neededJobs.contains(set.job) {
       guard isNearlyFull else { return }
       remove(set.names)
     }
@@ -175,12 +175,12 @@ struct FileCleaner: Sendable {
 
   /// Removes uploaded files that nobody has used for a time, unless unfinished tasks need them.
   private func removeUploads(unusedFor time: TimeSpan) async throws {
-    let old = Set(store.uploads(unusedFor: time))
-    guard !old.isEmpty else { return }
-    let needed = Set(try await ask(old.map { JobID($0.set) }, withInputs: true).inputs)
+    let unusedUploads = Set(store.uploads(unusedFor: time))
+    guard !unusedUploads.isEmpty else { return }
+    let neededUploads = Set(try await ask(unusedUploads.map { JobID($0.set) }, withInputs: true).inputs)
     // A client may have sent the same files again meanwhile.
-    let unused = store.uploads(unusedFor: time).filter(old.contains)
-    remove(unused.filter { !needed.contains(JobID($0.set)) })
+    let unused = store.uploads(unusedFor: time).filter(unusedUploads.contains)
+    remove(unused.filter { !neededUploads.contains(JobID($0.set)) })
   }
 
   private func remove(_ names: [DataName]) {
@@ -197,19 +197,19 @@ struct FileCleaner: Sendable {
       throw RPCError(code: .unavailable, message: "the node isn't registered yet")
     }
     // Directories with other names belong to no job.
-    var rest = jobs.filter { (try? $0.validate(field: "")) != nil }[...]
+    var remainingJobs = jobs.filter { (try? $0.validate(field: "")) != nil }[...]
     var needs = FileNeeds(keptFor: .zero)
     repeat {
       var request = Reeve_V1_FindFileNeedsRequest()
-      (request.jobs, request.inputs) = (rest.prefix(Self.jobsMax).map(\.text), withInputs)
+      (request.jobs, request.inputs) = (remainingJobs.prefix(Self.jobsMax).map(\.text), withInputs)
       let part = try await ask(request)
       needs.keptFor = part.keptFor
       needs.unfinished += part.unfinished
       needs.recent += part.recent
       needs.inputs += part.inputs
       needs.unknown += part.unknown
-      rest = rest.dropFirst(Self.jobsMax)
-    } while !rest.isEmpty
+      remainingJobs = remainingJobs.dropFirst(Self.jobsMax)
+    } while !remainingJobs.isEmpty
     sandboxes.keptFor.value = needs.keptFor
     return needs
   }

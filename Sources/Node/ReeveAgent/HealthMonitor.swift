@@ -83,9 +83,9 @@ final class HealthMonitor: Sendable {
     if let probe {
       begin("health check") { [self] in tell(.probe, probe.run()) }
     }
-    let all = probe == nil ? 2 : 3
+    let threadCount = probe == nil ? 2 : 3
     let end = BootClock.boot() + options.timeout + .seconds(2)
-    while state.withLock({ $0.told.count < all }), BootClock.boot() < end {
+    while state.withLock({ $0.told.count < threadCount }), BootClock.boot() < end {
       guard (try? await Task.sleep(for: .milliseconds(5))) != nil else { return }
     }
     noticeHanging()
@@ -129,11 +129,11 @@ final class HealthMonitor: Sendable {
   }
 
   private func lackOfRoom(_ room: NodeDirectory.FreeSpace) -> String? {
-    let least = options.reserve(of: room)
-    guard room.available >= least else {
-      return "disk full: \(Self.size(room.available)) free for \(path), less than \(Self.size(least))"
+    let reservedBytes = options.reserve(of: room)
+    guard room.available >= reservedBytes else {
+      return "disk full: \(Self.size(room.available)) free for \(path), less than \(Self.size(reservedBytes))"
     }
-    return room.hasNoInodes && least > 0 ? "disk full: no inodes left for \(path)" : nil
+    return room.hasNoInodes && reservedBytes > 0 ? "disk full: no inodes left for \(path)" : nil
   }
 
   private func noticeHanging() {

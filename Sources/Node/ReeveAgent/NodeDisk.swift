@@ -24,11 +24,11 @@ struct NodeDisk: Sendable {
     _ options: AgentOptions,
     _ sandboxes: Sandboxes,
     _ data: TaskData,
-    _ live: RunningTasks,
+    _ runningTasks: RunningTasks,
     _ drivers: NodeDrivers,
     _ log: Logger
   ) {
-    (directory, health, running) = (NodeDirectory(options.data), options.health, live.running)
+    (directory, health, running) = (NodeDirectory(options.data), options.health, runningTasks.running)
     (self.sandboxes, self.data, self.drivers, self.log) = (sandboxes, data, drivers, log)
   }
 
@@ -45,26 +45,26 @@ struct NodeDisk: Sendable {
   /// Measures running attempts. This reads all their directories.
   func measure(_ attempts: [AttemptID: AttemptMetadata]) -> [AttemptID: DiskUse] {
     for attempt in latest.all.keys where !sandboxes.isRunning(attempt) { latest.remove(attempt) }
-    var uses: [AttemptID: DiskUse] = [:]
+    var usages: [AttemptID: DiskUse] = [:]
     for (attempt, tag) in attempts {
-      let use = use(of: attempt, tag, process: tag.pid)
+      let usage = use(of: attempt, tag, process: tag.pid)
       // Another attempt may have got the slot meanwhile.
       guard running[attempt] != nil else { continue }
-      latest.insert(use, for: attempt)
-      uses[attempt] = use
+      latest.insert(usage, for: attempt)
+      usages[attempt] = usage
     }
-    return uses
+    return usages
   }
 
   private func use(of attempt: AttemptID, _ tag: AttemptMetadata, process: Int32?) -> DiskUse {
     let inputs = tag.hasData ? data.inputInodes(of: attempt) : []
-    var use = SandboxUse.measure(
+    var usage = SandboxUse.measure(
       sandboxes.directory(of: attempt, name: tag.name),
       except: inputs,
       of: process
     )
-    if tag.image != nil { use.bytes = use.bytes.saturatingAdd(drivers.scratchBytes(of: attempt)) }
-    return use
+    if tag.image != nil { usage.bytes = usage.bytes.saturatingAdd(drivers.scratchBytes(of: attempt)) }
+    return usage
   }
 
   // MARK: The largest consumer
@@ -72,31 +72,31 @@ struct NodeDisk: Sendable {
   /// The name and the use of the attempt that has recently filled the disk. `nil`: there is none.
   var largestConsumer: String? { largestConsumer(except: .none) }
 
-  private func largestConsumer(except own: AttemptID) -> String? {
-    guard let last = largest.value, last.attempt != own, .now - last.seen < Self.memory else { return nil }
+  private func largestConsumer(except excludedAttempt: AttemptID) -> String? {
+    guard let last = largest.value, last.attempt != excludedAttempt, .now - last.seen < Self.memory else { return nil }
     return last.words
   }
 
   func noteLargestConsumer(in sample: DiskSample) {
     guard let attempt = sample.largestConsumer(request: { running[$0]?.resources.disk }),
-      let tag = running[attempt], let use = sample.uses[attempt]
+      let tag = running[attempt], let usage = sample.uses[attempt]
     else { return }
-    noteLargestConsumer(attempt, tag, use, sample)
+    noteLargestConsumer(attempt, tag, usage, sample)
   }
 
   private func noteLargestConsumer(
     _ attempt: AttemptID,
     _ tag: AttemptMetadata,
-    _ use: DiskUse,
+    _ usage: DiskUse,
     _ sample: DiskSample
   ) {
     if largest.value?.attempt != attempt {
       log.warning(
         "task fills the disk",
-        metadata: ["task": "\(tag.name)", "used": "\(use.words(in: sample))"]
+        metadata: ["task": "\(tag.name)", "used": "\(usage.words(in: sample))"]
       )
     }
-    largest.value = (attempt, "\(tag.name) with \(use.words(in: sample))", .now)
+    largest.value = (attempt, "\(tag.name) with \(usage.words(in: sample))", .now)
   }
 
   // MARK: Ends
@@ -113,18 +113,18 @@ struct NodeDisk: Sendable {
   func review(_ end: inout TaskEnd, of process: ProcessEnd, _ tag: AttemptMetadata) -> Bool {
     var mustGo = false
     if needsReview(process, tag), let sample = sample() {
-      var use = use(of: end.attempt, tag, process: nil)
+      var usage = use(of: end.attempt, tag, process: nil)
       let (request, wasStopped) = (tag.resources.disk, process.reason == FailureReason.outOfDisk.rawValue)
-      if wasStopped, let last = latest[end.attempt], last.bytes > use.bytes { use = last }
-      let isBeyondRequest = request > 0 && use.bytes > request
+      if wasStopped, let last = latest[end.attempt], last.bytes > usage.bytes { usage = last }
+      let isBeyondRequest = request > 0 && usage.bytes > request
       let hasFailed = end.reason != .none || isBeyondRequest
-      mustGo = wasStopped && request == 0 || hasFailed && isLargest(end.attempt, use, request, in: sample)
-      if mustGo { noteLargestConsumer(end.attempt, tag, use, sample) }
+      mustGo = wasStopped && request == 0 || hasFailed && isLargest(end.attempt, usage, request, in: sample)
+      if mustGo { noteLargestConsumer(end.attempt, tag, usage, sample) }
       // Any other reason of a kill command stays.
       let isByItself = [.none, .exitCode, .signal].contains(end.reason)
       if wasStopped || isByItself && (mustGo || isBeyondRequest) {
         end.reason = .outOfDisk
-        end.detail = TaskEnd.Detail(message: Self.explain(use.words(in: sample), of: tag, mustGo: mustGo))
+        end.detail = TaskEnd.Detail(message: Self.explain(usage.words(in: sample), of: tag, mustGo: mustGo))
       } else if mustGo {
         end.append(sentence: "Its files were removed, because they had filled the node's disk.")
       }
@@ -138,22 +138,22 @@ struct NodeDisk: Sendable {
   }
 
   /// Whether an ended attempt has more blame than each running one.
-  private func isLargest(_ attempt: AttemptID, _ use: DiskUse, _ request: Int64, in sample: DiskSample)
+  private func isLargest(_ attempt: AttemptID, _ usage: DiskUse, _ request: Int64, in sample: DiskSample)
     -> Bool
   {
-    guard sample.blame(for: use, requesting: request) != nil else { return false }
+    guard sample.blame(for: usage, requesting: request) != nil else { return false }
     var sample = sample
     sample.uses = measure(running.all)
-    sample.uses[attempt] = use
+    sample.uses[attempt] = usage
     return sample.largestConsumer { $0 == attempt ? request : running[$0]?.resources.disk } == attempt
   }
 
-  private static func explain(_ used: String, of tag: AttemptMetadata, mustGo: Bool) -> String {
+  private static func explain(_ usedText: String, of tag: AttemptMetadata, mustGo: Bool) -> String {
     let requested = tag.resources.disk > 0 ? Quantity.text(bytes: tag.resources.disk) : "none"
     guard mustGo else {
-      return "The task used \(used) of disk space, but requested \(requested). Request more with --disk."
+      return "The task used \(usedText) of disk space, but requested \(requested). Request more with --disk."
     }
-    return "The node's disk was nearly full, and \(tag.name) was the largest consumer. It used \(used), and "
+    return "The node's disk was nearly full, and \(tag.name) was the largest consumer. It used \(usedText), and "
       + "requested \(requested). Its files were removed. Request the space with --disk."
   }
 }
@@ -170,8 +170,8 @@ extension DiskUse {
 extension TaskEnd {
   /// Adds a sentence to the message.
   mutating func append(sentence: String) {
-    var changed = detail ?? Detail()
-    changed.message += changed.message.isEmpty ? sentence : " \(sentence)"
-    detail = changed
+    var newDetail = detail ?? Detail()
+    newDetail.message += newDetail.message.isEmpty ? sentence : " \(sentence)"
+    detail = newDetail
   }
 }

@@ -98,8 +98,8 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
       sandboxes.unfollow(attempt, changes)
     }
     changes.post(false)
-    while let news = await changes.next() {
-      let hasEnded = news.contains(true)
+    while let change = await changes.next() {
+      let hasEnded = change.contains(true)
       do { try await send(source, request, to: response, from: &offset) } catch is PathThreads.Timeout
         where !hasEnded
       {
@@ -207,8 +207,8 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     } catch {
       // The file is missing or has changed. The rack scheduler must know that, because it named this node to
       // the reader.
-      let lost = error.kind == .system ? [] : store.dropChanged([name])
-      if !lost.isEmpty { post(.dataLost(lost)) }
+      let lostNames = error.kind == .system ? [] : store.dropChanged([name])
+      if !lostNames.isEmpty { post(.dataLost(lostNames)) }
       throw RPCError(error)
     }
   }

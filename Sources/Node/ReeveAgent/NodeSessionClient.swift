@@ -139,7 +139,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       runtime.post(.rackWelcomed(session, try Generation(wire: wire.generation)))
       onWelcome()
     case .orders(let wire): runtime.post(.rackOrdered(session, try NodeCommands(wire: wire)))
-    case .heartbeat(let beat): if beat.withoutMaster { orphaned.post(()) }
+    case .heartbeat(let heartbeat): if heartbeat.withoutMaster { orphaned.post(()) }
     case nil:
       throw RPCError(code: .invalidArgument, message: "the rack scheduler sent an empty message")
     }
@@ -148,17 +148,17 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
 
 extension NodeUpMessage {
   fileprivate func wire(at location: Reeve_V1_LocateReply) -> Reeve_V1_NodeUp {
-    var up = Reeve_V1_NodeUp()
+    var upMessage = Reeve_V1_NodeUp()
     switch self {
-    case .statement(let statement):
-      up.statement = Reeve_V1_NodeStatement(statement)
-      up.statement.`protocol` = protocolVersion
-      up.statement.cluster = location.cluster
-      up.statement.rack = location.rack
-      up.statement.ticket = location.ticket
-    case .report(let report): up.report = Reeve_V1_NodeReport(report)
-    case .heartbeat: up.heartbeat = Reeve_V1_Heartbeat()
+    case .statement(let registration):
+      upMessage.statement = Reeve_V1_NodeStatement(registration)
+      upMessage.statement.`protocol` = protocolVersion
+      upMessage.statement.cluster = location.cluster
+      upMessage.statement.rack = location.rack
+      upMessage.statement.ticket = location.ticket
+    case .report(let report): upMessage.report = Reeve_V1_NodeReport(report)
+    case .heartbeat: upMessage.heartbeat = Reeve_V1_Heartbeat()
     }
-    return up
+    return upMessage
   }
 }

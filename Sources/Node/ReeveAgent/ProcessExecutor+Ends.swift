@@ -9,19 +9,19 @@ import ReeveWire
 extension ProcessExecutor {
   func handle(_ events: [SupervisorEvent]) {
     // The events are posted together, so that the core needs only one turn.
-    var found: [AgentEvent] = []
+    var agentEvents: [AgentEvent] = []
     var isGone = false
     for event in events {
       switch event {
       case .started(let attempt, let pid, let micros):
         live.started(AttemptID(attempt), pid)
-        found.append(.started(AttemptID(attempt), WallTime(microseconds: Int64(clamping: micros))))
-      case .ended(let process): if let end = ended(process) { found.append(.ended(end)) }
-      case .failed(let failure): if let end = failed(failure) { found.append(.ended(end)) }
-      case .measured(let uses):
-        live.uses.note(uses)
-        for use in uses where live.running[AttemptID(use.attempt)]?.memoryMax != nil {
-          found.append(.usesMemory(AttemptID(use.attempt), Int64(clamping: use.memoryBytes)))
+        agentEvents.append(.started(AttemptID(attempt), WallTime(microseconds: Int64(clamping: micros))))
+      case .ended(let process): if let end = ended(process) { agentEvents.append(.ended(end)) }
+      case .failed(let failure): if let end = failed(failure) { agentEvents.append(.ended(end)) }
+      case .measured(let usages):
+        live.uses.note(usages)
+        for usage in usages where live.running[AttemptID(usage.attempt)]?.memoryMax != nil {
+          agentEvents.append(.usesMemory(AttemptID(usage.attempt), Int64(clamping: usage.memoryBytes)))
         }
       case .answered(let isShuttingDown):
         if isShuttingDown { live.interruptions.noteTermination() }
@@ -29,22 +29,22 @@ extension ProcessExecutor {
       case .disconnected: isGone = true
       }
     }
-    post(found)
+    post(agentEvents)
     if isGone { live.supervision.disconnected() }
   }
 
   /// - Returns: `nil` if the result is reported later.
   private func ended(_ process: ProcessEnd) -> TaskEnd? {
     let attempt = AttemptID(process.attempt)
-    let known = live.running.remove(attempt)
+    let runningAttempt = live.running.remove(attempt)
     live.inputs.ended(attempt)
     live.desk.ended(attempt)
-    guard let tag = known ?? AttemptMetadata(bytes: process.tag) else { return nil }
+    guard let tag = runningAttempt ?? AttemptMetadata(bytes: process.tag) else { return nil }
     live.supervision.ended(attempt)
     let verdict = tag.image.map { drivers.verdict(on: attempt, $0, lastSample: live.uses[attempt]?.total) }
     // Ends from before the agent's start don't wait for the driver, because the registration must have them.
     let waitsForDriver = verdict != nil && drivers.attempts.isActive(attempt)
-    let readsSlot = known != nil && (process.hasTemporaryFiles || disk.needsReview(process, tag))
+    let readsSlot = runningAttempt != nil && (process.hasTemporaryFiles || disk.needsReview(process, tag))
     guard tag.hasFiles || tag.outputFiles != .none || waitsForDriver || readsSlot else {
       return end(of: process, tag, verdict)
     }
@@ -129,8 +129,8 @@ extension ProcessExecutor {
       save(attempt, tag, rule)
     }
     var words: [String] = []
-    if let saved = live.checkpoints[attempt]?.saved {
-      let tenths = max(0, end.ended.microseconds - saved.microseconds) / 100_000
+    if let savedAt = live.checkpoints[attempt]?.saved {
+      let tenths = max(0, end.ended.microseconds - savedAt.microseconds) / 100_000
       words.append("A checkpoint from \(Quantity.text(.milliseconds(tenths * 100))) before the end is saved.")
     }
     if let failure = live.checkpoints.saveFailure(of: attempt) {

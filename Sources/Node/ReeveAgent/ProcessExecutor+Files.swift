@@ -17,17 +17,17 @@ extension ProcessExecutor {
       checks[spawn.attempt] = Task(executorPreference: FileThreads.shared) { [self] in
         do {
           defer { shareChecks.withLock { $0[spawn.attempt] = nil } }
-          let lost = try await PathThreads.shared.run(on: path, of: "") { [data] in
+          let lostNames = try await PathThreads.shared.run(on: path, of: "") { [data] in
             data.store.dropChanged(names)
           }
-          if !lost.isEmpty { post([.dataLost(lost)]) }
+          if !lostNames.isEmpty { post([.dataLost(lostNames)]) }
           if let request = try prepare(spawn, on: node) {
             return fillSandbox(of: spawn, on: node, for: request)
           }
           restoring.withLock { $0[spawn.attempt] = nil }
         } catch {
-          let order = restoring.withLock { $0.removeValue(forKey: spawn.attempt) } ?? .none
-          guard order == .none else { return abandon(spawn, on: node, order, "") }
+          let killReason = restoring.withLock { $0.removeValue(forKey: spawn.attempt) } ?? .none
+          guard killReason == .none else { return abandon(spawn, on: node, killReason, "") }
           guard error is PathThreads.Timeout else {
             return abandon(spawn, on: node, .couldNotStart, "\(error)")
           }
@@ -84,10 +84,10 @@ extension ProcessExecutor {
   private func restore(_ spawn: AgentEffect.Spawn, on node: NodeNumber, for request: SpawnRequest) {
     guard let rule = spawn.template.checkpoint else { return start(spawn, on: node, request, problem: nil) }
     let (attempt, name) = (spawn.attempt, spawn.keptAs)
-    live.checkpoints.prepare(attempt, spawn.task, called: name) { [self] found in
+    live.checkpoints.prepare(attempt, spawn.task, called: name) { [self] preparation in
       let directory = "\(sandboxes.workDirectory(of: attempt, name: name))/\(rule.directory)"
       do {
-        try found.get()
+        try preparation.get()
         try withArchive(of: request.rights.account, request.limits) {
           try live.checkpoints.restore(attempt, into: directory, with: $0)
         }
@@ -106,13 +106,13 @@ extension ProcessExecutor {
     problem: String?
   ) {
     // The lock makes sure that a kill command is handled either before or after the start.
-    let order = restoring.withLock { restoring in
-      let order = restoring.removeValue(forKey: spawn.attempt) ?? .none
-      if order == .none, problem == nil { supervisor.spawn([request]) }
-      return order
+    let killReason = restoring.withLock { restoring in
+      let killReason = restoring.removeValue(forKey: spawn.attempt) ?? .none
+      if killReason == .none, problem == nil { supervisor.spawn([request]) }
+      return killReason
     }
-    if order != .none {
-      abandon(spawn, on: node, order, "")
+    if killReason != .none {
+      abandon(spawn, on: node, killReason, "")
     } else if let problem {
       abandon(spawn, on: node, .couldNotStart, problem)
     }

@@ -38,7 +38,7 @@ final class ProcessExecutor: Executor {
     _ options: AgentOptions,
     _ sandboxes: Sandboxes,
     _ data: TaskData,
-    _ live: RunningTasks,
+    _ runningTasks: RunningTasks,
     _ drivers: NodeDrivers,
     _ log: Logger,
     post: @escaping @Sendable ([AgentEvent]) -> Void
@@ -47,9 +47,9 @@ final class ProcessExecutor: Executor {
     self.supervisor = supervisor
     self.sandboxes = sandboxes
     self.data = data
-    self.live = live
+    self.live = runningTasks
     self.drivers = drivers
-    disk = NodeDisk(options, sandboxes, data, live, drivers, log)
+    disk = NodeDisk(options, sandboxes, data, runningTasks, drivers, log)
     environment = TaskEnvironment(
       node: options.membership.node,
       in: options.data,
@@ -105,11 +105,11 @@ final class ProcessExecutor: Executor {
     }
     if hasFiles { try account?.own(work) }
     var request = request(for: spawn, on: node, in: slot, as: account)
-    if let use = spawn.image, let container = spawn.template.container {
+    if let imageUse = spawn.image, let container = spawn.template.container {
       try ContainerLaunch(
         spawn: spawn,
         container: container,
-        use: use,
+        use: imageUse,
         sandbox: work,
         temporary: "\(options.data)/\(slot.temporary)",
         shares: options.shares,
@@ -157,7 +157,7 @@ final class ProcessExecutor: Executor {
     queue.async { [self] in
       let waiting = live.desk.savers(of: attempt)
       let problem = save(attempt, tag, rule, process: tag.pid)
-      for one in waiting { one.post(problem) }
+      for waiter in waiting { waiter.post(problem) }
       post([.checkpointMade(attempt)])
     }
   }
@@ -248,7 +248,7 @@ final class ProcessExecutor: Executor {
     tag.directory = directoryOnNode
     tag.image = spawn.image
     tag.locality = spawn.locality
-    if let use = spawn.image, DriverSettings.usesEngine(use.driver) {
+    if let imageUse = spawn.image, DriverSettings.usesEngine(imageUse.driver) {
       tag.engineUser = account?.user ?? geteuid()
     }
     tag.hasMemoryLimit = template.memoryLimit != nil

@@ -72,11 +72,11 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
   let node = options.membership.node
   let log = Logger(label: "reeve.agent.\(node)")
   try checkPrograms(of: options, log: log)
-  let (clock, early) = (BootClock(), StartupEventBuffer())
-  let (supervisor, found) = try options.connectSupervisor(log: log) { early.handle($0) }
+  let (clock, startupEvents) = (BootClock(), StartupEventBuffer())
+  let (supervisor, supervisorState) = try options.connectSupervisor(log: log) { startupEvents.handle($0) }
   let loop = CoreLoop<AgentCore>(clock: clock)
   let post: @Sendable (AgentEvent) -> Void = { loop.post($0) }
-  let opened = try OpenedNode(options, supervisor, found, log: log, post: post)
+  let opened = try OpenedNode(options, supervisor, supervisorState, log: log, post: post)
   let (store, sandboxes, live, drivers) = (opened.data.store, opened.sandboxes, opened.live, opened.drivers)
   drivers.monitor.start()
   defer { drivers.stop() }
@@ -108,14 +108,14 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
     reachedAt: options.reach,
     until: { await live.interruptions.awaitEnd(of: live.running) },
     finally: { await opened.writes.close() }
-  ) { own in
-    live.copies?.address.value = own
-    let core = options.core(at: own, of: opened, clock.now())
+  ) { ownAddress in
+    live.copies?.address.value = ownAddress
+    let core = options.core(at: ownAddress, of: opened, clock.now())
     loop.start("agent core", core: core) { for effect in $0 { runtime.perform(effect) } }
     live.interruptions.recover()
-    let ended = opened.writes.withoutDoubtedResults(found.ended)
-    processes.handle(ended.map { .ended($0) } + found.failed.map { .failed($0) })
-    early.open { processes.handle($0) }
+    let recoveredEnds = opened.writes.withoutDoubtedResults(supervisorState.ended)
+    processes.handle(recoveredEnds.map { .ended($0) } + supervisorState.failed.map { .failed($0) })
+    startupEvents.open { processes.handle($0) }
     let logins = TaskLogins(membership: options.membership, callers: live.desk.callers)
     for directory in socketDirectories { logins.serve(in: directory, log: log) }
     await live.interruptions.poll()
@@ -150,13 +150,13 @@ private struct OpenedNode {
   init(
     _ options: AgentOptions,
     _ supervisor: Supervisor,
-    _ found: SupervisorState,
+    _ supervisorState: SupervisorState,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) throws {
     let accounts = options.rights.accounts(in: options.data)
     let archive = try AttemptArchive(directory: options.data) { WallTime(Date()) }
-    recovered = Recovered(found, archive, missingLimits: options.missingLimits(found, log))
+    recovered = Recovered(supervisorState, archive, missingLimits: options.missingLimits(supervisorState, log))
     let store = try DataStore(directory: options.data)
     shared = try SharedData(options.shares, store: store)
     fence = try FencingRecord(directory: options.data)
@@ -169,22 +169,22 @@ private struct OpenedNode {
       running: recovered.slots,
       log: log
     )
-    data = try TaskData(store, of: options, recovered, found, saver, log: log, post: post)
+    data = try TaskData(store, of: options, recovered, supervisorState, saver, log: log, post: post)
     live = try RunningTasks(
       recovered.tags,
       options,
       supervisor,
-      SupervisorWatch(supervisor, found, log: log, post: post),
+      SupervisorWatch(supervisor, supervisorState, log: log, post: post),
       data,
       sandboxes,
-      try TaskInputs(supervisor, found, in: options.data),
+      try TaskInputs(supervisor, supervisorState, in: options.data),
       fence: fence,
       log: log,
       post: post
     )
     life = try countStart(options.data + "/incarnation")
-    drivers = try NodeDrivers(options, accounts, found, incarnation: life.incarnation, log: log, post: post)
-    let results = found.ended.map { AttemptID($0.attempt) }
+    drivers = try NodeDrivers(options, accounts, supervisorState, incarnation: life.incarnation, log: log, post: post)
+    let results = supervisorState.ended.map { AttemptID($0.attempt) }
     writes = try WriteSyncer(directory: options.data, results: results, log: log, post: post)
     try writes.open()
   }
@@ -196,7 +196,7 @@ extension TaskData {
     _ store: DataStore,
     of options: AgentOptions,
     _ recovered: Recovered,
-    _ found: SupervisorState,
+    _ supervisorState: SupervisorState,
     _ saver: FileSaver?,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
@@ -204,7 +204,7 @@ extension TaskData {
     try self.init(
       store,
       directory: options.data,
-      of: Set(recovered.tags.keys).union(found.ended.map { AttemptID($0.attempt) }),
+      of: Set(recovered.tags.keys).union(supervisorState.ended.map { AttemptID($0.attempt) }),
       s3: options.s3,
       membership: options.membership,
       saver: saver,
@@ -216,13 +216,13 @@ extension TaskData {
 
 /// Monitors the node's data, health and sandboxes until the agent ends.
 private func keep(
-  _ shared: SharedData,
+  _ sharedData: SharedData,
   _ health: HealthMonitor,
   _ sandboxes: DiskUsageMonitor,
   _ post: @escaping @Sendable (AgentEvent) -> Void,
   in group: inout DiscardingTaskGroup
 ) {
-  group.addTask(executorPreference: FileThreads.shared) { await shared.watch(post) }
+  group.addTask(executorPreference: FileThreads.shared) { await sharedData.watch(post) }
   group.addTask { await health.keep() }
   group.addTask { await sandboxes.keep() }
 }
@@ -230,7 +230,7 @@ private func keep(
 extension AgentOptions {
   /// Creates the listener of the agent's services.
   fileprivate func listener(
-    for live: RunningTasks,
+    for runningTasks: RunningTasks,
     _ sandboxes: Sandboxes,
     _ fetcher: DataFetcher,
     _ cleaner: FileCleaner,
@@ -240,7 +240,7 @@ extension AgentOptions {
     let files = NodeFilesService(
       sandboxes: sandboxes,
       fetcher: fetcher,
-      live: live,
+      live: runningTasks,
       cleaner: cleaner,
       post: post
     )
@@ -248,14 +248,14 @@ extension AgentOptions {
       at: reach.address,
       as: membership.certificate,
       services: [files]
-        + (live.copies.map { [CheckpointService(copies: $0)] } ?? []),
+        + (runningTasks.copies.map { [CheckpointService(copies: $0)] } ?? []),
       check: PeerCheck(ofAgent: log)
     )
   }
 
   /// The resources that the node can't limit. If there are any, it logs a warning.
-  fileprivate func missingLimits(_ found: SupervisorState, _ log: Logger) -> [String] {
-    let missingLimits = limits == .none ? [] : found.controls.missingLimits
+  fileprivate func missingLimits(_ supervisorState: SupervisorState, _ log: Logger) -> [String] {
+    let missingLimits = limits == .none ? [] : supervisorState.controls.missingLimits
     if !missingLimits.isEmpty {
       log.warning(
         "task limits not enforced",
@@ -269,7 +269,7 @@ extension AgentOptions {
   }
 
   /// Creates the agent's core with the state that an earlier agent has left.
-  fileprivate func core(at own: Address, of node: OpenedNode, _ now: Now) -> AgentCore {
+  fileprivate func core(at ownAddress: Address, of node: OpenedNode, _ now: Now) -> AgentCore {
     var settings = AgentSettings(
       searchesStorage: true,
       cacheBytes: cacheBytes,
@@ -281,7 +281,7 @@ extension AgentOptions {
     }
     var core = AgentCore(
       name: membership.node,
-      address: own.description,
+      address: ownAddress.description,
       incarnation: node.life.incarnation,
       start: node.life.start,
       total: membership.resources,

@@ -138,7 +138,7 @@ final class Sandboxes: Sendable {
   ///   - name: The name `JOB/TASK`.
   ///   - hasFailed: Whether the attempt has failed.
   func giveBack(_ attempt: AttemptID, _ changes: SlotChanges, name: String, hasFailed: Bool) {
-    let ended = WallTime(Date())
+    let endedAt = WallTime(Date())
     if changes.contains(.temporary), let slot = slot(of: attempt) {
       archive.delete("\(directory)/\(slot.temporary)")
     }
@@ -158,7 +158,7 @@ final class Sandboxes: Sendable {
       return state.readers.removeValue(forKey: attempt) ?? []
     }
     // Also without a slot, because an earlier agent may have been killed right after it moved the files.
-    saver?.add(ArchivedAttempt(attempt, of: name, hasFailed: hasFailed), ended: ended)
+    saver?.add(ArchivedAttempt(attempt, of: name, hasFailed: hasFailed), ended: endedAt)
     for reader in readers { reader.post(true) }
   }
 

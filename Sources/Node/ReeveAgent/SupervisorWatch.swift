@@ -39,13 +39,13 @@ final class SupervisorWatch: Sendable {
 
   init(
     _ supervisor: Supervisor,
-    _ found: SupervisorState,
+    _ supervisorState: SupervisorState,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
     self.supervisor = supervisor
-    isOutdated = found.isOutdated
-    limitsMemory = found.controls.contains(.memory)
+    isOutdated = supervisorState.isOutdated
+    limitsMemory = supervisorState.controls.contains(.memory)
     self.log = log
     self.post = post
   }

@@ -85,11 +85,11 @@ final class TaskAccounts: Sendable {
     do { try NodeDirectory(directory).openToTasks() } catch {
       throw Unusable(description: "The node's agent \(error).")
     }
-    guard let closed = account.firstClosed(onTheWayTo: "\(directory)/slots") else { return account }
+    guard let closedDirectory = account.firstClosed(onTheWayTo: "\(directory)/slots") else { return account }
     throw Unusable(
       description:
-        "The user \(name.quoted) can't enter \(closed) on the node, which contains the sandboxes. "
-        + "Start the agent with another --data, such as /var/lib/reeve, or run: chmod o+x \(closed)"
+        "The user \(name.quoted) can't enter \(closedDirectory) on the node, which contains the sandboxes. "
+        + "Start the agent with another --data, such as /var/lib/reeve, or run: chmod o+x \(closedDirectory)"
     )
   }
 }

@@ -105,12 +105,12 @@ struct TaskEnvironment {
     if let rule = spawn.template.checkpoint {
       variables.append("REEVE_CHECKPOINT=\(sandbox)/\(rule.directory)")
     }
-    let own = placeholders.expand(variables: spawn.template.environment).map { "\($0.name)=\($0.value)" }
+    let taskVariables = placeholders.expand(variables: spawn.template.environment).map { "\($0.name)=\($0.value)" }
     let isForSlurm = spawn.template.environment.contains { $0.name == SlurmCommands.mark }
     // Scripts bring their own `SLURM_SUBMIT_DIR`, unless they work on uploaded files.
     if isForSlurm { variables = variables.overridden(by: slurm.variables + ["SLURM_SUBMIT_DIR=\(sandbox)"]) }
-    let all = variables.overridden(by: units(of: spawn)).overridden(by: own)
-    return isForSlurm ? slurm.found(by: all) : all
+    let mergedVariables = variables.overridden(by: units(of: spawn)).overridden(by: taskVariables)
+    return isForSlurm ? slurm.found(by: mergedVariables) : mergedVariables
   }
 
   /// The variables of the process that submitted the task, with those that all tasks have.
@@ -122,33 +122,33 @@ struct TaskEnvironment {
       "\(variable.name)=\(variable.name == "PATH" ? Self.searchPath(variable.value) : variable.value)"
     }
     let identity = account.map { ["HOME=\($0.home)", "USER=\($0.name)", "LOGNAME=\($0.name)"] } ?? []
-    let shared = SharedVariables(
+    let sharedVariables = SharedVariables(
       inherited: inherited,
       account: account,
       variables: defaults.overridden(by: texts).overridden(by: identity + common),
       hasThreads: inherited.contains { $0.name == Self.threads }
     )
-    latest.value = shared
-    return shared
+    latest.value = sharedVariables
+    return sharedVariables
   }
 
   /// The variables for custom resources: their IDs, or the number if they have none. The runtimes of GPUs
   /// have their own. A task without GPUs sees none.
   private func units(of spawn: AgentEffect.Spawn) -> [String] {
-    let own = spawn.units.map { unit in
+    let unitVariables = spawn.units.map { unit in
       "\(unit.variable)=\(unit.ids.isEmpty ? "\(unit.count)" : unit.ids.joined(separator: ","))"
     }
-    guard let gpus else { return own }
-    return own + gpus.variables(showing: spawn.units[CustomResourceAmount.gpuName]?.ids ?? [])
+    guard let gpus else { return unitVariables }
+    return unitVariables + gpus.variables(showing: spawn.units[CustomResourceAmount.gpuName]?.ids ?? [])
   }
 }
 
 extension [String] {
   /// Adds variables, which replace those with the same name.
-  fileprivate func overridden(by more: [String]) -> [String] {
-    guard !more.isEmpty else { return self }
-    let names = Set(more.map(\.variableName))
-    return filter { !names.contains($0.variableName) } + more
+  fileprivate func overridden(by overrides: [String]) -> [String] {
+    guard !overrides.isEmpty else { return self }
+    let names = Set(overrides.map(\.variableName))
+    return filter { !names.contains($0.variableName) } + overrides
   }
 }
 

@@ -31,11 +31,11 @@ package struct TaskRights: Sendable {
         hint: "start the agent as root, or leave the option out"
       )
     }
-    if let runAs, let closed = try account(named: runAs).firstClosed(onTheWayTo: data) {
+    if let runAs, let closedDirectory = try account(named: runAs).firstClosed(onTheWayTo: data) {
       throw Refusal(
         .invalid,
         field: "--run-as",
-        "the user \(runAs) can't enter \(closed), which must contain the tasks' files",
+        "the user \(runAs) can't enter \(closedDirectory), which must contain the tasks' files",
         hint: "choose another --data, such as /var/lib/reeve"
       )
     }

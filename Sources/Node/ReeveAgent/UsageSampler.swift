@@ -34,8 +34,8 @@ final class UsageSampler: Sendable {
 
   /// Measures until cancelled. If no tasks are running, it measures only the machine.
   @concurrent func keep(whether runs: @escaping @Sendable () -> Bool) async {
-    for look in 0... {
-      if look % Self.looksToOne == 0 { lookAtMachine() }
+    for tick in 0... {
+      if tick % Self.looksToOne == 0 { lookAtMachine() }
       if runs() { request(nil) }
       do { try await Task.sleep(for: .microseconds(UsageHistory.interval.microseconds)) } catch { return }
     }
@@ -62,28 +62,28 @@ final class UsageSampler: Sendable {
   }
 
   private func lookAtMachine() {
-    if let use = meter.withLock({ $0.read(at: BootClock.boot()) }) { post(.used(use)) }
+    if let usage = meter.withLock({ $0.read(at: BootClock.boot()) }) { post(.used(usage)) }
   }
 
   /// Handles the supervisor's answer to the oldest request.
-  func note(_ uses: [ProcessUse]) {
-    if let answer = unanswered.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) { return answer.give(uses) }
-    let looks = uses.map { use in
+  func note(_ usages: [ProcessUse]) {
+    if let answer = unanswered.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) { return answer.give(usages) }
+    let counterSamples = usages.map { usage in
       UsageHistory.CounterSample(
-        attempt: AttemptID(use.attempt),
+        attempt: AttemptID(usage.attempt),
         total: TaskEnd.Usage(
-          cpuMicros: use.cpuMicros,
-          peakBytes: use.peakBytes,
-          readBytes: use.readBytes,
-          writtenBytes: use.writtenBytes
+          cpuMicros: usage.cpuMicros,
+          peakBytes: usage.peakBytes,
+          readBytes: usage.readBytes,
+          writtenBytes: usage.writtenBytes
         ),
-        memory: Int64(clamping: use.memoryBytes),
-        processes: Int(clamping: use.processes)
+        memory: Int64(clamping: usage.memoryBytes),
+        processes: Int(clamping: usage.processes)
       )
     }
-    let corrected = looks.compactMap { look -> UsageHistory.CounterSample? in
-      guard let usage = driverUsage(look.attempt) else { return look }
-      return usage.correct(look)
+    let corrected = counterSamples.compactMap { sample -> UsageHistory.CounterSample? in
+      guard let usage = driverUsage(sample.attempt) else { return sample }
+      return usage.correct(sample)
     }
     history.withLock { $0.note(corrected, at: BootClock.boot()) }
   }

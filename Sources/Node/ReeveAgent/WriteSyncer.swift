@@ -36,11 +36,11 @@ final class WriteSyncer: Sendable {
   ) throws {
     (self.directory, self.log, self.post) = (directory, log, post)
     let boot = Machine.currentBootID
-    let earlier = try Self.read(directory + "/writes")
+    let storedRecord = try Self.read(directory + "/writes")
     first =
-      earlier?.reopened(in: boot, results: results.sorted())
+      storedRecord?.reopened(in: boot, results: results.sorted())
       ?? WriteRecord(boot: boot, first: WriteEpoch(.random(in: 1..<1 << 27)))
-    if let earlier, !earlier.isClosed, earlier.boot != boot {
+    if let storedRecord, !storedRecord.isClosed, storedRecord.boot != boot {
       log.warning("unclean reboot, files of the last tasks may be lost")
     }
   }
@@ -55,9 +55,9 @@ final class WriteSyncer: Sendable {
   ///
   /// The task then runs again. Otherwise the node could publish an incomplete output or checkpoint.
   func withoutDoubtedResults(_ ends: [ProcessEnd]) -> [ProcessEnd] {
-    let doubted = Set(first.doubtedResults)
+    let doubtedAttempts = Set(first.doubtedResults)
     return ends.map { end in
-      guard doubted.contains(AttemptID(end.attempt)), end.reason != ProcessEnd.shutdown,
+      guard doubtedAttempts.contains(AttemptID(end.attempt)), end.reason != ProcessEnd.shutdown,
         end.reason == 0 ? end.exit == .code(0) : AttemptMetadata(bytes: end.tag)?.checkpoint != nil
       else { return end }
       var end = end

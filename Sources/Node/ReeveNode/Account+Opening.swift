@@ -6,14 +6,14 @@ extension Account {
   /// Opens a file with the rights of this user. Only root can do that. Other threads keep their rights.
   /// - Returns: a descriptor, or -1 with `errno`.
   func open(_ path: String, in directory: Int32, _ flags: Int32) -> Int32 {
-    var own = [gid_t](repeating: 0, count: Int(max(0, getgroups(0, nil))))
-    guard getgroups(Int32(own.count), &own) == own.count, Self.setGroups(groups) else { return -1 }
+    var processGroups = [gid_t](repeating: 0, count: Int(max(0, getgroups(0, nil))))
+    guard getgroups(Int32(processGroups.count), &processGroups) == processGroups.count, Self.setGroups(groups) else { return -1 }
     let (ownGroup, ownUser) = (setFileGroup(groups[0]), setFileUser(user))
     // These calls report no errors. They return the previous value.
     let hasChanged = setFileGroup(groups[0]) == groups[0] && setFileUser(user) == user
     let file = hasChanged ? openat(directory, path, flags) : -1
     let reason = hasChanged ? errno : EPERM
-    _ = (setFileUser(ownUser), setFileGroup(ownGroup), Self.setGroups(own))
+    _ = (setFileUser(ownUser), setFileGroup(ownGroup), Self.setGroups(processGroups))
     errno = reason
     return file
   }

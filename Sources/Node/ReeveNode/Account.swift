@@ -31,15 +31,15 @@ package struct Account: Equatable, Sendable {
 
   /// - Returns: `nil` if there is no such user.
   package init?(named name: String) {
-    guard let found = Self.lookUp(name) else { return nil }
-    let (user, main) = (found.user, found.group)
+    guard let lookupResult = Self.lookUp(name) else { return nil }
+    let (user, main) = (lookupResult.user, lookupResult.group)
     var count = Int32(Self.groupsMax)
-    let groups = [gid_t](unsafeUninitializedCapacity: Self.groupsMax) { room, used in
+    let groups = [gid_t](unsafeUninitializedCapacity: Self.groupsMax) { room, initializedCount in
       getgrouplist(name, main, room.baseAddress, &count)
-      used = min(Int(count), Self.groupsMax)
+      initializedCount = min(Int(count), Self.groupsMax)
     }
     self.name = name
-    home = found.home
+    home = lookupResult.home
     self.user = user
     self.groups = groups
   }
@@ -59,19 +59,19 @@ package struct Account: Equatable, Sendable {
 
   /// Returns the first directory above a path that is missing or closed to this user.
   package func firstClosed(onTheWayTo path: String) -> String? {
-    var here = ""
+    var currentPath = ""
     for part in path.split(separator: "/").dropLast() {
-      here += "/\(part)"
-      if isClosed(here) { return here }
+      currentPath += "/\(part)"
+      if isClosed(currentPath) { return currentPath }
     }
     return nil
   }
 
   private func isClosed(_ directory: String) -> Bool {
-    var found = stat()
-    guard stat(directory, &found) == 0 else { return true }
-    let bit = found.st_uid == user ? S_IXUSR : groups.contains(found.st_gid) ? S_IXGRP : S_IXOTH
-    return user != 0 && found.st_mode & bit == 0
+    var fileStatus = stat()
+    guard stat(directory, &fileStatus) == 0 else { return true }
+    let bit = fileStatus.st_uid == user ? S_IXUSR : groups.contains(fileStatus.st_gid) ? S_IXGRP : S_IXOTH
+    return user != 0 && fileStatus.st_mode & bit == 0
   }
 
   /// Makes this user the owner of a directory and its content.
@@ -81,11 +81,11 @@ package struct Account: Equatable, Sendable {
   package func own(_ directory: String) throws(FileError) {
     for entry in try Files.list(directory) {
       let path = "\(directory)/\(entry)"
-      var found = stat()
-      guard lstat(path, &found) == 0 else { continue }
-      if found.st_mode & S_IFMT == S_IFDIR {
+      var fileStatus = stat()
+      guard lstat(path, &fileStatus) == 0 else { continue }
+      if fileStatus.st_mode & S_IFMT == S_IFDIR {
         try own(path)
-      } else if found.st_nlink == 1 {
+      } else if fileStatus.st_nlink == 1 {
         lchown(path, user, gid_t.max)
       }
     }

@@ -17,9 +17,9 @@ struct ControlGroups {
   /// The directories of the groups that the first process of a task doesn't share with its supervisor.
   static func directories(ofTask pid: Int32) -> [String] {
     guard let parent = ProcessStatus(of: pid)?.parent else { return [] }
-    let (own, shared) = (memberships(in: "/proc/\(pid)/cgroup"), memberships(in: "/proc/\(parent)/cgroup"))
+    let (ownMemberships, parentGroups) = (memberships(in: "/proc/\(pid)/cgroup"), memberships(in: "/proc/\(parent)/cgroup"))
     let mounts = mounts("")
-    return own.filter { group in !shared.contains { $0 == group } }.compactMap { controllers, path in
+    return ownMemberships.filter { group in !parentGroups.contains { $0 == group } }.compactMap { controllers, path in
       mounts.first { $0.serves(controllers) }?.groups(from: path).dropFirst().first
     }
   }
@@ -95,13 +95,13 @@ struct ControlGroups {
       guard let dash = fields.firstIndex(of: "-"), fields.count > dash + 3, fields.count > 4 else {
         return nil
       }
-      let (shown, mountPoint) = (String(fields[3]), String(fields[4]))
+      let (mountRoot, mountPoint) = (String(fields[3]), String(fields[4]))
       switch fields[dash + 1] {
-      case "cgroup2": return Mount(mountPoint: mountPoint, shown: shown, options: [])
+      case "cgroup2": return Mount(mountPoint: mountPoint, shown: mountRoot, options: [])
       case "cgroup":
         return Mount(
           mountPoint: mountPoint,
-          shown: shown,
+          shown: mountRoot,
           options: Set(fields[dash + 3].split(separator: ",").map(String.init))
         )
       default: return nil

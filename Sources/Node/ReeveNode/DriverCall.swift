@@ -48,16 +48,16 @@ package final class DriverCall: Sendable {
   ///   - wrapper: the path of `reeve-driver`.
   ///   - environment: all variables of the program.
   ///   - asTaskUser: whether it runs with the IDs in `environment`, and not with those of this process.
-  ///   - patience: the limit after which it is killed.
+  ///   - timeout: the limit after which it is killed.
   package init(
     _ arguments: [String],
     below wrapper: String,
     environment: [String: String],
     asTaskUser: Bool,
-    _ patience: Patience
+    _ timeout: Patience
   ) {
     let limit: HelperProgram.TimeLimit =
-      switch patience {
+      switch timeout {
       case .total(let time): .total(time)
       case .silence(let time): .silence(time)
       }

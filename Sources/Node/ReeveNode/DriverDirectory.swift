@@ -15,8 +15,8 @@ package struct DriverDirectory: Sendable {
   package init(in directory: String) throws(FileError) {
     path = "\(directory)/drivers"
     nodes = String(directory[..<(directory.lastIndex(of: "/") ?? directory.startIndex)])
-    for one in [path, sockets, "\(path)/attempts", "\(path)/usage", "\(path)/caches"] {
-      try Files.makePassage(one)
+    for directory in [path, sockets, "\(path)/attempts", "\(path)/usage", "\(path)/caches"] {
+      try Files.makePassage(directory)
     }
   }
 

@@ -41,14 +41,14 @@ enum Files {
 
   /// Returns the size of a regular file. `nil`: there is none, or it is a link.
   static func size(_ path: String) -> UInt64? {
-    var found = stat()
-    return lstat(path, &found) == 0 && found.st_mode & S_IFMT == S_IFREG ? UInt64(found.st_size) : nil
+    var fileStatus = stat()
+    return lstat(path, &fileStatus) == 0 && fileStatus.st_mode & S_IFMT == S_IFREG ? UInt64(fileStatus.st_size) : nil
   }
 
   /// Returns whether the path is a directory to which its owner has all rights. Links don't count.
   static func isUsableDirectory(_ path: String) -> Bool {
-    var found = stat()
-    return lstat(path, &found) == 0 && found.st_mode & S_IFMT == S_IFDIR && found.st_mode & S_IRWXU == S_IRWXU
+    var fileStatus = stat()
+    return lstat(path, &fileStatus) == 0 && fileStatus.st_mode & S_IFMT == S_IFDIR && fileStatus.st_mode & S_IRWXU == S_IRWXU
   }
 
   /// Opens a file in a directory that tasks can write to.
@@ -68,16 +68,16 @@ enum Files {
   /// Writes all bytes, at the current position or at `offset`.
   /// - Returns: `false` with `errno` if that fails. Some bytes may have been written.
   static func write(_ bytes: ArraySlice<UInt8>, to file: Int32, at offset: Int64? = nil) -> Bool {
-    var rest = bytes
-    while !rest.isEmpty {
-      let done = Int64(rest.startIndex - bytes.startIndex)
-      let count = rest.withUnsafeBytes { room in
-        offset.map { pwrite(file, room.baseAddress, room.count, off_t($0 + done)) }
+    var unwritten = bytes
+    while !unwritten.isEmpty {
+      let writtenBytes = Int64(unwritten.startIndex - bytes.startIndex)
+      let count = unwritten.withUnsafeBytes { room in
+        offset.map { pwrite(file, room.baseAddress, room.count, off_t($0 + writtenBytes)) }
           ?? Glibc.write(file, room.baseAddress, room.count)
       }
       if count < 0 && errno == EINTR { continue }
       guard count > 0 else { return false }
-      rest = rest.dropFirst(count)
+      unwritten = unwritten.dropFirst(count)
     }
     return true
   }
@@ -95,11 +95,11 @@ enum Files {
   /// Gives the owner all rights to a directory that a task has locked.
   /// - Returns: whether it was locked and is usable now.
   static func unlock(_ path: String) -> Bool {
-    var found = stat()
-    guard lstat(path, &found) == 0, found.st_mode & S_IFMT == S_IFDIR, found.st_mode & S_IRWXU != S_IRWXU
+    var fileStatus = stat()
+    guard lstat(path, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFDIR, fileStatus.st_mode & S_IRWXU != S_IRWXU
     else { return false }
     // Links are not followed, because a task may have put one there since.
-    return fchmodat(AT_FDCWD, path, found.st_mode & 0o7777 | S_IRWXU, AT_SYMLINK_NOFOLLOW) == 0
+    return fchmodat(AT_FDCWD, path, fileStatus.st_mode & 0o7777 | S_IRWXU, AT_SYMLINK_NOFOLLOW) == 0
   }
 
   static func list(_ path: String) throws(FileError) -> [String] {

@@ -49,8 +49,8 @@ package struct GPUs: Equatable, Sendable {
 
   /// In some containers, only the devices are visible.
   private static func nvidiaCount(_ root: String) -> Int {
-    let found = (try? Files.list("\(root)/proc/driver/nvidia/gpus")) ?? []
-    if !found.isEmpty { return found.count }
+    let gpuDirectories = (try? Files.list("\(root)/proc/driver/nvidia/gpus")) ?? []
+    if !gpuDirectories.isEmpty { return gpuDirectories.count }
     let devices = (try? Files.list("\(root)/dev")) ?? []
     return devices.count { $0.hasPrefix("nvidia") && Int($0.dropFirst("nvidia".count)) != nil }
   }

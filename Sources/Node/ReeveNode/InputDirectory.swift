@@ -45,8 +45,8 @@ package final class InputDirectory: Sendable {
     try Files.makeDirectory(directory)
     for name in try Files.list(directory) {
       if let attempt = UInt64(name), running.contains(attempt) {
-        let taken = readTaken(by: attempt)
-        state.withLock { $0.pipes[attempt] = InputPipe(file: nil, taken: taken) }
+        let acceptedBytes = readTaken(by: attempt)
+        state.withLock { $0.pipes[attempt] = InputPipe(file: nil, taken: acceptedBytes) }
       } else if name.split(separator: ".").first.flatMap({ UInt64($0) }).map({ !running.contains($0) })
         ?? true
       {
@@ -100,8 +100,8 @@ package final class InputDirectory: Sendable {
       state.files.insert(attempt)
     }
     guard let owner else { return true }
-    var found = stat()
-    guard lstat(path(attempt), &found) == 0, found.st_mode & S_IFMT == S_IFREG, found.st_uid == owner.user
+    var fileStatus = stat()
+    guard lstat(path(attempt), &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG, fileStatus.st_uid == owner.user
     else {
       throw FileError(action: "use \(file), which isn't a file of \(owner.name)", errno: EACCES)
     }
@@ -137,14 +137,14 @@ package final class InputDirectory: Sendable {
         return WriteProgress(taken: pipe.taken, isClosed: false)
       }
       pipe.file = file
-      var rest = bytes.dropFirst(Int(min(pipe.taken - offset, UInt64(bytes.count))))
-      while !rest.isEmpty {
-        let count = rest.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
+      var unwritten = bytes.dropFirst(Int(min(pipe.taken - offset, UInt64(bytes.count))))
+      while !unwritten.isEmpty {
+        let count = unwritten.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
         if count < 0, errno == EINTR { continue }
         // Without a reader, nothing more can be written.
         if count < 0, errno == EPIPE { return WriteProgress(taken: pipe.taken, isClosed: true) }
         guard count > 0 else { break }
-        rest = rest.dropFirst(count)
+        unwritten = unwritten.dropFirst(count)
         pipe.taken += UInt64(count)
         keepTaken(pipe.taken, by: attempt)
       }

@@ -23,10 +23,10 @@ package struct Machine: Equatable, Sendable {
   /// - Throws: if the size of the memory or the disk can't be read.
   package static func discover(directory: String, root: String = "") throws(FileError) -> Machine {
     let groups = ControlGroups(root: root)
-    let allowed = allowedCPUs(root) * 1000
+    let allowedMillis = allowedCPUs(root) * 1000
     let memory = try memoryTotal(root)
     return Machine(
-      cpuMillis: max(1, min(allowed, groups.cpuMillis ?? allowed)),
+      cpuMillis: max(1, min(allowedMillis, groups.cpuMillis ?? allowedMillis)),
       memoryBytes: min(memory, groups.memoryBytes ?? memory),
       diskBytes: try capacityBytes(of: directory),
       bootID: trimmed(Files.text("\(root)/proc/sys/kernel/random/boot_id") ?? ""),
@@ -36,11 +36,11 @@ package struct Machine: Equatable, Sendable {
 
   /// Returns the size of the file system that contains a directory.
   package static func capacityBytes(of directory: String) throws(FileError) -> UInt64 {
-    var found = statvfs()
-    guard statvfs(directory, &found) == 0 else {
+    var fileSystemStatus = statvfs()
+    guard statvfs(directory, &fileSystemStatus) == 0 else {
       throw FileError(action: "get the size of \(directory)", errno: errno)
     }
-    return UInt64(found.f_blocks) * UInt64(found.f_frsize)
+    return UInt64(fileSystemStatus.f_blocks) * UInt64(fileSystemStatus.f_frsize)
   }
 
   /// Counts the CPUs that this process may use.
@@ -56,9 +56,9 @@ package struct Machine: Equatable, Sendable {
   package static func processors(of process: String, root: String = "") -> [Int] {
     let status = (Files.text("\(root)/proc/\(process)/status") ?? "").split(separator: "\n")
     let line = status.first { $0.hasPrefix("Cpus_allowed_list:") }
-    let allowed = line.map { numbers($0.drop { $0 != ":" }.dropFirst()) }
+    let allowedProcessors = line.map { numbers($0.drop { $0 != ":" }.dropFirst()) }
     let online = Files.text("\(root)/sys/devices/system/cpu/online").map { numbers($0[...]) }
-    return (allowed.map { $0.intersection(online ?? $0) } ?? online ?? []).sorted()
+    return (allowedProcessors.map { $0.intersection(online ?? $0) } ?? online ?? []).sorted()
   }
 
   /// Parses a list of the kernel, such as `0-3,8`.

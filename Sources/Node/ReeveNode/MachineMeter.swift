@@ -81,8 +81,8 @@ package struct MachineMeter: Sendable {
   }
 
   /// Parses `some avg10=0.12 …`, a percentage.
-  private func pressure(_ of: String) -> Int64 {
-    let fields = text("pressure/\(of)").split(separator: "\n").first?.split(separator: " ") ?? []
+  private func pressure(_ resource: String) -> Int64 {
+    let fields = text("pressure/\(resource)").split(separator: "\n").first?.split(separator: " ") ?? []
     return thousandths(fields.first { $0.hasPrefix("avg10=") }?.dropFirst(6) ?? "") / 100
   }
 

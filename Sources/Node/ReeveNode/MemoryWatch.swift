@@ -51,15 +51,15 @@ package struct MemoryWatch: Sendable {
   package static func selection(from tasks: [WatchedTask], total: Int64) -> [SupervisorKill] {
     func isOver(_ task: WatchedTask) -> Bool { task.limit.map { task.used > max($0, limitMin) } ?? false }
     var kills = tasks.filter(isOver).map { kill($0, ProcessEnd.outOfMemory) }
-    let rest = tasks.filter { !isOver($0) }
-    var used = rest.reduce(0) { $0 + $1.used }
-    let order = rest.sorted { a, b in
+    let remainingTasks = tasks.filter { !isOver($0) }
+    var usedBytes = remainingTasks.reduce(0) { $0 + $1.used }
+    let sortedFiles = remainingTasks.sorted { a, b in
       (a.limit == nil) == (b.limit == nil) ? a.used > b.used : a.limit == nil
     }
-    for task in order {
-      guard used > total else { break }
+    for task in sortedFiles {
+      guard usedBytes > total else { break }
       kills.append(kill(task, ProcessEnd.machineFull))
-      used -= task.used
+      usedBytes -= task.used
     }
     return kills
   }

@@ -34,14 +34,14 @@ package struct NodeDirectory: Sendable {
   }
 
   private static func allowPassage(through directory: String, closing names: [String]) throws(FileError) {
-    var found = stat()
-    guard stat(directory, &found) == 0, found.st_mode & 0o011 != 0o011 else { return }
+    var fileStatus = stat()
+    guard stat(directory, &fileStatus) == 0, fileStatus.st_mode & 0o011 != 0o011 else { return }
     for name in names {
       let inner = "\(directory)/\(name)"
       guard Files.isUsableDirectory(inner), chmod(inner, 0o700) != 0 else { continue }
       throw FileError(action: "change the mode of \(inner)", errno: errno)
     }
-    guard chmod(directory, found.st_mode & 0o7777 | 0o011) == 0 else {
+    guard chmod(directory, fileStatus.st_mode & 0o7777 | 0o011) == 0 else {
       throw FileError(action: "change the mode of \(directory)", errno: errno)
     }
   }
@@ -60,17 +60,17 @@ package struct NodeDirectory: Sendable {
   }
 
   package func room() throws(FileError) -> FreeSpace {
-    var found = statvfs()
-    guard statvfs(path, &found) == 0 else {
+    var fileSystemStatus = statvfs()
+    guard statvfs(path, &fileSystemStatus) == 0 else {
       throw FileError(action: "get the free space in \(path)", errno: errno)
     }
-    let unit = UInt64(found.f_frsize)
+    let unit = UInt64(fileSystemStatus.f_frsize)
     return FreeSpace(
-      available: UInt64(found.f_bavail) * unit,
-      total: UInt64(found.f_blocks) * unit,
-      inodes: UInt64(found.f_files),
-      hasNoInodes: found.f_files > 0 && found.f_favail == 0,
-      hasFewInodes: found.f_files > 0 && found.f_favail < found.f_files / 20
+      available: UInt64(fileSystemStatus.f_bavail) * unit,
+      total: UInt64(fileSystemStatus.f_blocks) * unit,
+      inodes: UInt64(fileSystemStatus.f_files),
+      hasNoInodes: fileSystemStatus.f_files > 0 && fileSystemStatus.f_favail == 0,
+      hasFewInodes: fileSystemStatus.f_files > 0 && fileSystemStatus.f_favail < fileSystemStatus.f_files / 20
     )
   }
 }

@@ -97,11 +97,11 @@ package struct OutputLog: Sendable {
       throw FileError(action: "open \(path)", errno: errno)
     }
     defer { close(file) }
-    var found = stat()
-    guard fstat(file, &found) == 0, found.st_mode & S_IFMT == S_IFREG else {
+    var fileStatus = stat()
+    guard fstat(file, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG else {
       throw FileError(action: "read \(path), which isn't a regular file", errno: EINVAL)
     }
-    return try piece(of: file, path, found, from: offset, atMost: count)
+    return try piece(of: file, path, fileStatus, from: offset, atMost: count)
   }
 
   /// A file to which a task writes its output, anywhere on the node.
@@ -131,12 +131,12 @@ package struct OutputLog: Sendable {
         throw FileError(action: "open \(path)", errno: errno)
       }
       defer { close(file) }
-      var found = stat()
+      var fileStatus = stat()
       // Paths below /proc/self lead to the files of this process, even with the rights of another user.
-      guard fstat(file, &found) == 0,
-        account == nil || found.st_uid == account?.user || found.st_mode & S_IFMT != S_IFREG
+      guard fstat(file, &fileStatus) == 0,
+        account == nil || fileStatus.st_uid == account?.user || fileStatus.st_mode & S_IFMT != S_IFREG
       else { throw FileError(action: "read \(path), which belongs to another user", errno: EACCES) }
-      return try body(file, found)
+      return try body(file, fileStatus)
     }
   }
 
@@ -144,41 +144,41 @@ package struct OutputLog: Sendable {
   /// - Returns: `nil` if there is no such file.
   /// - Throws: if the task's user can't read the file, or doesn't own it.
   package static func read(
-    _ chosen: ChosenFile,
+    _ chosenFile: ChosenFile,
     from offset: UInt64,
     atMost count: Int
   ) throws(FileError) -> Piece? {
-    try chosen.with { (file, found) throws(FileError) in
+    try chosenFile.with { (file, fileStatus) throws(FileError) in
       // Devices such as /dev/null keep nothing.
-      guard found.st_mode & S_IFMT == S_IFREG else { return Piece(offset: offset, bytes: []) }
-      return try piece(of: file, chosen.path, found, from: offset, atMost: count)
+      guard fileStatus.st_mode & S_IFMT == S_IFREG else { return Piece(offset: offset, bytes: []) }
+      return try piece(of: file, chosenFile.path, fileStatus, from: offset, atMost: count)
     }
   }
 
   /// Returns the size of a file to which a task writes its output. 0: it can't be read.
-  package static func size(of chosen: ChosenFile) -> UInt64 {
-    (try? chosen.with { _, found in found.st_mode & S_IFMT == S_IFREG ? UInt64(found.st_size) : 0 }) ?? 0
+  package static func size(of chosenFile: ChosenFile) -> UInt64 {
+    (try? chosenFile.with { _, fileStatus in fileStatus.st_mode & S_IFMT == S_IFREG ? UInt64(fileStatus.st_size) : 0 }) ?? 0
   }
 
   private static func piece(
     of file: Int32,
     _ path: String,
-    _ found: stat,
+    _ fileStatus: stat,
     from offset: UInt64,
     atMost count: Int
   ) throws(FileError) -> Piece {
-    let nothing = Piece(offset: offset, bytes: [])
-    guard offset < UInt64(found.st_size), count > 0 else { return nothing }
-    let kept = kept(of: file, found, from: offset)
-    guard !kept.isEmpty else { return nothing }
-    let bytes = try readAll(file, path, from: kept.lowerBound, count: min(count, kept.count))
-    return Piece(offset: kept.lowerBound, bytes: bytes)
+    let emptyPiece = Piece(offset: offset, bytes: [])
+    guard offset < UInt64(fileStatus.st_size), count > 0 else { return emptyPiece }
+    let keptRange = kept(of: file, fileStatus, from: offset)
+    guard !keptRange.isEmpty else { return emptyPiece }
+    let bytes = try readAll(file, path, from: keptRange.lowerBound, count: min(count, keptRange.count))
+    return Piece(offset: keptRange.lowerBound, bytes: bytes)
   }
 
   /// Returns the range from `offset` to the next hole. The supervisor cuts holes into long output.
-  private static func kept(of file: Int32, _ found: stat, from offset: UInt64) -> Range<UInt64> {
-    let size = UInt64(found.st_size)
-    guard found.st_blocks * 512 < found.st_size else { return offset..<size }
+  private static func kept(of file: Int32, _ fileStatus: stat, from offset: UInt64) -> Range<UInt64> {
+    let size = UInt64(fileStatus.st_size)
+    guard fileStatus.st_blocks * 512 < fileStatus.st_size else { return offset..<size }
     // `SEEK_DATA` (3) and `SEEK_HOLE` (4) of GNU's <unistd.h>.
     let begin = lseek(file, off_t(offset), 3)
     // `ENXIO`: no data follows. Other errors: the file system doesn't support holes.
@@ -203,11 +203,11 @@ package struct OutputLog: Sendable {
     var failure: Int32?
     let bytes = [UInt8](unsafeUninitializedCapacity: count) { room, filled in
       while filled < count {
-        let more = pread(file, room.baseAddress?.advanced(by: filled), count - filled, off_t(offset) + filled)
-        if more < 0 && errno == EINTR { continue }
-        if more < 0 { failure = errno }
-        if more <= 0 { break }
-        filled += more
+        let readCount = pread(file, room.baseAddress?.advanced(by: filled), count - filled, off_t(offset) + filled)
+        if readCount < 0 && errno == EINTR { continue }
+        if readCount < 0 { failure = errno }
+        if readCount <= 0 { break }
+        filled += readCount
       }
     }
     if let failure { throw FileError(action: "read \(path)", errno: failure) }

@@ -29,14 +29,14 @@ package struct ProcessOrigin: Sendable {
   }
 
   private func isInOwnGroups(of first: Int32) -> Bool {
-    guard let lines = groups?.split(separator: "\n"), let all = Self.groups(of: first),
+    guard let lines = groups?.split(separator: "\n"), let firstGroups = Self.groups(of: first),
       let parent = ProcessStatus(of: first)?.parent,
-      let shared = Self.groups(of: parent)?.split(separator: "\n")
+      let parentGroups = Self.groups(of: parent)?.split(separator: "\n")
     else { return false }
     // Tasks without limits all stay in the groups of their supervisor. Containers are in groups below the task's.
-    let own = all.split(separator: "\n").filter { !shared.contains($0) }
-    return !own.isEmpty
-      && own.allSatisfy { group in lines.contains { $0 == group || $0.hasPrefix(group + "/") } }
+    let ownMemberships = firstGroups.split(separator: "\n").filter { !parentGroups.contains($0) }
+    return !ownMemberships.isEmpty
+      && ownMemberships.allSatisfy { group in lines.contains { $0 == group || $0.hasPrefix(group + "/") } }
   }
 
   private static func groups(of pid: Int32) -> String? { Files.text("/proc/\(pid)/cgroup") }

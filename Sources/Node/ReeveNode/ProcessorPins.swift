@@ -20,27 +20,27 @@ package struct ProcessorPins: Sendable {
   /// Selects the processors for a task. Those that the fewest other tasks have come first.
   /// - Parameters:
   ///   - cpuMillis: the thousandths of a CPU that the task requests.
-  ///   - taken: the processors of each pinned task. Only evaluated if the task can be pinned.
+  ///   - busyProcessors: the processors of each pinned task. Only evaluated if the task can be pinned.
   /// - Returns: the numbers, sorted. Empty: the task isn't pinned.
-  package func choose(for cpuMillis: Int64, besides taken: @autoclosure () -> [[Int]]) -> [Int] {
+  package func choose(for cpuMillis: Int64, besides busyProcessors: @autoclosure () -> [[Int]]) -> [Int] {
     let count = Int(clamping: cpuMillis / 1000)
     guard cpuMillis % 1000 == 0, count > 0, count < processors.count else { return [] }
-    var uses: [Int: Int] = [:]
-    for processor in taken().joined() { uses[processor, default: 0] += 1 }
-    let order = processors.indices.sorted { a, b in
-      (uses[processors[a], default: 0], a) < (uses[processors[b], default: 0], b)
+    var tasksByProcessor: [Int: Int] = [:]
+    for processor in busyProcessors().joined() { tasksByProcessor[processor, default: 0] += 1 }
+    let sortedIndices = processors.indices.sorted { a, b in
+      (tasksByProcessor[processors[a], default: 0], a) < (tasksByProcessor[processors[b], default: 0], b)
     }
-    return order.prefix(count).map { processors[$0] }.sorted()
+    return sortedIndices.prefix(count).map { processors[$0] }.sorted()
   }
 
   /// The pins of a running task, as the kernel has them. Empty: it isn't pinned.
   package func recover(_ pid: Int32) -> [Int] {
-    let found = Machine.processors(of: "\(pid)")
-    return found.count < processors.count ? found : []
+    let allowedProcessors = Machine.processors(of: "\(pid)")
+    return allowedProcessors.count < processors.count ? allowedProcessors : []
   }
 
   /// The new pins of a resized task. A task that is no longer pinned gets all processors.
-  package func change(from old: [Int], to new: [Int]) -> [Int] {
-    new.isEmpty && !old.isEmpty ? processors.sorted() : new
+  package func change(from oldProcessors: [Int], to newProcessors: [Int]) -> [Int] {
+    newProcessors.isEmpty && !oldProcessors.isEmpty ? processors.sorted() : newProcessors
   }
 }

@@ -15,24 +15,24 @@ package enum SandboxUse {
   package static func measure(_ path: String, except inputs: Set<UInt64> = [], of process: Int32? = nil)
     -> DiskUse
   {
-    var (use, counted) = (DiskUse(), Set<UInt64>())
+    var (usage, countedInodes) = (DiskUse(), Set<UInt64>())
     func add(_ file: cached_status) {
-      use.bytes = use.bytes.saturatingAdd(Int64(clamping: file.bytes))
-      use.files += 1
+      usage.bytes = usage.bytes.saturatingAdd(Int64(clamping: file.bytes))
+      usage.files += 1
     }
     walk(path) { _, _, file in
       let hasOtherNames = file.links > 1 && !file.isDirectory
-      if !hasOtherNames || !inputs.contains(file.inode) && counted.insert(file.inode).inserted { add(file) }
+      if !hasOtherNames || !inputs.contains(file.inode) && countedInodes.insert(file.inode).inserted { add(file) }
     }
     var root = cached_status()
-    guard let process, get_cached_status(AT_FDCWD, path, false, &root) else { return use }
+    guard let process, get_cached_status(AT_FDCWD, path, false, &root) else { return usage }
     for pid in TaskProcesses.all(ofTask: process) {
       for file in deletedFiles(in: "/proc/\(pid)/fd") + deletedFiles(in: "/proc/\(pid)/map_files")
       where file.device == root.device {
-        if counted.insert(file.inode).inserted { add(file) }
+        if countedInodes.insert(file.inode).inserted { add(file) }
       }
     }
-    return use
+    return usage
   }
 
   /// The files without a name that a process has opened for writing. Only root can follow its mappings.
@@ -54,8 +54,8 @@ package enum SandboxUse {
   /// Calls `body` for each entry below a directory, in any order. Links are not followed.
   static func visit(_ path: String, _ body: (stat) -> Void) {
     walk(path) { directory, name, _ in
-      var found = stat()
-      if fstatat(directory, name, &found, AT_SYMLINK_NOFOLLOW) == 0 { body(found) }
+      var fileStatus = stat()
+      if fstatat(directory, name, &fileStatus, AT_SYMLINK_NOFOLLOW) == 0 { body(fileStatus) }
     }
   }
 
@@ -106,8 +106,8 @@ package enum SandboxUse {
   }
 
   private static func inode(of file: Int32) -> ino_t {
-    var found = stat()
-    return fstat(file, &found) == 0 ? found.st_ino : 0
+    var fileStatus = stat()
+    return fstat(file, &fileStatus) == 0 ? fileStatus.st_ino : 0
   }
 }
 

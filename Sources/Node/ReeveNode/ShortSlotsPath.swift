@@ -37,18 +37,18 @@ package struct ShortSlotsPath: Sendable {
     guard isParentOwn else { return }
     for name in (try? Files.list(parent)) ?? [] {
       let path = "\(parent)/\(name)"
-      var (found, now) = (stat(), timespec())
+      var (fileStatus, now) = (stat(), timespec())
       clock_gettime(CLOCK_REALTIME, &now)
-      guard lstat(path, &found) == 0, found.st_mtim.tv_sec + Self.staleAfter < now.tv_sec else { continue }
-      if stat(path, &found) != 0, errno == ENOENT { unlink(path) }
+      guard lstat(path, &fileStatus) == 0, fileStatus.st_mtim.tv_sec + Self.staleAfter < now.tv_sec else { continue }
+      if stat(path, &fileStatus) != 0, errno == ENOENT { unlink(path) }
     }
   }
 
   /// Another user may have created the directory first.
   private var isParentOwn: Bool {
-    var found = stat()
-    return lstat(parent, &found) == 0 && found.st_uid == geteuid()
-      && found.st_mode & (S_IFMT | 0o022) == S_IFDIR
+    var fileStatus = stat()
+    return lstat(parent, &fileStatus) == 0 && fileStatus.st_uid == geteuid()
+      && fileStatus.st_mode & (S_IFMT | 0o022) == S_IFDIR
   }
 
   private var isIntact: Bool {

@@ -53,11 +53,11 @@ package struct Slot: Hashable, Sendable {
 
   /// Frees the space of long output, except its beginning and its end. Readers say that a part is missing.
   package func cutOutput(in directory: String) {
-    let kept: Int64 = 64 << 10
+    let keptBytes: Int64 = 64 << 10
     for name in ["stdout", "stderr"] {
       let file = Files.open(name, in: "\(directory)/\(path)", O_WRONLY)
       guard file >= 0 else { continue }
-      if let size = FileStamp(file: file)?.size, size > 4 * kept { punch_hole(file, kept, size - 2 * kept) }
+      if let size = FileStamp(file: file)?.size, size > 4 * keptBytes { punch_hole(file, keptBytes, size - 2 * keptBytes) }
       close(file)
     }
   }
@@ -92,9 +92,9 @@ package struct Slot: Hashable, Sendable {
     let file = Files.open(Self.messagesName, in: work, O_WRONLY | O_CREAT | O_APPEND, mode: 0o644)
     guard file >= 0 else { throw FileError(action: "open \(messages)", errno: errno) }
     defer { close(file) }
-    var found = stat()
+    var fileStatus = stat()
     // A hard link could lead to any file.
-    guard fstat(file, &found) == 0, found.st_mode & S_IFMT == S_IFREG, found.st_nlink == 1 else {
+    guard fstat(file, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG, fileStatus.st_nlink == 1 else {
       throw FileError(action: "write to \(messages), which isn't a regular file of its own", errno: EINVAL)
     }
     let bytes = line + [UInt8(ascii: "\n")]
@@ -135,15 +135,15 @@ enum KeptAttempt {
   static func name(ofDirectory directory: String) -> String {
     guard directory.utf8.contains(UInt8(ascii: "%")) else { return directory }
     var bytes: [UInt8] = []
-    var rest = Substring(directory)
-    while let next = rest.utf8.first {
+    var remainingPath = Substring(directory)
+    while let next = remainingPath.utf8.first {
       let isEncoded = next == UInt8(ascii: "%")
-      if isEncoded, let byte = UInt8(rest.dropFirst().prefix(2), radix: 16) {
+      if isEncoded, let byte = UInt8(remainingPath.dropFirst().prefix(2), radix: 16) {
         bytes.append(byte)
-        rest = rest.dropFirst(3)
+        remainingPath = remainingPath.dropFirst(3)
       } else {
         bytes.append(next)
-        rest = rest.dropFirst()
+        remainingPath = remainingPath.dropFirst()
       }
     }
     return String(decoding: bytes, as: UTF8.self)

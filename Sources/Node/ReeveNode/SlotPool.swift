@@ -27,9 +27,9 @@ package struct SlotPool {
     self.directory = directory
     self.archive = archive
     try Files.makePassage("\(directory)/slots")
-    let found = Set(try Files.list("\(directory)/slots").compactMap { Slot(path: "slots/\($0)") })
-    next = (found.union(inUse).map(\.number).max() ?? -1) + 1
-    for slot in found.subtracting(inUse).sorted(by: { $0.number > $1.number }) {
+    let existingSlots = Set(try Files.list("\(directory)/slots").compactMap { Slot(path: "slots/\($0)") })
+    next = (existingSlots.union(inUse).map(\.number).max() ?? -1) + 1
+    for slot in existingSlots.subtracting(inUse).sorted(by: { $0.number > $1.number }) {
       archive.discard("\(directory)/\(slot.temporary)")
       if isClean(slot) {
         free.append(slot)
@@ -38,8 +38,8 @@ package struct SlotPool {
         unmade.append(slot)
       }
     }
-    let known = found.union(inUse)
-    unmade += (0..<next).map(Slot.init).filter { !known.contains($0) }
+    let knownSlots = existingSlots.union(inUse)
+    unmade += (0..<next).map(Slot.init).filter { !knownSlots.contains($0) }
   }
 
   /// Takes a slot with an empty `work/`, `stdout` and `stderr`.
@@ -147,19 +147,19 @@ package struct SlotPool {
   }
 
   /// Renames the slot's directory, unless a task has deleted it. Adds a number if the name is taken.
-  private func moveAway(_ slot: Slot, to wanted: String) throws {
+  private func moveAway(_ slot: Slot, to destination: String) throws {
     let path = "\(directory)/\(slot.path)"
-    var found = stat()
-    guard lstat(path, &found) == 0 else {
+    var fileStatus = stat()
+    guard lstat(path, &fileStatus) == 0 else {
       if errno == ENOENT || errno == ENOTDIR { return }
-      if errno == EACCES, Files.unlock("\(directory)/slots") { return try moveAway(slot, to: wanted) }
+      if errno == EACCES, Files.unlock("\(directory)/slots") { return try moveAway(slot, to: destination) }
       throw FileError(action: "inspect \(slot.path)", errno: errno)
     }
-    guard found.st_mode & S_IFMT == S_IFDIR else {
+    guard fileStatus.st_mode & S_IFMT == S_IFDIR else {
       guard unlink(path) == 0 else { throw FileError(action: "remove \(slot.path)", errno: errno) }
       return
     }
-    var target = wanted
+    var target = destination
     var number = 1
     while true {
       // This replaces an empty directory of that name, which contains nothing to keep.
@@ -170,7 +170,7 @@ package struct SlotPool {
       guard reason == ENOTEMPTY || reason == EEXIST || reason == ENOTDIR else {
         throw FileError(action: "move \(slot.path) to \(target)", errno: reason)
       }
-      target = "\(wanted).\(number)"
+      target = "\(destination).\(number)"
       number += 1
     }
   }

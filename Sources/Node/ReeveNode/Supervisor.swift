@@ -126,13 +126,13 @@ package final class Supervisor: Sendable {
     connection.send(writer.bytes)
   }
 
-  package func kill(_ orders: [SupervisorKill]) {
+  package func kill(_ commands: [SupervisorKill]) {
     var writer = SupervisorFrameWriter()
-    for order in orders {
+    for killCommand in commands {
       writer.frame(.kill) { frame in
-        frame.put(order.attempt)
-        frame.put(order.reason)
-        frame.put(order.grace.wholeMilliseconds)
+        frame.put(killCommand.attempt)
+        frame.put(killCommand.reason)
+        frame.put(killCommand.grace.wholeMilliseconds)
       }
     }
     connection.send(writer.bytes)

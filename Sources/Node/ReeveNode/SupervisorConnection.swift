@@ -42,8 +42,8 @@ extension SupervisorConnection {
     until deadline: ContinuousClock.Instant,
     onEvents: @escaping @Sendable ([SupervisorEvent]) -> Void
   ) throws -> (SupervisorConnection, SupervisorState)? {
-    var kept = false
-    defer { if !kept { Glibc.close(file) } }
+    var isKept = false
+    defer { if !isKept { Glibc.close(file) } }
     var hello = SupervisorFrameWriter()
     hello.frame(.hello) { $0.put(supervisorProtocolVersion) }
     guard Glibc.send(file, hello.bytes, hello.bytes.count, Int32(MSG_NOSIGNAL)) == hello.bytes.count else {
@@ -61,7 +61,7 @@ extension SupervisorConnection {
       guard try inbox.fill(from: file) else { return nil }
       while !welcome.isComplete, let frame = try inbox.next() { try welcome.take(frame.kind, frame.body) }
     }
-    kept = true
+    isKept = true
     // The last read of the answer may already contain events.
     return (SupervisorConnection(file, early: inbox.rest, onEvents: onEvents), welcome.state)
   }
@@ -83,12 +83,12 @@ private struct Welcome {
       for _ in 0..<(try frame.take(UInt32.self)) { state.running.append(try RunningProcess(from: &frame)) }
       state.controls = HostControls(rawValue: try frame.take())
       state.isOutdated = try frame.take(UInt32.self) < supervisorRevision
-    case (.ended, .some(let left)):
+    case (.ended, .some(let leftover)):
       state.ended.append(try ProcessEnd(from: &frame))
-      toCome = left - 1
-    case (.failed, .some(let left)):
+      toCome = leftover - 1
+    case (.failed, .some(let leftover)):
       state.failed.append(try ProcessFailure(from: &frame))
-      toCome = left - 1
+      toCome = leftover - 1
     default: throw MalformedFrame()
     }
   }
@@ -139,7 +139,7 @@ extension SupervisorConnection {
   }
 
   private func readAll() {
-    var inbox = FrameInbox(early.withLock { early in exchange(&early, with: []) })
+    var inbox = FrameInbox(early.withLock { earlyBytes in exchange(&earlyBytes, with: []) })
     do {
       repeat {
         var events: [SupervisorEvent] = []
@@ -207,12 +207,12 @@ extension SupervisorConnection {
     while true {
       var waiting = pollfd(fd: file, events: Int16(POLLOUT), revents: 0)
       poll(&waiting, 1, 1_000)
-      let done = unsent.withLock { unsent in
+      let isSent = unsent.withLock { unsent in
         unsent.bytes.removeFirst(sendNow(unsent.bytes[...]))
         // If the connection is closed, the remaining bytes can't be sent.
         return unsent.bytes.isEmpty || unsent.closed
       }
-      if done { return }
+      if isSent { return }
     }
   }
 }

@@ -109,14 +109,14 @@ extension SpawnRequest {
         "the path of the task's output file has \(bytes) bytes, but the limit is \(Self.pathBytesMax)"
       )
     }
-    for (strings, what) in [(arguments, "arguments"), (environment, "environment variables")] {
+    for (strings, noun) in [(arguments, "arguments"), (environment, "environment variables")] {
       guard strings.count <= Self.stringsMax else {
-        throw SpawnLimit("the task has \(strings.count) \(what), but the limit is \(Self.stringsMax)")
+        throw SpawnLimit("the task has \(strings.count) \(noun), but the limit is \(Self.stringsMax)")
       }
       // Longer words may still contain placeholders. Linux accepts them on machines with large pages.
       guard strings.allSatisfy({ $0.utf8.count <= Limits.argumentBytes }) else {
         throw SpawnLimit(
-          "one of the task's \(what) has more than \(Limits.argumentBytes) bytes; pass long values "
+          "one of the task's \(noun) has more than \(Limits.argumentBytes) bytes; pass long values "
             + "in a file"
         )
       }

@@ -15,10 +15,10 @@ enum TaskProcesses {
   private static let depthMax = 4
 
   private static func members(of group: String, depth: Int) -> [Int32] {
-    let own = (Files.text("\(group)/cgroup.procs") ?? "").split(separator: "\n").compactMap { Int32($0) }
-    var found = stat()
+    let directMembers = (Files.text("\(group)/cgroup.procs") ?? "").split(separator: "\n").compactMap { Int32($0) }
+    var fileStatus = stat()
     // A directory has two links, and one for each directory in it.
-    guard depth > 0, stat(group, &found) == 0, found.st_nlink > 2 else { return own }
-    return own + ((try? Files.list(group)) ?? []).flatMap { members(of: "\(group)/\($0)", depth: depth - 1) }
+    guard depth > 0, stat(group, &fileStatus) == 0, fileStatus.st_nlink > 2 else { return directMembers }
+    return directMembers + ((try? Files.list(group)) ?? []).flatMap { members(of: "\(group)/\($0)", depth: depth - 1) }
   }
 }

@@ -44,14 +44,14 @@ package enum TaskScope {
 
   private static func start(for pid: Int32, of directory: String, by manager: ServiceManager) throws {
     let fileSystems = mountUnits(inTable: Files.text("/etc/fstab") ?? "")
-    let after = neededUnits + fileSystems + (manager.ownUnit.map { [$0] } ?? [])
+    let precedingUnits = neededUnits + fileSystems + (manager.ownUnit.map { [$0] } ?? [])
     let group = try manager.startScope(
       "reeve-tasks",
       for: pid,
       [
         "Description": .text("Reeve tasks of node \(directory.split(separator: "/").last ?? "")"),
         "Delegate": .flag(true), "TasksMax": .wideNumber(.max),
-        "After": .array("s", after.map { .text($0) }), "TimeoutStopUSec": .wideNumber(stopMicroseconds),
+        "After": .array("s", precedingUnits.map { .text($0) }), "TimeoutStopUSec": .wideNumber(stopMicroseconds),
         // systemd signals all processes of a scope. Tasks ignore this signal, and get SIGTERM from the supervisor.
         "KillSignal": .signedNumber(SIGURG),
       ]

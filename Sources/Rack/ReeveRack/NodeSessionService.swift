@@ -74,28 +74,28 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
         message: "the agent uses protocol \(wire.`protocol`), but this rack scheduler uses \(protocolVersion)"
       )
     }
-    guard let own = process.cluster.value else {
+    guard let ownCluster = process.cluster.value else {
       throw RPCError(code: .unavailable, message: "the rack scheduler isn't connected to a master yet")
     }
-    guard ClusterID(bytes: wire.cluster) == own else {
+    guard ClusterID(bytes: wire.cluster) == ownCluster else {
       throw RPCError(code: .failedPrecondition, message: "the node belongs to another cluster")
     }
     guard let runtime = process.racks[RackNumber(wire.rack)] else {
       throw RPCError(code: .unavailable, message: "this process doesn't serve rack \(wire.rack)")
     }
-    var statement = try NodeRegistration(wire: wire)
-    _ = try Address(parsing: statement.address)
-    try peer.check(isNode: statement.name)
-    try PlacementTicket(cluster: own, rack: RackNumber(wire.rack), node: statement.node, name: statement.name)
+    var registration = try NodeRegistration(wire: wire)
+    _ = try Address(parsing: registration.address)
+    try peer.check(isNode: registration.name)
+    try PlacementTicket(cluster: ownCluster, rack: RackNumber(wire.rack), node: registration.node, name: registration.name)
       .verify(wire.ticket, with: token)
-    statement.attributeToSender()
+    registration.attributeToSender()
     runtime.nodes.insert(outbox, for: session)
     // The process may have stopped serving the rack meanwhile. It would then never close this stream.
     guard process.racks[RackNumber(wire.rack)] === runtime else {
       throw RPCError(code: .unavailable, message: "this process no longer serves rack \(wire.rack)")
     }
-    runtime.post(.nodeConnected(session, statement))
-    return (statement.node, runtime)
+    runtime.post(.nodeConnected(session, registration))
+    return (registration.node, runtime)
   }
 
   private func handle(
@@ -121,13 +121,13 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
 
 extension RackRuntime.NodeMessage {
   fileprivate func wire(isWithoutMaster: Bool) throws -> Reeve_V1_NodeDown {
-    var down = Reeve_V1_NodeDown()
+    var downMessage = Reeve_V1_NodeDown()
     switch self {
-    case .welcome(let generation): down.welcome.generation = Reeve_V1_Generation(generation)
-    case .orders(let orders): down.orders = Reeve_V1_NodeOrders(orders)
-    case .heartbeat: down.heartbeat.withoutMaster = isWithoutMaster
+    case .welcome(let generation): downMessage.welcome.generation = Reeve_V1_Generation(generation)
+    case .orders(let commands): downMessage.orders = Reeve_V1_NodeOrders(commands)
+    case .heartbeat: downMessage.heartbeat.withoutMaster = isWithoutMaster
     case .refused(let reason): throw RPCError(code: .aborted, message: reason)
     }
-    return down
+    return downMessage
   }
 }

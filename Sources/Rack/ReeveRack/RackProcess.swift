@@ -20,8 +20,8 @@ import ReeveRuntime
     let port = try await start(listener, in: &group)
     group.addTask { await waitForTermination() }
     group.addTask {
-      let own = options.advertised ?? Address(host: options.address.host, port: port)
-      await process.serve(options, reachedAt: own)
+      let ownAddress = options.advertised ?? Address(host: options.address.host, port: port)
+      await process.serve(options, reachedAt: ownAddress)
     }
     defer { group.cancelAll() }
     try await group.next()
@@ -43,16 +43,16 @@ final class RackProcess: Sendable {
   /// Serves the racks of this process, and those that the master assigns.
   ///
   /// One additional stream always waits for the next assigned rack.
-  @concurrent func serve(_ options: RackOptions, reachedAt own: Address) async {
+  @concurrent func serve(_ options: RackOptions, reachedAt ownAddress: Address) async {
     let (adoptions, adopted) = AsyncStream.makeStream(of: Void.self)
     await withDiscardingTaskGroup { group in
       for name in options.names {
-        group.addTask { await RackSessionClient(.own(name), of: self, options, reachedAt: own).keep() }
+        group.addTask { await RackSessionClient(.own(name), of: self, options, reachedAt: ownAddress).keep() }
       }
       adopted.yield()
       for await _ in adoptions {
         group.addTask {
-          await RackSessionClient(.standby { adopted.yield() }, of: self, options, reachedAt: own).keep()
+          await RackSessionClient(.standby { adopted.yield() }, of: self, options, reachedAt: ownAddress).keep()
         }
       }
     }

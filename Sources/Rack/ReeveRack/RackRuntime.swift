@@ -67,9 +67,9 @@ final class RackRuntime: Sendable {
       }
       master[session]?.post(.report(report))
     case .welcome(let session, _, let generation): nodes[session]?.post(.welcome(generation))
-    case .order(let session, _, let orders):
-      if !orders.launches.isEmpty { launches.increment(by: orders.launches.count) }
-      nodes[session]?.post(.orders(orders))
+    case .order(let session, _, let commands):
+      if !commands.launches.isEmpty { launches.increment(by: commands.launches.count) }
+      nodes[session]?.post(.orders(commands))
     case .refuse(let session, let node, let reason):
       refused.increment()
       log.warning("node rejected", metadata: ["node": "\(node)", "reason": "\(reason)"])

@@ -94,18 +94,18 @@ struct RackSessionClient: Sendable {
   }
 
   private var hello: Reeve_V1_RackUp {
-    var up = Reeve_V1_RackUp()
+    var upMessage = Reeve_V1_RackUp()
     let (name, claim): (String, RackHello.Claim) =
       switch tenure {
       case .own(let name): (name, .own)
       case .standby: assigned.value.map { ($0.name, .adopted) } ?? ("", .standby)
       }
-    up.hello = Reeve_V1_RackHello(
+    upMessage.hello = Reeve_V1_RackHello(
       RackHello(rack: name, claim: claim, address: address.description, incarnation: incarnation)
     )
-    up.hello.`protocol` = protocolVersion
-    up.hello.cluster = .init(process.cluster.value?.bytes ?? [])
-    return up
+    upMessage.hello.`protocol` = protocolVersion
+    upMessage.hello.cluster = .init(process.cluster.value?.bytes ?? [])
+    return upMessage
   }
 
   private func handle(_ message: Reeve_V1_RackDown, on session: SessionNumber) throws {
@@ -130,12 +130,12 @@ struct RackSessionClient: Sendable {
 
 extension RackRuntime.MasterMessage {
   fileprivate func wire() -> Reeve_V1_RackUp {
-    var up = Reeve_V1_RackUp()
+    var upMessage = Reeve_V1_RackUp()
     switch self {
-    case .statement(let report): up.statement = Reeve_V1_RackReport(report)
-    case .report(let report): up.report = Reeve_V1_RackReport(report)
-    case .heartbeat: up.heartbeat = Reeve_V1_Heartbeat()
+    case .statement(let report): upMessage.statement = Reeve_V1_RackReport(report)
+    case .report(let report): upMessage.report = Reeve_V1_RackReport(report)
+    case .heartbeat: upMessage.heartbeat = Reeve_V1_Heartbeat()
     }
-    return up
+    return upMessage
   }
 }

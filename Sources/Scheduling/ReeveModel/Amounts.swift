@@ -14,8 +14,8 @@ package enum Amounts {
   }
 
   /// Formats a part of a size. A common unit is written once: `3.1/5.9GiB`, `512MiB/2GiB`.
-  package static func size(_ part: Int64, of whole: Int64) -> String {
-    let (first, second) = (size(part), size(whole))
+  package static func size(_ part: Int64, of total: Int64) -> String {
+    let (first, second) = (size(part), size(total))
     let number = first.prefix { !$0.isLetter }
     let hasSameUnit = first[number.endIndex...] == second.drop { !$0.isLetter }
     return "\(hasSameUnit ? String(number) : first)/\(second)"
@@ -33,9 +33,9 @@ package enum Amounts {
   }
 
   /// Formats a count: `1,234,567`.
-  package static func count(_ n: Int) -> String {
-    let digits = Array(String(n.magnitude))
-    var text = n < 0 ? "-" : ""
+  package static func count(_ number: Int) -> String {
+    let digits = Array(String(number.magnitude))
+    var text = number < 0 ? "-" : ""
     for (i, digit) in digits.enumerated() {
       if i > 0, (digits.count - i) % 3 == 0 { text += "," }
       text.append(digit)
@@ -43,9 +43,9 @@ package enum Amounts {
     return text
   }
 
-  package static func count(_ n: Int, _ noun: String) -> String { "\(count(n)) \(noun)\(n == 1 ? "" : "s")" }
+  package static func count(_ number: Int, _ noun: String) -> String { "\(count(number)) \(noun)\(number == 1 ? "" : "s")" }
 
-  private static func two(_ n: Int64) -> String { n < 10 ? "0\(n)" : "\(n)" }
+  private static func two(_ number: Int64) -> String { number < 10 ? "0\(number)" : "\(number)" }
 
   /// Formats an amount of at least 0, with one decimal unless that is zero.
   ///

@@ -15,26 +15,26 @@ package struct ExactDecimal: Sendable {
   ///
   /// `nil`: `text` starts with something else and stays unchanged.
   package init?(takenFrom text: inout Substring.UTF8View) {
-    var rest = text
-    if let sign = rest.first, sign == UInt8(ascii: "-") || sign == UInt8(ascii: "+") {
+    var unparsed = text
+    if let sign = unparsed.first, sign == UInt8(ascii: "-") || sign == UInt8(ascii: "+") {
       isNegative = sign == UInt8(ascii: "-")
-      rest.removeFirst()
+      unparsed.removeFirst()
     }
-    var count = takeDigits(from: &rest, afterPoint: false)
-    if rest.first == UInt8(ascii: ".") {
-      rest.removeFirst()
-      count += takeDigits(from: &rest, afterPoint: true)
+    var count = takeDigits(from: &unparsed, afterPoint: false)
+    if unparsed.first == UInt8(ascii: ".") {
+      unparsed.removeFirst()
+      count += takeDigits(from: &unparsed, afterPoint: true)
     }
     guard count > 0 else { return nil }
-    takeExponent(from: &rest)
-    text = rest
+    takeExponent(from: &unparsed)
+    text = unparsed
   }
 
   /// Parses a text that consists of one number.
   package init?(_ text: String) {
-    var rest = Substring(text).utf8
-    self.init(takenFrom: &rest)
-    if !rest.isEmpty { return nil }
+    var unparsed = Substring(text).utf8
+    self.init(takenFrom: &unparsed)
+    if !unparsed.isEmpty { return nil }
   }
 
   private mutating func takeDigits(from text: inout Substring.UTF8View, afterPoint: Bool) -> Int {
@@ -55,18 +55,18 @@ package struct ExactDecimal: Sendable {
 
   /// Parses an exponent. `e` needs a digit after it because the `E` of `1EiB` is a unit.
   private mutating func takeExponent(from text: inout Substring.UTF8View) {
-    guard let e = text.first, e | 0x20 == UInt8(ascii: "e") else { return }
-    var rest = text.dropFirst()
-    let isNegative = rest.first == UInt8(ascii: "-")
-    if isNegative || rest.first == UInt8(ascii: "+") { rest.removeFirst() }
-    guard let first = rest.first, first >= 0x30, first <= 0x39 else { return }
+    guard let exponentMark = text.first, exponentMark | 0x20 == UInt8(ascii: "e") else { return }
+    var unparsed = text.dropFirst()
+    let isNegative = unparsed.first == UInt8(ascii: "-")
+    if isNegative || unparsed.first == UInt8(ascii: "+") { unparsed.removeFirst() }
+    guard let first = unparsed.first, first >= 0x30, first <= 0x39 else { return }
     var power = 0
-    while let byte = rest.first, byte >= 0x30, byte <= 0x39 {
-      rest.removeFirst()
+    while let byte = unparsed.first, byte >= 0x30, byte <= 0x39 {
+      unparsed.removeFirst()
       power = min(power * 10 + Int(byte - 0x30), 1_000_000)
     }
     exponent += isNegative ? -power : power
-    text = rest
+    text = unparsed
   }
 
   /// The magnitude times `unit`, rounded up so that a task never gets less than requested.
@@ -84,9 +84,9 @@ package struct ExactDecimal: Sendable {
     }
     for _ in 0..<max(0, -exponent) {
       if product == 0 { break }
-      let (quotient, rest) = product.quotientAndRemainder(dividingBy: 10)
+      let (quotient, lastDigit) = product.quotientAndRemainder(dividingBy: 10)
       product = quotient
-      remainder = remainder || rest != 0
+      remainder = remainder || lastDigit != 0
     }
     if remainder { product += 1 }
     return Int64(exactly: product)
@@ -101,11 +101,11 @@ package struct ExactDecimal: Sendable {
   }
 
   private var isWhole: Bool {
-    var rest = digits
+    var remainingDigits = digits
     for _ in 0..<max(0, -exponent) {
-      if rest == 0 { return true }
-      if rest % 10 != 0 { return false }
-      rest /= 10
+      if remainingDigits == 0 { return true }
+      if remainingDigits % 10 != 0 { return false }
+      remainingDigits /= 10
     }
     return true
   }

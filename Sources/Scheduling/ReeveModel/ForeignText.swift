@@ -11,20 +11,20 @@ package struct ForeignText {
 
   /// The bytes in quotes. Bytes that aren't UTF-8 appear as `\xe9`, which bash reads in `$'…'`.
   package var quoted: String {
-    var shown = "\""
-    var rest = bytes.prefix(Self.shownMax)[...]
-    while let first = rest.first {
+    var quotedText = "\""
+    var remainingBytes = bytes.prefix(Self.shownMax)[...]
+    while let first = remainingBytes.first {
       let length = Self.length(first)
-      if let character = String(validating: rest.prefix(length), as: UTF8.self) {
+      if let character = String(validating: remainingBytes.prefix(length), as: UTF8.self) {
         // Drop the quotes.
-        shown += character.quoted.dropFirst().dropLast()
-        rest = rest.dropFirst(length)
+        quotedText += character.quoted.dropFirst().dropLast()
+        remainingBytes = remainingBytes.dropFirst(length)
       } else {
-        shown += "\\x" + String(first, radix: 16)
-        rest = rest.dropFirst()
+        quotedText += "\\x" + String(first, radix: 16)
+        remainingBytes = remainingBytes.dropFirst()
       }
     }
-    return shown + (bytes.count > Self.shownMax ? "…\"" : "\"")
+    return quotedText + (bytes.count > Self.shownMax ? "…\"" : "\"")
   }
 
   /// Index of the first byte that isn't UTF-8. `nil`: all bytes are.

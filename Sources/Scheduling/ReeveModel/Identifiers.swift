@@ -18,8 +18,8 @@ extension Numbered {
   /// SipHash protects against keys chosen to collide, but users can't choose these numbers. The table's seed
   /// is mixed in, otherwise copying one table into another in its own order would cause long probe chains.
   @inlinable package func _rawHashValue(seed: Int) -> Int {
-    let odd: UInt64 = 0x9e37_79b9_7f4a_7c15
-    let mixed = (UInt64(rawValue) ^ UInt64(bitPattern: Int64(seed)) &* odd) &* odd
+    let multiplier: UInt64 = 0x9e37_79b9_7f4a_7c15
+    let mixed = (UInt64(rawValue) ^ UInt64(bitPattern: Int64(seed)) &* multiplier) &* multiplier
     return Int(truncatingIfNeeded: mixed ^ mixed >> 32)
   }
 }

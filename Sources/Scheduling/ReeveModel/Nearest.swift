@@ -3,15 +3,15 @@
 /// Edits are insertions, deletions, replacements and swaps of neighbours. Case is ignored. The limit is one
 /// edit per three letters, and three in total. The first of equally near words wins.
 /// - Complexity: O(letters of `known` × letters of `word`). Words of a very different length are skipped.
-package func nearest(to word: String, among known: some Sequence<String>) -> String? {
+package func nearest(to word: String, among candidates: some Sequence<String>) -> String? {
   // No known word is longer. Two texts of a megabyte would take hours.
   guard word.utf8.count <= Limits.nameBytes else { return nil }
-  let wanted = Array(word.lowercased().utf8)
-  var limit = min(3, max(1, wanted.count / 3))
+  let wordBytes = Array(word.lowercased().utf8)
+  var limit = min(3, max(1, wordBytes.count / 3))
   var best: String?
-  for candidate in known where abs(candidate.utf8.count - wanted.count) <= limit {
-    let distance = editDistance(wanted, Array(candidate.lowercased().utf8))
-    guard distance <= limit, distance < wanted.count else { continue }
+  for candidate in candidates where abs(candidate.utf8.count - wordBytes.count) <= limit {
+    let distance = editDistance(wordBytes, Array(candidate.lowercased().utf8))
+    guard distance <= limit, distance < wordBytes.count else { continue }
     best = candidate
     limit = distance - 1
     if limit < 0 { break }
@@ -20,8 +20,8 @@ package func nearest(to word: String, among known: some Sequence<String>) -> Str
 }
 
 /// The hint for an unknown word: `did you mean "memory"?`. `nil`: no word is near.
-package func suggestion(for word: String, among known: some Sequence<String>) -> String? {
-  nearest(to: word, among: known).map { "did you mean \($0.quoted)?" }
+package func suggestion(for word: String, among candidates: some Sequence<String>) -> String? {
+  nearest(to: word, among: candidates).map { "did you mean \($0.quoted)?" }
 }
 
 /// Computes the optimal string alignment distance over bytes, with three rows in memory.

@@ -30,10 +30,10 @@ package struct PackedStrings: Hashable, Sendable {
   package var count: Int { ends.count }
   package var isEmpty: Bool { ends.isEmpty }
 
-  package func range(_ i: Int) -> Range<Int> { (i == 0 ? 0 : Int(ends[i - 1]))..<Int(ends[i]) }
+  package func range(_ index: Int) -> Range<Int> { (index == 0 ? 0 : Int(ends[index - 1]))..<Int(ends[index]) }
 
   /// The string at an index. Invalid UTF-8 becomes replacement characters.
-  package subscript(i: Int) -> String { String(decoding: bytes[range(i)], as: UTF8.self) }
+  package subscript(index: Int) -> String { String(decoding: bytes[range(index)], as: UTF8.self) }
 
   package mutating func append(_ string: String) {
     bytes.append(contentsOf: string.utf8)
@@ -41,8 +41,8 @@ package struct PackedStrings: Hashable, Sendable {
   }
 
   /// Copies a string from `other` without creating a `String`.
-  package mutating func append(_ i: Int, of other: PackedStrings) {
-    bytes.append(contentsOf: other.bytes[other.range(i)])
+  package mutating func append(_ index: Int, of other: PackedStrings) {
+    bytes.append(contentsOf: other.bytes[other.range(index)])
     ends.append(UInt32(bytes.count))
   }
 
@@ -51,11 +51,11 @@ package struct PackedStrings: Hashable, Sendable {
     bytes.append(contentsOf: other.bytes[other.range(i)])
     bytes.append(UInt8(ascii: "."))
     let start = bytes.count
-    var rest = index
+    var remainingDigits = index
     repeat {
-      bytes.append(UInt8(ascii: "0") + UInt8(rest % 10))
-      rest /= 10
-    } while rest > 0
+      bytes.append(UInt8(ascii: "0") + UInt8(remainingDigits % 10))
+      remainingDigits /= 10
+    } while remainingDigits > 0
     bytes[start...].reverse()
     ends.append(UInt32(bytes.count))
   }
@@ -99,17 +99,17 @@ package struct PackedLists: Hashable, Sendable {
 
   package var count: Int { ends.count }
 
-  package func range(_ i: Int) -> Range<Int> { (i == 0 ? 0 : Int(ends[i - 1]))..<Int(ends[i]) }
+  package func range(_ index: Int) -> Range<Int> { (index == 0 ? 0 : Int(ends[index - 1]))..<Int(ends[index]) }
 
-  package subscript(i: Int) -> [String] { range(i).map { strings[$0] } }
+  package subscript(index: Int) -> [String] { range(index).map { strings[$0] } }
 
   package mutating func append(_ list: some Sequence<String>) {
     for string in list { strings.append(string) }
     ends.append(UInt32(strings.count))
   }
 
-  package mutating func append(_ i: Int, of other: PackedLists) {
-    for k in other.range(i) { strings.append(k, of: other.strings) }
+  package mutating func append(_ index: Int, of other: PackedLists) {
+    for stringIndex in other.range(index) { strings.append(stringIndex, of: other.strings) }
     ends.append(UInt32(strings.count))
   }
 

@@ -2,19 +2,19 @@ extension Quantity {
   /// Parses a duration: `90s`, `10m`, `1h30m`, `1.5h`, `250ms`, `2d`, `1:00:00` or `2-12:00:00`.
   package static func duration(_ text: String, field: String) throws(Refusal) -> TimeSpan {
     if text.utf8.contains(UInt8(ascii: ":")) { return try clockDuration(text, field) }
-    var rest = Substring(text).utf8
+    var unparsed = Substring(text).utf8
     var total: Int64 = 0
     var smallest = Int64.max
     repeat {
-      guard let amount = ExactDecimal(takenFrom: &rest) else { throw notADuration(text, field) }
+      guard let amount = ExactDecimal(takenFrom: &unparsed) else { throw notADuration(text, field) }
       try refuseNegative(amount, text.quoted, field, timeExamples)
-      let unit = takeUnit(from: &rest)
-      if unit.isEmpty && rest.isEmpty && smallest == .max { throw withoutUnit(text, field) }
+      let unit = takeUnit(from: &unparsed)
+      if unit.isEmpty && unparsed.isEmpty && smallest == .max { throw withoutUnit(text, field) }
       // Units must descend without repeats. `1m1h` and `1m1m` are typing errors.
       guard let scale = scale(ofTimeUnit: unit), scale < smallest else { throw notADuration(text, field) }
       smallest = scale
       total = try sum(total, amount.scaled(by: scale), shown: text.quoted, field)
-    } while !rest.isEmpty
+    } while !unparsed.isEmpty
     return TimeSpan(microseconds: total)
   }
 
@@ -43,12 +43,12 @@ extension Quantity {
 
   private static func sum(
     _ total: Int64,
-    _ more: Int64?,
+    _ addend: Int64?,
     shown: @autoclosure () -> String,
     _ field: String
   ) throws(Refusal) -> Int64 {
-    if let more {
-      let (sum, overflow) = total.addingReportingOverflow(more)
+    if let addend {
+      let (sum, overflow) = total.addingReportingOverflow(addend)
       if !overflow && sum <= Limits.timeLimit.microseconds { return sum }
     }
     throw Refusal(.invalid, field: field, "duration \(shown()) is longer than ten years", hint: timeExamples)

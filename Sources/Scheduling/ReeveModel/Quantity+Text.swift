@@ -30,35 +30,35 @@ extension Quantity {
 
   /// Formats a number of cores: `2`, `0.5`, `0.125`.
   package static func text(cpuMillis: Int64) -> String {
-    let (whole, rest) = cpuMillis.magnitude.quotientAndRemainder(dividingBy: 1_000)
-    return (cpuMillis < 0 ? "-" : "") + decimal(whole, rest, digits: 3)
+    let (integerPart, remainder) = cpuMillis.magnitude.quotientAndRemainder(dividingBy: 1_000)
+    return (cpuMillis < 0 ? "-" : "") + decimal(integerPart, remainder, digits: 3)
   }
 
   /// Formats a duration: `1h30m`, `2d`, `1m30.5s`, `250ms`, `0s`. `duration` parses it back.
   package static func text(_ span: TimeSpan) -> String {
-    var rest = span.microseconds.magnitude
+    var remainder = span.microseconds.magnitude
     let sign = span.microseconds < 0 ? "-" : ""
-    if rest == 0 { return "0s" }
-    if rest < 1_000 { return "\(sign)\(rest)us" }
-    if rest < 1_000_000 { return sign + decimal(rest / 1_000, rest % 1_000, digits: 3) + "ms" }
+    if remainder == 0 { return "0s" }
+    if remainder < 1_000 { return "\(sign)\(remainder)us" }
+    if remainder < 1_000_000 { return sign + decimal(remainder / 1_000, remainder % 1_000, digits: 3) + "ms" }
     var text = sign
     for (unit, scale) in [("d", 86_400_000_000), ("h", 3_600_000_000), ("m", UInt64(60_000_000))] {
-      if rest >= scale { text += "\(rest / scale)\(unit)" }
-      rest %= scale
+      if remainder >= scale { text += "\(remainder / scale)\(unit)" }
+      remainder %= scale
     }
-    return rest == 0 ? text : text + decimal(rest / 1_000_000, rest % 1_000_000, digits: 6) + "s"
+    return remainder == 0 ? text : text + decimal(remainder / 1_000_000, remainder % 1_000_000, digits: 6) + "s"
   }
 
-  private static func hundredths(whole: Int64, _ rest: Int64) -> String {
-    (whole < 0 || rest < 0 ? "-" : "") + decimal(whole.magnitude, rest.magnitude, digits: 2)
+  private static func hundredths(whole: Int64, _ remainder: Int64) -> String {
+    (whole < 0 || remainder < 0 ? "-" : "") + decimal(whole.magnitude, remainder.magnitude, digits: 2)
   }
 
-  /// Formats `whole` and `rest` as a decimal. `rest` has `digits` digits, and trailing zeros are dropped.
-  private static func decimal(_ whole: UInt64, _ rest: UInt64, digits: Int) -> String {
-    if rest == 0 { return "\(whole)" }
-    var fraction = String(rest)
+  /// Formats `integerPart` and `remainder` as a decimal. `remainder` has `digits` digits, and trailing zeros are dropped.
+  private static func decimal(_ integerPart: UInt64, _ remainder: UInt64, digits: Int) -> String {
+    if remainder == 0 { return "\(integerPart)" }
+    var fraction = String(remainder)
     fraction = String(repeating: "0", count: digits - fraction.count) + fraction
     while fraction.last == "0" { fraction.removeLast() }
-    return "\(whole).\(fraction)"
+    return "\(integerPart).\(fraction)"
   }
 }

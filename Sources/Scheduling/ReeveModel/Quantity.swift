@@ -48,20 +48,20 @@ package enum Quantity {
   /// Rejects amounts below zero. Callers decide whether zero is valid.
   static func refuseNegative(
     _ amount: ExactDecimal,
-    _ shown: @autoclosure () -> String,
+    _ valueText: @autoclosure () -> String,
     _ field: String,
     _ examples: String
   ) throws(Refusal) {
     guard amount.isNegative, !amount.isZero else { return }
-    throw Refusal(.invalid, field: field, "\(shown()) is negative", hint: examples)
+    throw Refusal(.invalid, field: field, "\(valueText()) is negative", hint: examples)
   }
 
   /// Splits a text into a number and its unit. Spaces between them are dropped.
   static func split(_ text: String) -> (ExactDecimal, unit: String)? {
-    var rest = Substring(text).utf8
-    guard let amount = ExactDecimal(takenFrom: &rest) else { return nil }
-    while rest.first == UInt8(ascii: " ") { rest.removeFirst() }
-    return (amount, String(Substring(rest)))
+    var unparsed = Substring(text).utf8
+    guard let amount = ExactDecimal(takenFrom: &unparsed) else { return nil }
+    while unparsed.first == UInt8(ascii: " ") { unparsed.removeFirst() }
+    return (amount, String(Substring(unparsed)))
   }
 
   private static let cpuExamples =

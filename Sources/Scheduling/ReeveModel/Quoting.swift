@@ -1,12 +1,12 @@
 extension String {
   /// The text in quotes for a message. At most 60 characters are shown, and unprintable ones are escaped.
   package var quoted: String {
-    var shown = "\""
+    var quotedText = "\""
     for scalar in unicodeScalars.prefix(60) {
-      shown += scalar.isPrintable || scalar == " " ? String(scalar) : scalar.escaped(asASCII: true)
+      quotedText += scalar.isPrintable || scalar == " " ? String(scalar) : scalar.escaped(asASCII: true)
     }
-    if unicodeScalars.count > 60 { shown += "…" }
-    return shown + "\""
+    if unicodeScalars.count > 60 { quotedText += "…" }
+    return quotedText + "\""
   }
 
   /// The text as one word of a shell command, in single quotes if necessary.

@@ -87,8 +87,8 @@
   /// See Ghodsi et al., "Dominant Resource Fairness", NSDI 2011.
   package func dominantShare(of total: ResourceSet) -> Double {
     custom.reduce(standard.dominantShare(of: total.standard)) { largest, sum in
-      let all = total[sum.name]
-      return all > 0 ? max(largest, Double(sum.millis) / Double(all)) : largest
+      let totalAmount = total[sum.name]
+      return totalAmount > 0 ? max(largest, Double(sum.millis) / Double(totalAmount)) : largest
     }
   }
 }

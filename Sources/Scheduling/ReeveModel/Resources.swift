@@ -33,11 +33,11 @@
   }
 
   @inlinable package static func * (a: Resources, n: Int) -> Resources {
-    let n = Int64(n)
+    let factor = Int64(n)
     return Resources(
-      cpuMillis: a.cpuMillis.saturatingMultiply(n),
-      memory: a.memory.saturatingMultiply(n),
-      disk: a.disk.saturatingMultiply(n)
+      cpuMillis: a.cpuMillis.saturatingMultiply(factor),
+      memory: a.memory.saturatingMultiply(factor),
+      disk: a.disk.saturatingMultiply(factor)
     )
   }
 
@@ -96,24 +96,24 @@
   /// How many times `self` fits in `room`. `Int.max`: all amounts are zero.
   @inlinable package func count(in room: Resources) -> Int {
     guard room.isNonNegative else { return 0 }
-    var n = Int64.max
-    if cpuMillis > 0 { n = min(n, room.cpuMillis / cpuMillis) }
-    if memory > 0 { n = min(n, room.memory / memory) }
-    if disk > 0 { n = min(n, room.disk / disk) }
-    return Int(n)
+    var fittingCount = Int64.max
+    if cpuMillis > 0 { fittingCount = min(fittingCount, room.cpuMillis / cpuMillis) }
+    if memory > 0 { fittingCount = min(fittingCount, room.memory / memory) }
+    if disk > 0 { fittingCount = min(fittingCount, room.disk / disk) }
+    return Int(fittingCount)
   }
 
   /// How many times `self` must be added to `room` to make all amounts nonnegative.
   ///
   /// `Int.max`: no number is enough.
   @inlinable package func count(lackingIn room: Resources) -> Int {
-    var n = 0
+    var fittingCount = 0
     for (amount, free) in [(cpuMillis, room.cpuMillis), (memory, room.memory), (disk, room.disk)]
     where free < 0 {
       guard amount > 0 else { return .max }
-      n = max(n, Int(amount.saturatingSubtract(free).saturatingSubtract(1) / amount))
+      fittingCount = max(fittingCount, Int(amount.saturatingSubtract(free).saturatingSubtract(1) / amount))
     }
-    return n
+    return fittingCount
   }
 
   @usableFromInline package var description: String {

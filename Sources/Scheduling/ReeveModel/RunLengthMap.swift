@@ -66,7 +66,7 @@
     runs.replaceSubrange(start..<end, with: Self.merged(runs[start..<end], ranges, value))
   }
 
-  private static func merged(_ old: ArraySlice<ValueRun>, _ ranges: [Range<Int>], _ value: Value?)
+  private static func merged(_ oldRanges: ArraySlice<ValueRun>, _ ranges: [Range<Int>], _ value: Value?)
     -> [ValueRun]
   {
     var merged: [ValueRun] = []
@@ -84,7 +84,7 @@
         next += 1
       }
     }
-    for run in old {
+    for run in oldRanges {
       var index = run.indices.lowerBound
       while index < run.indices.upperBound {
         appendNew(before: index + 1)

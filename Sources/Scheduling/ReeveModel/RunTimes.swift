@@ -19,10 +19,10 @@ package enum RunTimes: Hashable, Sendable {
     case ("uniform", 2):
       let ends = parts[1].split(separator: "-", omittingEmptySubsequences: false).map(String.init)
       guard ends.count == 2 else { throw Self.refusal(of: text, field) }
-      let (least, most) = (
+      let (shortest, longest) = (
         try Quantity.duration(ends[0], field: field), try Quantity.duration(ends[1], field: field)
       )
-      guard least <= most else {
+      guard shortest <= longest else {
         throw Refusal(
           .invalid,
           field: field,
@@ -30,7 +30,7 @@ package enum RunTimes: Hashable, Sendable {
           hint: "use \"uniform:\(ends[1])-\(ends[0])\""
         )
       }
-      self = .uniform(least...most)
+      self = .uniform(shortest...longest)
     case ("exponential", 2): self = .exponential(mean: try Quantity.duration(parts[1], field: field))
     case ("trace", 2): self = try read(parts[1])
     case ("uniform", _), ("exponential", _), ("trace", _): throw Self.refusal(of: text, field)
@@ -73,7 +73,7 @@ package enum RunTimes: Hashable, Sendable {
   /// Uniform numbers are drawn as long as they descend. If the first is x, the number of draws is even with
   /// probability e^-x.
   private static func exponential(_ chance: inout SeededRandom) -> Double {
-    var whole = 0.0
+    var integerPart = 0.0
     while true {
       let first = chance.fraction()
       var last = first
@@ -84,8 +84,8 @@ package enum RunTimes: Hashable, Sendable {
         if next >= last { break }
         last = next
       }
-      if draws.isMultiple(of: 2) { return whole + first }
-      whole += 1
+      if draws.isMultiple(of: 2) { return integerPart + first }
+      integerPart += 1
     }
   }
 }

@@ -12,8 +12,8 @@ package struct SeededRandom: RandomNumberGenerator {
     return z ^ (z >> 31)
   }
 
-  /// Returns `true` with probability 1/`n`.
-  package mutating func one(in n: Int) -> Bool { Int.random(in: 0..<n, using: &self) == 0 }
+  /// Returns `true` with probability 1/`odds`.
+  package mutating func one(in odds: Int) -> Bool { Int.random(in: 0..<odds, using: &self) == 0 }
 
   /// Returns a number from 0 up to, but not including, 1.
   package mutating func fraction() -> Double { Double(next() >> 11) / Double(1 << 53) }

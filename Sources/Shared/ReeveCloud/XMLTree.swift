@@ -19,7 +19,7 @@ package struct XMLTree: Sendable, Equatable {
   package func first(named name: String) -> XMLTree? {
     if self.name == name { return self }
     for child in children {
-      if let found = child.first(named: name) { return found }
+      if let descendant = child.first(named: name) { return descendant }
     }
     return nil
   }

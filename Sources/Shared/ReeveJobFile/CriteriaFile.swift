@@ -79,8 +79,8 @@ private struct CriteriaReader {
       }
       let word = document.string(term)
       guard let factor = PriorityCriteria.Factor.named.first(where: { $0.word == word }) else {
-        let unknown = PriorityCriteria.Factor.unknown(word)
-        throw document.refusal(.invalid, at: term, field: "\(path).term", unknown.message, hint: unknown.hint)
+        let unknownFactor = PriorityCriteria.Factor.unknown(word)
+        throw document.refusal(.invalid, at: term, field: "\(path).term", unknownFactor.message, hint: unknownFactor.hint)
       }
       return factor
     case (nil, let label?):
@@ -160,24 +160,24 @@ private struct CriteriaReader {
     }
   }
 
-  private func unknown(_ node: Int, _ path: String, _ known: [String]) -> Refusal {
+  private func unknown(_ node: Int, _ path: String, _ validKeys: [String]) -> Refusal {
     let word = document.string(node)
     return document.refusal(
       .unknownKey,
       at: node,
       field: path,
       "unknown key \(word.quoted)",
-      hint: suggestion(for: word, among: known) ?? "use one of: \(known.joined(separator: ", "))"
+      hint: suggestion(for: word, among: validKeys) ?? "use one of: \(validKeys.joined(separator: ", "))"
     )
   }
 
-  private func wrong(_ node: Int, _ path: String, _ right: String) -> Refusal {
+  private func wrong(_ node: Int, _ path: String, _ validForm: String) -> Refusal {
     document.refusal(
       .invalid,
       at: node,
       field: path,
       "invalid value \(document.written(node).quoted)",
-      hint: "use \(right)"
+      hint: "use \(validForm)"
     )
   }
 }

@@ -64,8 +64,8 @@ package struct PoolFile {
     }
     for key in [PoolKey.name, .provider, .cpus, .memory] where document.member(key.rawValue, of: node) == nil
     {
-      let missing = Self.invalid("the pool has no \(key.rawValue)", use: "name, provider, cpus and memory")
-      throw place(missing, at: node, "\(path).\(key.rawValue)")
+      let missingKey = Self.invalid("the pool has no \(key.rawValue)", use: "name, provider, cpus and memory")
+      throw place(missingKey, at: node, "\(path).\(key.rawValue)")
     }
     do throws(Refusal) { try pool.validate() } catch {
       throw place(error, at: document.member(error.field, of: node) ?? node, "\(path).\(error.field)")
@@ -137,8 +137,8 @@ package struct PoolFile {
   private func attributes(_ node: Int) throws(Refusal) -> [TaskTemplate.Variable] {
     var attributes: [TaskTemplate.Variable] = []
     for (name, value) in try members(node, use: "{zone: a}") {
-      for one in document.kind(value) == .array ? document.children(of: value).map(\.value) : [value] {
-        attributes.append(TaskTemplate.Variable(name: name, value: try text(one)))
+      for element in document.kind(value) == .array ? document.children(of: value).map(\.value) : [value] {
+        attributes.append(TaskTemplate.Variable(name: name, value: try text(element)))
       }
     }
     return attributes.normalisedAttributes
@@ -165,23 +165,23 @@ package struct PoolFile {
     }
   }
 
-  private func unknown(_ node: Int, _ path: String, among known: [String]) -> Refusal {
+  private func unknown(_ node: Int, _ path: String, among validKeys: [String]) -> Refusal {
     let word = document.string(node)
     return document.refusal(
       .unknownKey,
       at: node,
       field: path + word,
       "unknown key \(word.quoted)",
-      hint: suggestion(for: word, among: known) ?? "use one of: \(known.joined(separator: ", "))"
+      hint: suggestion(for: word, among: validKeys) ?? "use one of: \(validKeys.joined(separator: ", "))"
     )
   }
 
-  private func wrong(_ node: Int, use right: String) -> Refusal {
-    Self.invalid("invalid value \(document.written(node).quoted)", use: right)
+  private func wrong(_ node: Int, use validForm: String) -> Refusal {
+    Self.invalid("invalid value \(document.written(node).quoted)", use: validForm)
   }
 
-  private static func invalid(_ message: String, use right: String) -> Refusal {
-    Refusal(.invalid, message, hint: "use \(right)")
+  private static func invalid(_ message: String, use validForm: String) -> Refusal {
+    Refusal(.invalid, message, hint: "use \(validForm)")
   }
 
   private func place(_ refusal: Refusal, at node: Int, _ path: String) -> Refusal {

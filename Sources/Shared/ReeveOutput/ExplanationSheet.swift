@@ -67,10 +67,10 @@ package struct ExplanationSheet: Sendable {
     let headline =
       explanation.code == .ended ? "has ended: \(state)" : "is \(state): \(explanation.code.shown)"
     var lines = ["\(selector) \(headline)", explanation.message]
-    if let most = memoryMax {
+    if let memoryLimit = memoryMax {
       let memory = explanation.task.resources.memoryBytes
       lines.append(
-        "It requests \(Amounts.size(memory)) of memory, and can get up to \(Amounts.size(most))."
+        "It requests \(Amounts.size(memory)) of memory, and can get up to \(Amounts.size(memoryLimit))."
       )
     }
     let task = explanation.task

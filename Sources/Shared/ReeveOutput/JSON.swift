@@ -20,9 +20,9 @@ package enum JSON {
     switch value {
     case .null: bytes.append("null")
     case .flag(let flag): bytes.append(flag ? "true" : "false")
-    case .integer(let n): bytes.append(String(n))
-    case .thousandths(let n): bytes.append(decimal(thousandths: n))
-    case .millionths(let n): bytes.append(decimal(n, decimals: 6))
+    case .integer(let number): bytes.append(String(number))
+    case .thousandths(let number): bytes.append(decimal(thousandths: number))
+    case .millionths(let number): bytes.append(decimal(number, decimals: 6))
     case .text(let text): bytes.appendJSON(text)
     case .list(let values):
       bytes.append(UInt8(ascii: "["))
@@ -75,18 +75,18 @@ package enum JSON {
   }
 
   /// Formats thousandths: 1500 becomes `1.5`.
-  package static func decimal(thousandths n: Int64) -> String { decimal(n, decimals: 3) }
+  package static func decimal(thousandths number: Int64) -> String { decimal(number, decimals: 3) }
 
   /// Formats a decimal number: 1500 with three decimals becomes `1.5`.
-  package static func decimal(_ n: Int64, decimals: Int) -> String {
+  package static func decimal(_ number: Int64, decimals: Int) -> String {
     let unit = (0..<decimals).reduce(1 as UInt64) { unit, _ in unit * 10 }
-    let (whole, rest) = n.magnitude.quotientAndRemainder(dividingBy: unit)
-    let sign = n < 0 ? "-" : ""
-    if rest == 0 { return "\(sign)\(whole)" }
-    var digits = String(rest)
+    let (integerPart, remainder) = number.magnitude.quotientAndRemainder(dividingBy: unit)
+    let sign = number < 0 ? "-" : ""
+    if remainder == 0 { return "\(sign)\(integerPart)" }
+    var digits = String(remainder)
     digits = String(repeating: "0", count: decimals - digits.count) + digits
     while digits.last == "0" { digits.removeLast() }
-    return "\(sign)\(whole).\(digits)"
+    return "\(sign)\(integerPart).\(digits)"
   }
 }
 

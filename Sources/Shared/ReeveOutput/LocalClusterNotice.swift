@@ -25,12 +25,12 @@ package enum LocalClusterNotice {
     stopsTasks: Bool = false,
     stop: String = "Ctrl-C"
   ) -> [String] {
-    let place = Amounts.count(nodes, "node") + (racks > 1 ? " in \(Amounts.count(racks, "rack"))" : "")
+    let nodesText = Amounts.count(nodes, "node") + (racks > 1 ? " in \(Amounts.count(racks, "rack"))" : "")
     let cpus = Amounts.cpuCount(resources.cpuMillis)
     let memory = "\(Amounts.size(resources.memory)) memory"
     let disk = "\(Amounts.size(resources.disk)) disk"
     let tasks = isVirtual ? "" : stopsTasks ? " (running tasks stop, too)" : " (running tasks continue)"
-    let size = nodes == 0 ? place : "\(place) with \(cpus), \(memory), \(disk)"
+    let size = nodes == 0 ? nodesText : "\(nodesText) with \(cpus), \(memory), \(disk)"
     let first =
       nodes == 0
       ? "  Add machines:       reeve nodes invite, or reeve pools set"
@@ -58,8 +58,8 @@ package enum LocalClusterNotice {
     let names = missing.split(separator: "-").map { $0 == "cores" ? "CPUs" : String($0) }
     let first = names.dropLast().joined(separator: ", ")
     let list = (first.isEmpty ? "" : "\(first) and ") + (names.last ?? "")
-    let why = reason.map { ": \($0)" } ?? ""
-    return ["reeve: can't limit the \(list) of tasks\(why)"]
+    let reasonSuffix = reason.map { ": \($0)" } ?? ""
+    return ["reeve: can't limit the \(list) of tasks\(reasonSuffix)"]
       + (names.contains("memory")
         ? ["  Memory is measured instead. Tasks that use too much are killed."] : [])
       + (isRoot ? [] : ["hint: nodes can limit tasks if Reeve runs as root, for example as a service"])
@@ -75,8 +75,8 @@ package enum LocalClusterNotice {
   /// Says which tasks outlive the cluster, or that they are stopped now. Empty: no task is running.
   package static func end(runningTasks tasks: [String], stopsTasks: Bool) -> [String] {
     guard !tasks.isEmpty else { return [] }
-    let more = tasks.count > namesMax ? " and \(Amounts.count(tasks.count - namesMax)) more" : ""
-    let names = tasks.prefix(namesMax).joined(separator: ", ") + more
+    let overflowText = tasks.count > namesMax ? " and \(Amounts.count(tasks.count - namesMax)) more" : ""
+    let names = tasks.prefix(namesMax).joined(separator: ", ") + overflowText
     let count = Amounts.count(tasks.count, "task")
     guard !stopsTasks else {
       return ["reeve: stopping \(count): \(names)", "hint: the next `reeve up` runs \(them(tasks)) again"]

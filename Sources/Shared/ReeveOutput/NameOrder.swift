@@ -3,10 +3,10 @@ package func byName(_ a: String, _ b: String) -> Bool {
   var (a, b) = (Substring(a).utf8, Substring(b).utf8)
   while let x = a.first, let y = b.first {
     if isDigit(x), isDigit(y) {
-      let (m, n) = (number(&a), number(&b))
+      let (firstNumber, secondNumber) = (number(&a), number(&b))
       // Leading zeros are removed, so the longer number is the larger one.
-      if m.count != n.count { return m.count < n.count }
-      if !m.elementsEqual(n) { return m.lexicographicallyPrecedes(n) }
+      if firstNumber.count != secondNumber.count { return firstNumber.count < secondNumber.count }
+      if !firstNumber.elementsEqual(secondNumber) { return firstNumber.lexicographicallyPrecedes(secondNumber) }
     } else if x != y {
       return x < y
     } else {

@@ -10,11 +10,11 @@ package struct OverviewSheet: Sendable {
   /// A summary for people in three lines.
   package var text: String {
     let (total, free) = (overview.total, overview.free)
-    let used = Amounts.cpus(total.cpuMillis - free.cpuMillis)
+    let usedText = Amounts.cpus(total.cpuMillis - free.cpuMillis)
     let memory = Amounts.size(total.memoryBytes - free.memoryBytes)
     return """
       nodes   \(overview.upNodeCount) of \(overview.nodeCount) up
-      in use  \(used) of \(Amounts.cpus(total.cpuMillis)) CPUs, \(memory) of \
+      in use  \(usedText) of \(Amounts.cpus(total.cpuMillis)) CPUs, \(memory) of \
       \(Amounts.size(total.memoryBytes)) memory
       tasks   \(overview.taskCounts.running) running, \(overview.taskCounts.pending) pending in \
       \(Amounts.count(Int(overview.activeJobCount), "job")), policy \(overview.queueOrder.shown)

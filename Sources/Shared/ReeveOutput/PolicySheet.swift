@@ -42,10 +42,10 @@ package struct PolicySheet: Sendable {
 
   /// The name of the policy and all settings that differ from the defaults.
   package var text: String {
-    let more = [policy.backfill ? "backfill" : nil, policy.preempt ? "preemption" : nil].compactMap(
+    let features = [policy.backfill ? "backfill" : nil, policy.preempt ? "preemption" : nil].compactMap(
       \.self
     )
-    var lines = [policy.order.shown + (more.isEmpty ? "" : " with \(more.joined(separator: " and "))")]
+    var lines = [policy.order.shown + (features.isEmpty ? "" : " with \(features.joined(separator: " and "))")]
     if policy.hasMaxReservations { lines.append("  reservations  \(policy.maxReservations)") }
     if policy.placement != .pack { lines.append("  placement  \(policy.placement.shown)") }
     if policy.order == .priority, !hasPlainTerms {

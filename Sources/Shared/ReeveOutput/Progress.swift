@@ -54,13 +54,13 @@ package struct Progress: Sendable {
 
   private func pace(at now: Instant) -> String? {
     let elapsed = (now - began).seconds
-    let done = ended - (endedBefore ?? 0)
-    guard done > 0, total > 1, elapsed > 0.5 else { return nil }
-    let rate = Double(done) / elapsed
-    let shown = "\(Amounts.decimal(rate, whole: rate >= 99.95))/s"
-    guard ended < total else { return shown }
-    let left = TimeSpan(microseconds: Int64(min(1e15, Double(total - ended) / rate * 1e6)))
-    return "\(shown), \(Amounts.span(left)) left"
+    let newlyEnded = ended - (endedBefore ?? 0)
+    guard newlyEnded > 0, total > 1, elapsed > 0.5 else { return nil }
+    let rate = Double(newlyEnded) / elapsed
+    let rateText = "\(Amounts.decimal(rate, whole: rate >= 99.95))/s"
+    guard ended < total else { return rateText }
+    let remainingTime = TimeSpan(microseconds: Int64(min(1e15, Double(total - ended) / rate * 1e6)))
+    return "\(rateText), \(Amounts.span(remainingTime)) left"
   }
 
   private static func bar(done: Int, of total: Int, width: Int) -> String {

@@ -3,14 +3,14 @@ import ReeveModel
 /// Formats the fields of one item for people, one per line. Empty fields are omitted.
 package enum Sheet {
   package static func text(_ fields: [Field]) -> String {
-    let told = fields.compactMap { field in cell(field).map { (field.name, $0) } }
-    let width = told.map(\.0.count).max() ?? 0
-    return told.reduce(into: "") { text, line in
+    let namedCells = fields.compactMap { field in cell(field).map { (field.name, $0) } }
+    let width = namedCells.map(\.0.count).max() ?? 0
+    return namedCells.reduce(into: "") { text, line in
       let fill = String(repeating: " ", count: width - line.0.count)
       // Further lines of a value are aligned below its first.
       let margin = "\n" + String(repeating: " ", count: width + 2)
-      let shown = line.1.split(separator: "\n", omittingEmptySubsequences: false).joined(separator: margin)
-      text += "\(line.0)\(fill)  \(shown)\n"
+      let indentedText = line.1.split(separator: "\n", omittingEmptySubsequences: false).joined(separator: margin)
+      text += "\(line.0)\(fill)  \(indentedText)\n"
     }
   }
 
@@ -20,7 +20,7 @@ package enum Sheet {
     case .text(let text):
       let trimmed = text.last == "\n" ? String(text.dropLast()) : text
       return trimmed.isEmpty ? nil : trimmed
-    case .integer(let n) where sizes.contains(field.name): return Amounts.size(n)
+    case .integer(let number) where sizes.contains(field.name): return Amounts.size(number)
     case .list(let values) where values.contains(where: \.isObject):
       return values.map(line).joined(separator: "\n")
     case .list(let values):

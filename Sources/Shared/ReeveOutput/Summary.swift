@@ -71,14 +71,14 @@ package struct Summary: Sendable {
   }
 
   private static func state(of task: Reeve_Api_V1_Task, phase: String, at now: WallTime) -> String {
-    let shown = task.state.shown
+    let shownState = task.state.shown
     if task.state.isTerminal {
       return [.unspecified, .cancelled].contains(task.reason)
-        ? shown : "\(shown) (\(task.failureWords))"
+        ? shownState : "\(shownState) (\(task.failureWords))"
     }
-    if phase != shown { return "\(shown) (\(phase))" }
+    if phase != shownState { return "\(shownState) (\(phase))" }
     return !task.hasStartTime
-      ? shown : "\(shown) for \(Cell.length(from: task.startTime.wall, to: .none, now: now))"
+      ? shownState : "\(shownState) for \(Cell.length(from: task.startTime.wall, to: .none, now: now))"
   }
 
   private mutating func addContainer(of details: Reeve_Api_V1_TaskDetails) {
@@ -113,14 +113,14 @@ package struct Summary: Sendable {
 
   /// Names the first few items of a list.
   private static func list(_ names: [String]) -> String {
-    let shown = names.prefix(5)
-    let more = names.count > shown.count ? " and \(Amounts.count(names.count - shown.count)) more" : ""
-    return shown.joined(separator: ", ") + more
+    let shownNames = names.prefix(5)
+    let overflowText = names.count > shownNames.count ? " and \(Amounts.count(names.count - shownNames.count)) more" : ""
+    return shownNames.joined(separator: ", ") + overflowText
   }
 
   private static func use(of task: Reeve_Api_V1_Task) -> String {
-    let live = task.details.liveUsage
-    if let cpus = live.cpus.last?.millis, let memory = live.memoryBytes.last {
+    let liveUsage = task.details.liveUsage
+    if let cpus = liveUsage.cpus.last?.millis, let memory = liveUsage.memoryBytes.last {
       return "\(Amounts.cpuCount(cpus)), \(Amounts.size(memory)) memory"
     }
     let (time, peak) = (task.usage.cpuTime.span, task.usage.peakMemoryBytes)
@@ -135,9 +135,9 @@ package struct Summary: Sendable {
   /// Lists the known attempts if there was more than one.
   private mutating func addAttempts(of task: Reeve_Api_V1_Task) {
     guard task.attemptCount > 1 else { return }
-    let known = task.details.attempts
-    let first = max(1, Int(task.attemptCount) - known.count + 1)
-    let lines = known.enumerated().map { index, attempt in
+    let attemptViews = task.details.attempts
+    let first = max(1, Int(task.attemptCount) - attemptViews.count + 1)
+    let lines = attemptViews.enumerated().map { index, attempt in
       let outcome = AttemptFields.outcome(of: attempt)
       let reason =
         attempt.ended && outcome == "failed" ? " (\(attempt.failureWords))" : ""
@@ -148,10 +148,10 @@ package struct Summary: Sendable {
   }
 
   private mutating func addCheckpoint(_ checkpoint: Reeve_Api_V1_CheckpointStatus) {
-    let saved = "\(Amounts.size(checkpoint.sizeBytes)) saved at \(Timestamp.text(checkpoint.saveTime.wall))"
+    let savedText = "\(Amounts.size(checkpoint.sizeBytes)) saved at \(Timestamp.text(checkpoint.saveTime.wall))"
     let resumed = "resumed from \(Timestamp.text(checkpoint.resumedSaveTime.wall))"
     let lines = [
-      checkpoint.hasSaveTime ? saved : "", checkpoint.hasResumedSaveTime ? resumed : "", checkpoint.problem,
+      checkpoint.hasSaveTime ? savedText : "", checkpoint.hasResumedSaveTime ? resumed : "", checkpoint.problem,
     ].filter { !$0.isEmpty }
     add("checkpoint", lines.joined(separator: "\n"))
   }

@@ -26,13 +26,13 @@ package struct Timeline: Sendable {
   }
 
   package var fields: [Field] {
-    let all = steps.map { step in
+    let stepValues = steps.map { step in
       Value.object([
         Field("step", .text(step.name)), Field("at", .time(step.at)),
         Field("attempt", .word(step.attempt)),
       ])
     }
-    return [Field("steps", .list(all))]
+    return [Field("steps", .list(stepValues))]
   }
 
   /// A table for people, with the time since the previous step.

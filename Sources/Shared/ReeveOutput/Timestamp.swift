@@ -7,16 +7,16 @@ package enum Timestamp {
   /// Formats a time, truncated to milliseconds: `2026-03-01T09:30:00.250Z`.
   package static func text(_ time: WallTime) -> String {
     let (second, micros) = floorDivide(time.microseconds, 1_000_000)
-    let (day, rest) = floorDivide(second, 86_400)
+    let (day, secondOfDay) = floorDivide(second, 86_400)
     let (year, month, dayOfMonth) = date(daysSince1970: day)
     var text: [UInt8] = []
     text.reserveCapacity(24)
     append(year, digits: 4, "-", to: &text)
     append(month, digits: 2, "-", to: &text)
     append(dayOfMonth, digits: 2, "T", to: &text)
-    append(rest / 3_600, digits: 2, ":", to: &text)
-    append(rest / 60 % 60, digits: 2, ":", to: &text)
-    append(rest % 60, digits: 2, ".", to: &text)
+    append(secondOfDay / 3_600, digits: 2, ":", to: &text)
+    append(secondOfDay / 60 % 60, digits: 2, ":", to: &text)
+    append(secondOfDay % 60, digits: 2, ".", to: &text)
     append(micros / 1_000, digits: 3, "Z", to: &text)
     return String(decoding: text, as: UTF8.self)
   }
@@ -34,19 +34,19 @@ package enum Timestamp {
     return (yearOfEra + era * 400 + (month <= 2 ? 1 : 0), month, dayOfYear - (153 * shifted + 2) / 5 + 1)
   }
 
-  private static func floorDivide(_ n: Int64, _ by: Int64) -> (Int64, Int64) {
-    let (quotient, rest) = n.quotientAndRemainder(dividingBy: by)
-    return rest < 0 ? (quotient - 1, rest + by) : (quotient, rest)
+  private static func floorDivide(_ dividend: Int64, _ divisor: Int64) -> (Int64, Int64) {
+    let (quotient, remainder) = dividend.quotientAndRemainder(dividingBy: divisor)
+    return remainder < 0 ? (quotient - 1, remainder + divisor) : (quotient, remainder)
   }
 
   /// Appends a number with at least `digits` digits, followed by a separator.
-  private static func append(_ n: Int64, digits: Int, _ mark: Unicode.Scalar, to text: inout [UInt8]) {
-    append(n.magnitude, digits: digits, to: &text)
+  private static func append(_ number: Int64, digits: Int, _ mark: Unicode.Scalar, to text: inout [UInt8]) {
+    append(number.magnitude, digits: digits, to: &text)
     text.append(UInt8(ascii: mark))
   }
 
-  private static func append(_ n: UInt64, digits: Int, to text: inout [UInt8]) {
-    if digits > 1 || n > 9 { append(n / 10, digits: digits - 1, to: &text) }
-    text.append(UInt8(ascii: "0") + UInt8(n % 10))
+  private static func append(_ number: UInt64, digits: Int, to text: inout [UInt8]) {
+    if digits > 1 || number > 9 { append(number / 10, digits: digits - 1, to: &text) }
+    text.append(UInt8(ascii: "0") + UInt8(number % 10))
   }
 }

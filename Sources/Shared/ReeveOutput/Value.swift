@@ -17,7 +17,7 @@ package enum Value: Hashable, Sendable {
   package static func millionths(rounding amount: Double) -> Value {
     .millionths(Int64((max(-1e12, min(1e12, amount)) * 1e6).rounded()))
   }
-  package static func integer(_ n: Int) -> Value { .integer(Int64(n)) }
+  package static func integer(_ number: Int) -> Value { .integer(Int64(number)) }
   static func integer(_ n: Int32) -> Value { .integer(Int64(n)) }
   /// Returns `null` for an empty text.
   package static func word(_ text: String) -> Value { text.isEmpty ? .null : .text(text) }

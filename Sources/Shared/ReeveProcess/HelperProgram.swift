@@ -93,8 +93,8 @@ package struct ProgramResult: Sendable {
   /// Returns the last line with visible text, without control characters.
   package static func lastLine(of bytes: [UInt8]) -> String? {
     for line in String(decoding: bytes, as: UTF8.self).split(whereSeparator: \.isNewline).reversed() {
-      let shown = line.unicodeScalars.filter { $0.value >= 0x20 && $0.value != 0x7f }
-      let text = String(String.UnicodeScalarView(shown)).drop { $0 == " " }
+      let printable = line.unicodeScalars.filter { $0.value >= 0x20 && $0.value != 0x7f }
+      let text = String(String.UnicodeScalarView(printable)).drop { $0 == " " }
       if !text.isEmpty { return String(text) }
     }
     return nil

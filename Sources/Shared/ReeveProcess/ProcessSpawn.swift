@@ -59,10 +59,10 @@ package enum ProcessSpawn {
     defer { posix_spawnattr_destroy(&attributes) }
     var none = sigset_t()
     sigemptyset(&none)
-    var all = sigset_t()
-    sigfillset(&all)
+    var allSignals = sigset_t()
+    sigfillset(&allSignals)
     posix_spawnattr_setsigmask(&attributes, &none)
-    posix_spawnattr_setsigdefault(&attributes, &all)
+    posix_spawnattr_setsigdefault(&attributes, &allSignals)
     let group = hasOwnSession ? newSessionFlag : hasOwnGroup ? POSIX_SPAWN_SETPGROUP : 0
     posix_spawnattr_setflags(&attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF | group))
 
@@ -81,12 +81,12 @@ package enum ProcessSpawn {
   private static func inheritedVariables(
     except replaced: [String: String]
   ) -> [UnsafeMutablePointer<CChar>?] {
-    var kept: [UnsafeMutablePointer<CChar>?] = []
+    var allocatedStrings: [UnsafeMutablePointer<CChar>?] = []
     var entry = environ
     while let variable = entry.pointee {
-      if replaced[String(String(cString: variable).prefix { $0 != "=" })] == nil { kept.append(variable) }
+      if replaced[String(String(cString: variable).prefix { $0 != "=" })] == nil { allocatedStrings.append(variable) }
       entry += 1
     }
-    return kept
+    return allocatedStrings
   }
 }

@@ -94,13 +94,13 @@ package final class RunningProgram {
   /// Doesn't reap the process, so that the kernel can't reuse its ID before the group is killed.
   /// `nil`: it still runs.
   private var exit: ProgramResult.ProgramEnding? {
-    var found = siginfo_t()
-    guard waitid(P_PID, id_t(pid), &found, WEXITED | WNOHANG | WNOWAIT) == 0 else {
+    var childStatus = siginfo_t()
+    guard waitid(P_PID, id_t(pid), &childStatus, WEXITED | WNOHANG | WNOWAIT) == 0 else {
       return .signalled(SIGKILL)
     }
-    guard found.si_signo == SIGCHLD else { return nil }
-    let status = found._sifields._sigchld.si_status
-    return Int(found.si_code) == Int(CLD_EXITED) ? .exited(status) : .signalled(status)
+    guard childStatus.si_signo == SIGCHLD else { return nil }
+    let status = childStatus._sifields._sigchld.si_status
+    return Int(childStatus.si_code) == Int(CLD_EXITED) ? .exited(status) : .signalled(status)
   }
 
   private func end(_ ending: ProgramResult.ProgramEnding) -> ProgramResult {
@@ -110,9 +110,9 @@ package final class RunningProgram {
       if ending == .stopped || ending == .timedOut { receive() }
     }
     let survivor = waitpid(pid, nil, WNOHANG) == 0 ? pid : nil
-    let ended = ProgramResult(ending: ending, output: output, errors: errors, survivor: survivor)
-    result = ended
-    return ended
+    let programResult = ProgramResult(ending: ending, output: output, errors: errors, survivor: survivor)
+    result = programResult
+    return programResult
   }
 
   private func signal(_ signal: Int32, waiting timeout: Duration) {

@@ -63,12 +63,12 @@ package struct ServiceManager: Sendable {
     _ properties: KeyValuePairs<String, BusValue>
   ) throws(ManagerError) -> String {
     let name = "\(prefix)-\(String(UInt32.random(in: 1 << 28 ... .max), radix: 16)).scope"
-    let common: KeyValuePairs<String, BusValue> = [
+    let commonProperties: KeyValuePairs<String, BusValue> = [
       "PIDs": .array("u", [.number(UInt32(pid))]), "CollectMode": .text("inactive-or-failed"),
     ]
-    let all = (Array(common) + Array(properties)).map { BusValue.record([.text($0), .variant($1)]) }
+    let allProperties = (Array(commonProperties) + Array(properties)).map { BusValue.record([.text($0), .variant($1)]) }
     let arguments: [BusValue] = [
-      .text(name), .text("ignore-dependencies"), .array("(sv)", all), .array("(sa(sv))", []),
+      .text(name), .text("ignore-dependencies"), .array("(sv)", allProperties), .array("(sa(sv))", []),
     ]
     _ = try send(BusCall("StartTransientUnit", of: Self.interface, at: Self.object, arguments))
     for _ in 0..<Self.timeoutSeconds * 500 {

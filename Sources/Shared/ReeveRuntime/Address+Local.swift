@@ -50,9 +50,9 @@ extension Address {
     var (storage, length) = (sockaddr_storage(), socklen_t(MemoryLayout<sockaddr_storage>.size))
     var name = [CChar](repeating: 0, count: 128)
     let isKnown = withUnsafeMutablePointer(to: &storage) { storage in
-      storage.withMemoryRebound(to: sockaddr.self, capacity: 1) { own in
-        getsockname(descriptor, own, &length) == 0
-          && getnameinfo(own, length, &name, 128, nil, 0, NI_NUMERICHOST) == 0
+      storage.withMemoryRebound(to: sockaddr.self, capacity: 1) { socketAddress in
+        getsockname(descriptor, socketAddress, &length) == 0
+          && getnameinfo(socketAddress, length, &name, 128, nil, 0, NI_NUMERICHOST) == 0
       }
     }
     return isKnown ? text(of: name) : nil

@@ -101,9 +101,9 @@ package struct UntrustedServer: Error, CustomStringConvertible {
     let reason: String
     var hint = "correct the address"
     do {
-      let found = try authority.verify(certificate).name.kind
-      guard found != kind else { return nil }
-      reason = "it is \(found.noun), not \(kind.noun)"
+      let certifiedKind = try authority.verify(certificate).name.kind
+      guard certifiedKind != kind else { return nil }
+      reason = "it is \(certifiedKind.noun), not \(kind.noun)"
     } catch { (reason, hint) = (error.message, error.hint) }
     refusal = Refusal(
       .denied,

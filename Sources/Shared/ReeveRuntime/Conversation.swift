@@ -51,10 +51,10 @@ package func rpcError(for error: any Error) -> any Error {
     if let write { group.addTask { try await pump(outbox, write) } }
     group.addTask {
       var lastBeat = BootClock.boot()
-      let beat = Beat()
+      let heartbeatState = Beat()
       var lateness = TimeSpan.zero
       while true {
-        let pause = beat.untilNext
+        let pause = heartbeatState.untilNext
         await MonotonicTimer.shared.sleep(for: pause)
         try Task.checkCancellation()
         outbox.beat(heartbeat)
@@ -155,13 +155,13 @@ extension RPCWriter {
     as wire: (Message) throws -> Element?,
     gather: ([Element]) throws -> [Element] = { $0 }
   ) async throws {
-    var made: [Element] = []
-    made.reserveCapacity(messages.count)
+    var newElements: [Element] = []
+    newElements.reserveCapacity(messages.count)
     var failure: (any Error)?
-    do { for message in messages { if let element = try wire(message) { made.append(element) } } } catch {
+    do { for message in messages { if let element = try wire(message) { newElements.append(element) } } } catch {
       failure = error
     }
-    if !made.isEmpty { try await write(contentsOf: try gather(made)) }
+    if !newElements.isEmpty { try await write(contentsOf: try gather(newElements)) }
     if let failure { throw failure }
   }
 }

@@ -67,12 +67,12 @@ public import Synchronization
   @inlinable func run(_ core: consuming C, _ times: TurnTimes, perform: ([C.Effect]) -> Void) {
     var batch: [C.Event] = []
     var effects: [C.Effect] = []
-    var asked: ArraySlice<C.Event> = []
+    var queries: ArraySlice<C.Event> = []
     while !stopping.load(ordering: .relaxed) {
-      mailbox.drain(into: &batch, until: asked.isEmpty ? core.nextDeadline : BootClock.boot())
+      mailbox.drain(into: &batch, until: queries.isEmpty ? core.nextDeadline : BootClock.boot())
       repeat {
         let now = clock.now()
-        answer(&asked, core: &core, at: now, into: &effects)
+        answer(&queries, core: &core, at: now, into: &effects)
         let end = now.boot + (effects.isEmpty ? Self.turnMax : Self.askedTurnMax)
         while let event = batch.popLast() {
           core.handle(event, at: now, into: &effects)
@@ -94,19 +94,19 @@ public import Synchronization
 extension CoreLoop {
   /// Answers waiting queries for at most the time of a turn.
   @inlinable func answer(
-    _ asked: inout ArraySlice<C.Event>,
+    _ queries: inout ArraySlice<C.Event>,
     core: inout C,
     at now: Now,
     into effects: inout [C.Effect]
   ) {
-    if asked.isEmpty {
-      asked = questions.withLock { questions in
+    if queries.isEmpty {
+      queries = questions.withLock { questions in
         defer { questions = [] }
         return questions[...]
       }
     }
     let end = now.boot + Self.turnMax
-    while let question = asked.popFirst() {
+    while let question = queries.popFirst() {
       core.handle(question, at: now, into: &effects)
       if BootClock.boot() > end { break }
     }

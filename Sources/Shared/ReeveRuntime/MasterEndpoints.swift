@@ -16,9 +16,9 @@ package final class MasterEndpoints: Sendable {
 
   /// Makes the next address the current one, unless another call has already left `address`.
   package func moveOn(from address: Address) {
-    let old = index.load(ordering: .relaxed)
-    guard addresses[old] == address else { return }
-    _ = index.compareExchange(expected: old, desired: (old + 1) % addresses.count, ordering: .relaxed)
+    let oldIndex = index.load(ordering: .relaxed)
+    guard addresses[oldIndex] == address else { return }
+    _ = index.compareExchange(expected: oldIndex, desired: (oldIndex + 1) % addresses.count, ordering: .relaxed)
   }
 
   /// Whether a call failed because the master is gone. Another master, or the same one later, may accept it.

@@ -75,11 +75,11 @@ package final class MonotonicTimer: Sendable {
       isSooner.wait()
     }
     let now = BootClock.boot()
-    let due = state.withLock { state in
+    let dueSleepers = state.withLock { state in
       let first = state.sleepers.partitioningIndex { $0.sleeper.due <= now }
       defer { state.sleepers.removeSubrange(first...) }
       return Array(state.sleepers[first...])
     }
-    for one in due.reversed() { one.sleeper.continuation.resume() }
+    for dueEntry in dueSleepers.reversed() { dueEntry.sleeper.continuation.resume() }
   }
 }

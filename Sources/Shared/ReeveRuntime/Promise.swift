@@ -32,12 +32,12 @@ package final class Promise<Value: Sendable>: Sendable {
   package var value: Value {
     get async {
       await withCheckedContinuation { continuation in
-        let given = state.withLock { state -> Value? in
+        let fulfilledValue = state.withLock { state -> Value? in
           if case .given(let value) = state { return value }
           state = .awaited(continuation)
           return nil
         }
-        if let given { continuation.resume(returning: given) }
+        if let fulfilledValue { continuation.resume(returning: fulfilledValue) }
       }
     }
   }

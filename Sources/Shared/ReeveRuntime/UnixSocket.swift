@@ -35,20 +35,20 @@ package enum UnixSocket {
     _ path: String,
     _ setUp: (Int32, UnsafePointer<sockaddr>, socklen_t) -> Bool
   ) throws(Failure) -> Int32 {
-    var (short, directory) = (path, Int32(-1))
+    var (shortPath, directory) = (path, Int32(-1))
     defer { if directory >= 0 { close(directory) } }
     if path.utf8.count > longestAddress, let slash = path.lastIndex(of: "/") {
       // The path is too long for a socket address. The open directory gives it a short one.
       directory = Glibc.open(String(path[...slash]), pathOnly | O_DIRECTORY | O_CLOEXEC)
       guard directory >= 0 else { throw Failure() }
-      short = "/proc/self/fd/\(directory)\(path[slash...])"
+      shortPath = "/proc/self/fd/\(directory)\(path[slash...])"
     }
-    guard short.utf8.count <= longestAddress else { throw Failure(code: ENAMETOOLONG) }
+    guard shortPath.utf8.count <= longestAddress else { throw Failure(code: ENAMETOOLONG) }
     let file = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0)
     guard file >= 0 else { throw Failure() }
     var address = sockaddr_un()
     address.sun_family = sa_family_t(AF_UNIX)
-    withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: short.utf8) }
+    withUnsafeMutableBytes(of: &address.sun_path) { $0.copyBytes(from: shortPath.utf8) }
     let isOpen = withUnsafePointer(to: &address) { pointer in
       pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) {
         setUp(file, $0, socklen_t(MemoryLayout<sockaddr_un>.size))

@@ -77,9 +77,9 @@ package struct AttemptReader: Sendable {
       var piece = try await read(content, from: Int64(range.lowerBound), atMost: range.count)
       // A range may continue in the next part.
       while case let end = piece.offset + Int64(piece.bytes.count), end < range.upperBound {
-        let more = try await read(content, from: end, atMost: Int(range.upperBound) - Int(end))
-        guard more.offset == end, !more.bytes.isEmpty else { break }
-        piece.bytes += more.bytes
+        let nextBytes = try await read(content, from: end, atMost: Int(range.upperBound) - Int(end))
+        guard nextBytes.offset == end, !nextBytes.bytes.isEmpty else { break }
+        piece.bytes += nextBytes.bytes
       }
       search.look(at: piece.bytes, from: UInt64(piece.offset))
     }
@@ -88,8 +88,8 @@ package struct AttemptReader: Sendable {
 
   /// Lists a file, a directory with its content, or the files that match a pattern, as an agent does.
   package func files(at path: String) -> [Reeve_V1_TaskFile] {
-    let all = attempt.files.map(\.file)
-    let matches = all.filter { $0.kind == .file && fnmatch(path, $0.path, FNM_PATHNAME | FNM_PERIOD) == 0 }
-    return matches.isEmpty ? all.filter { $0.path == path || $0.path.hasPrefix("\(path)/") } : matches
+    let allFiles = attempt.files.map(\.file)
+    let matches = allFiles.filter { $0.kind == .file && fnmatch(path, $0.path, FNM_PATHNAME | FNM_PERIOD) == 0 }
+    return matches.isEmpty ? allFiles.filter { $0.path == path || $0.path.hasPrefix("\(path)/") } : matches
   }
 }

@@ -28,12 +28,12 @@ package final class BatchFinder: Sendable {
   /// - Returns: `nil` if the storage doesn't have the attempt.
   /// - Throws: `CloudError`.
   package func find(_ attempt: AttemptID, of job: JobID, on node: String) async throws -> AttemptReader? {
-    let known = indexes.withLock { $0.filter { $0.job == job } }
-    if let reader = known.lazy.compactMap({ self.reader(of: attempt, in: $0) }).first { return reader }
+    let cachedIndexes = indexes.withLock { $0.filter { $0.job == job } }
+    if let reader = cachedIndexes.lazy.compactMap({ self.reader(of: attempt, in: $0) }).first { return reader }
     let directory = storage.directory(of: job).appending("index/\(node)")
     for object in try await storage.objects(under: directory) {
       guard let name = BatchName(object.name), name.attempts.contains(attempt.rawValue),
-        !known.contains(where: { $0.id == name.id })
+        !cachedIndexes.contains(where: { $0.id == name.id })
       else { continue }
       let index = try await read(name, at: directory.appending(String(object.name)), of: job)
       if let reader = reader(of: attempt, in: index) { return reader }

@@ -48,15 +48,15 @@ package struct BatchWriter: Sendable {
       content.extents.append(extent)
     }
     position += Int64(bytes.count)
-    var rest = bytes[...]
-    while !rest.isEmpty {
+    var unwritten = bytes[...]
+    while !unwritten.isEmpty {
       if parts.last?.count ?? Self.partBytes == Self.partBytes {
         if parts.count == Self.partsMax { try await storeParts() }
         parts.append([])
       }
       let room = Self.partBytes - parts[parts.count - 1].count
-      parts[parts.count - 1] += rest.prefix(room)
-      rest = rest.dropFirst(room)
+      parts[parts.count - 1] += unwritten.prefix(room)
+      unwritten = unwritten.dropFirst(room)
     }
   }
 

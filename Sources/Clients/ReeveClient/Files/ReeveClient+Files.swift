@@ -37,12 +37,12 @@ extension ReeveClient {
     return try await callOnConnection { connection in
       try await connection.callFileService { service in
         try await service.listFiles(request, options: callOptions) { response in
-          var all = Reeve_Api_V1_ListFilesResponse()
+          var listing = Reeve_Api_V1_ListFilesResponse()
           for try await page in response.messages {
-            all.files += page.files
-            all.attemptID = page.attemptID
+            listing.files += page.files
+            listing.attemptID = page.attemptID
           }
-          return all
+          return listing
         }
       }
     }.get()

@@ -45,8 +45,8 @@ package final class TargetDirectory: Sendable {
     plan = FetchPlan(files, overwrites: overwrites) { Self.find($0, in: path) }
     guard let first = plan.conflicts.first else { return }
     let count = plan.conflicts.count - 1
-    let others = count > 0 ? " and \(Amounts.count(count, "other file"))" : ""
-    throw Refusal(.conflict, "\(self.path(of: first).quoted)\(others) would be replaced", hint: conflictHint)
+    let othersText = count > 0 ? " and \(Amounts.count(count, "other file"))" : ""
+    throw Refusal(.conflict, "\(self.path(of: first).quoted)\(othersText) would be replaced", hint: conflictHint)
   }
 
   deinit { state.withLock { Self.discard(&$0) } }
@@ -70,13 +70,13 @@ package final class TargetDirectory: Sendable {
   /// Describes what the user has at the place of a file. `nil`: nothing.
   private static func find(_ file: TaskFile, in directory: String) -> FetchPlan.LocalFile? {
     let path = Self.path(of: file.path, in: directory)
-    var found = stat()
+    var fileStatus = stat()
     // The user may have replaced a directory with a link to another disk.
-    guard (file.kind == .directory ? stat(path, &found) : lstat(path, &found)) == 0 else { return nil }
-    let modified = Int64(found.st_mtim.tv_sec) * 1_000_000 + Int64(found.st_mtim.tv_nsec) / 1_000
-    switch found.st_mode & S_IFMT {
+    guard (file.kind == .directory ? stat(path, &fileStatus) : lstat(path, &fileStatus)) == 0 else { return nil }
+    let modified = Int64(fileStatus.st_mtim.tv_sec) * 1_000_000 + Int64(fileStatus.st_mtim.tv_nsec) / 1_000
+    switch fileStatus.st_mode & S_IFMT {
     case S_IFREG:
-      return .init(kind: .file, size: Int64(found.st_size), modified: WallTime(microseconds: modified))
+      return .init(kind: .file, size: Int64(fileStatus.st_size), modified: WallTime(microseconds: modified))
     case S_IFDIR: return .init(kind: .directory)
     case S_IFLNK:
       let target = try? FileManager.default.destinationOfSymbolicLink(atPath: path)
@@ -88,9 +88,9 @@ package final class TargetDirectory: Sendable {
   /// Throws if the file system has less than `bytes` free.
   private func checkSpace(for bytes: Int64) throws {
     try makeDirectory("")
-    var found = statvfs()
-    guard statvfs(path, &found) == 0 else { return }
-    let free = Int64(clamping: UInt64(found.f_bavail) * UInt64(found.f_frsize))
+    var fileSystemStatus = statvfs()
+    guard statvfs(path, &fileSystemStatus) == 0 else { return }
+    let free = Int64(clamping: UInt64(fileSystemStatus.f_bavail) * UInt64(fileSystemStatus.f_frsize))
     guard bytes > free else { return }
     throw UnwritableFile(
       path: path,

@@ -16,15 +16,15 @@ package struct UploadDirectory {
   /// - Throws: `invalid` if it isn't a directory, or contains a home directory.
   package init(_ text: String, option: String) throws {
     self.option = option
-    guard let real = realpath(text, nil) else {
+    guard let resolvedPath = realpath(text, nil) else {
       throw Refusal(
         .invalid,
         "\(option): can't read \(text.quoted): \(String(cString: strerror(errno)))",
         hint: "name a directory" + Self.usage(", such as \(option) .", of: option)
       )
     }
-    defer { free(real) }
-    let name = ForeignText(UnsafeRawBufferPointer(start: real, count: strlen(real)))
+    defer { free(resolvedPath) }
+    let name = ForeignText(UnsafeRawBufferPointer(start: resolvedPath, count: strlen(resolvedPath)))
     guard let path = name.text else {
       throw Refusal(
         .invalid,
@@ -40,8 +40,8 @@ package struct UploadDirectory {
           ? "to send the current directory, write \(option) . \(text.shellWord)" : "name a directory"
       )
     }
-    let inside = path == "/" ? "/" : "\(path)/"
-    if path == "/" || Self.homes.contains(where: { $0 == path || $0.hasPrefix(inside) }) {
+    let pathPrefix = path == "/" ? "/" : "\(path)/"
+    if path == "/" || Self.homes.contains(where: { $0 == path || $0.hasPrefix(pathPrefix) }) {
       throw Refusal(
         .invalid,
         "\(option) would send \(path.quoted), which contains your home directory",
@@ -64,16 +64,16 @@ package struct UploadDirectory {
   private static var homes: [String] {
     let entry = getpwuid(getuid())?.pointee.pw_dir.map { String(cString: $0) }
     return [ProcessInfo.processInfo.environment["HOME"], entry].compactMap(\.self).compactMap { home in
-      guard let real = realpath(home, nil) else { return nil }
-      defer { free(real) }
-      return String(cString: real)
+      guard let resolvedPath = realpath(home, nil) else { return nil }
+      defer { free(resolvedPath) }
+      return String(cString: resolvedPath)
     }
   }
 
   /// Links are not followed. `nil`: nothing is there.
   private static func status(of path: String) -> stat? {
-    var found = stat()
-    return lstat(path, &found) == 0 ? found : nil
+    var fileStatus = stat()
+    return lstat(path, &fileStatus) == 0 ? fileStatus : nil
   }
 
   // MARK: Files
@@ -152,7 +152,7 @@ package struct UploadDirectory {
   private func collect(_ prefix: String, into files: inout [[UInt8]: UploadedFile]) throws {
     for name in try hasGit ? namesFromGit(in: prefix) : names(in: prefix) {
       let name = prefix + (name.hasSuffix("/") ? String(name.dropLast()) : name)
-      guard let found = Self.status(of: "\(path)/\(name)") else {
+      guard let fileStatus = Self.status(of: "\(path)/\(name)") else {
         // Git also names files that were deleted.
         if errno == ENOENT || errno == ENOTDIR { continue }
         throw Refusal(
@@ -161,13 +161,13 @@ package struct UploadDirectory {
           hint: advice
         )
       }
-      let modified = Int64(found.st_mtim.tv_sec)
-      switch found.st_mode & S_IFMT {
+      let modified = Int64(fileStatus.st_mtim.tv_sec)
+      switch fileStatus.st_mode & S_IFMT {
       case S_IFREG:
-        let isExecutable = found.st_mode & S_IXUSR != 0
+        let isExecutable = fileStatus.st_mode & S_IXUSR != 0
         files[Array(name.utf8)] = UploadedFile(
           path: name,
-          size: Int64(found.st_size),
+          size: Int64(fileStatus.st_size),
           modified: modified,
           isExecutable: isExecutable
         )
@@ -218,8 +218,8 @@ package struct UploadDirectory {
 
   /// Lists the tracked files, and the new ones that aren't ignored.
   private func namesFromGit(in directory: String) throws -> [String] {
-    let place = "\(path)/\(directory)".shellWord
-    let line = "git -C \(place) ls-files --cached --others --exclude-standard -z"
+    let quotedPath = "\(path)/\(directory)".shellWord
+    let line = "git -C \(quotedPath) ls-files --cached --others --exclude-standard -z"
     guard let output = popen(line, "re") else {
       throw Refusal(.invalid, "\(option): can't start git: \(String(cString: strerror(errno)))")
     }

@@ -112,15 +112,15 @@ extension ClusterClient {
     for job: String,
     onProgress: @escaping @Sendable (Reeve_Api_V1_Job) async throws -> Void = { _ in }
   ) async throws -> Reeve_Api_V1_Job {
-    try await stream { services, heard in
+    try await stream { services, onResponse in
       try await services.jobs.watchJob(.with { $0.jobID = job }, options: services.options) { response in
-        var ended: Reeve_Api_V1_Job?
+        var endedJob: Reeve_Api_V1_Job?
         for try await job in response.messages {
-          heard()
+          onResponse()
           try await onProgress(job)
-          ended = job.hasEndTime ? job : nil
+          endedJob = job.hasEndTime ? job : nil
         }
-        return ended
+        return endedJob
       }
     }
   }
@@ -172,13 +172,13 @@ extension ClusterClient {
   @concurrent package func allPages<Item: Sendable>(
     _ page: @escaping @Sendable (String, Services) async throws -> ([Item], String)
   ) async throws -> [Item] {
-    var (all, token) = ([Item](), "")
+    var (allItems, token) = ([Item](), "")
     repeat {
       let (items, next) = try await call { [token] in try await page(token, $0) }
-      all += items
+      allItems += items
       token = next
     } while !token.isEmpty
-    return all
+    return allItems
   }
 
   /// Adds the variables and the directory of this process.
@@ -186,7 +186,7 @@ extension ClusterClient {
     func usesSandbox(_ task: Reeve_Api_V1_TaskSpec) -> Bool {
       !task.uploads.isEmpty || !task.inputs.isEmpty || !task.outputs.isEmpty || task.hasCheckpoint
     }
-    defaults.inheritedEnv.merge(inherited) { own, _ in own }
+    defaults.inheritedEnv.merge(inherited) { explicitValue, _ in explicitValue }
     if !defaults.hasUmask, let umask = currentUmask() { defaults.umask = Int32(umask) }
     guard !defaults.hasDirectory, !usesSandbox(defaults) else { return }
     defaults.directory = FileManager.default.currentDirectoryPath

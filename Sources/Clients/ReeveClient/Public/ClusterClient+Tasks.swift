@@ -37,10 +37,10 @@ extension ClusterClient {
     of job: String,
     onChange: @escaping @Sendable (Reeve_Api_V1_Task) async throws -> Void
   ) async throws {
-    _ = try await stream { services, heard -> Bool? in
+    _ = try await stream { services, onResponse -> Bool? in
       try await services.tasks.watchTasks(.with { $0.jobID = job }, options: services.options) { response in
         for try await batch in response.messages {
-          heard()
+          onResponse()
           for task in batch.tasks { try await onChange(task) }
         }
         return true
@@ -86,12 +86,12 @@ extension ClusterClient {
       ($0.jobID, $0.taskID, $0.stream, $0.follow) = (job, task, stream, follow)
     }
     let positions = LogPositions()
-    return try await self.stream { services, heard in
+    return try await self.stream { services, onResponse in
       try await services.tasks.streamLogs(request, options: services.options) { response in
         var last: Reeve_Api_V1_StreamLogsResponse?
         for try await piece in response.messages {
-          heard()
-          if let new = positions.unread(of: piece) { try await onOutput(new) }
+          onResponse()
+          if let unreadPiece = positions.unread(of: piece) { try await onOutput(unreadPiece) }
           if piece.hasTask { last = piece }
         }
         return last
@@ -126,9 +126,9 @@ private final class LogPositions: Sendable {
       let (start, end) = (max(piece.offset, ends[key] ?? 0), piece.offset + Int64(piece.data.count))
       guard start < end else { return nil }
       ends[key] = end
-      var rest = piece
-      (rest.offset, rest.data) = (start, Data(piece.data.suffix(Int(end - start))))
-      return rest
+      var unreadPiece = piece
+      (unreadPiece.offset, unreadPiece.data) = (start, Data(piece.data.suffix(Int(end - start))))
+      return unreadPiece
     }
   }
 }

@@ -3,16 +3,16 @@ enum CommandAliases {
   /// Returns the words as the parser expects them.
   static func expanded(_ words: [String]) -> [String] {
     guard let first = words.first else { return words }
-    let rest = words.dropFirst()
+    let remainingWords = words.dropFirst()
     switch first {
-    case "jobs", "list": return ["ps"] + rest
-    case "queue": return ["ps", "--queue"] + rest
-    case "kill", "stop": return ["cancel"] + rest
-    case "status", "info", "describe": return [namesJob(rest) ? "show" : "ps"] + rest
+    case "jobs", "list": return ["ps"] + remainingWords
+    case "queue": return ["ps", "--queue"] + remainingWords
+    case "kill", "stop": return ["cancel"] + remainingWords
+    case "status", "info", "describe": return [namesJob(remainingWords) ? "show" : "ps"] + remainingWords
     case "priority": return Priority.withNegativeAsOption(words)
     case "--cluster" where words.count > 2: return moving(words[..<2], into: Array(words[2...]))
     case _ where first.utf8.starts(with: "--cluster=".utf8) && words.count > 1:
-      return moving(words[..<1], into: Array(rest))
+      return moving(words[..<1], into: Array(remainingWords))
     default: return words
     }
   }

@@ -21,10 +21,10 @@ enum CommandWords {
   }
 
   private static func notUTF8(_ word: ForeignText) -> UsageError {
-    let shown = word.quoted.dropFirst().dropLast()
+    let escapedWord = word.quoted.dropFirst().dropLast()
     return UsageError(
       "the argument \(word.quoted) isn't UTF-8",
-      hint: "rename the file, or let the task's shell write it: bash -c \"… $'\(shown)' …\""
+      hint: "rename the file, or let the task's shell write it: bash -c \"… $'\(escapedWord)' …\""
     )
   }
 }

@@ -19,8 +19,8 @@ enum ForeignWords {
   }
 
   /// The next step for an option that users expect a command to have. `nil`: the option isn't one of these.
-  private static func hint(forOption name: String, of verb: String) -> String? {
-    switch (verb, name) {
+  private static func hint(forOption name: String, of commandName: String) -> String? {
+    switch (commandName, name) {
     case ("run", "-it"), ("run", "-ti"), ("run", "-i"), ("run", "--pty"), ("run", "--interactive"):
       "leave it out: tasks get your standard input, but no interactive terminal"
     case ("run", "-d"), ("run", "--detach"):
@@ -73,14 +73,14 @@ enum ForeignWords {
   /// Checks a command line that the parser hasn't accepted.
   /// - Throws: `UsageError` if `reeve run` has no `--` before its command, or for an option of another program.
   static func check(_ words: [String]) throws(UsageError) {
-    let rest = Array(words.dropFirst())
-    guard let verb = words.first else { return }
-    if verb == "run", !rest.contains("--"), let first = rest.first, first.first != "-" {
-      throw UsageError("missing -- before the command", hint: "use `\(line("run", rest))`")
+    let remainingWords = Array(words.dropFirst())
+    guard let commandName = words.first else { return }
+    if commandName == "run", !remainingWords.contains("--"), let first = remainingWords.first, first.first != "-" {
+      throw UsageError("missing -- before the command", hint: "use `\(line("run", remainingWords))`")
     }
-    for word in rest.prefix(while: { $0 != "--" }) where word.first == "-" {
+    for word in remainingWords.prefix(while: { $0 != "--" }) where word.first == "-" {
       let name = String(word.prefix { $0 != "=" })
-      if let hint = hint(forOption: name, of: verb) {
+      if let hint = hint(forOption: name, of: commandName) {
         throw UsageError("unknown option \(name.quoted)", hint: hint)
       }
     }
@@ -91,31 +91,31 @@ enum ForeignWords {
   /// `words` is the whole line, which has the value of the option.
   static func unknownOption(_ word: String, in words: [String], of path: CommandPath) -> UsageError {
     let name = String(word.prefix { $0 != "=" })
-    let known = CommandPage(path).optionNames
-    let bare = String(name.drop { $0 == "-" })
+    let optionNames = CommandPage(path).optionNames
+    let undashedName = String(name.drop { $0 == "-" })
     // The value can follow a short option at once, as in -pgpu.
     let foreign =
-      options[name] ?? (name.hasPrefix("--") || known.contains(bare) ? nil : options[String(name.prefix(2))])
+      options[name] ?? (name.hasPrefix("--") || optionNames.contains(undashedName) ? nil : options[String(name.prefix(2))])
     var hint = path.helpHint
     if ["run", "submit"].contains(path.names.last), let foreign {
-      let rest = words.drop { $0 != name && !$0.hasPrefix(name + "=") }
+      let remainingWords = words.drop { $0 != name && !$0.hasPrefix(name + "=") }
       let value =
-        rest.first == name ? rest.dropFirst().first : rest.first.map { String($0.dropFirst(name.count + 1)) }
+        remainingWords.first == name ? remainingWords.dropFirst().first : remainingWords.first.map { String($0.dropFirst(name.count + 1)) }
       hint = "use \(value.flatMap { translate(name, $0) } ?? foreign)"
-    } else if ["--context", "-M"].contains(name), path.isRoot || known.contains("cluster") {
+    } else if ["--context", "-M"].contains(name), path.isRoot || optionNames.contains("cluster") {
       hint = "use --cluster NAME"
-    } else if let near = likelyWord(for: bare, among: known) {
-      hint = "did you mean --\(near)?"
+    } else if let suggestion = likelyWord(for: undashedName, among: optionNames) {
+      hint = "did you mean --\(suggestion)?"
     }
     return UsageError("unknown option \(name.quoted)", hint: hint)
   }
 
   /// The command line that runs a command.
-  static func line(_ verb: String, _ command: [String]) -> String {
+  static func line(_ commandName: String, _ command: [String]) -> String {
     // A single word with spaces is a shell command.
     let needsShell = command.count == 1 && command[0].contains(" ")
     let words = (needsShell ? ["sh", "-c"] + command : command).map(\.shellWord).joined(separator: " ")
     // A long command would hide the message.
-    return "reeve \(verb) -- \(words.utf8.count <= 200 ? words : "COMMAND")"
+    return "reeve \(commandName) -- \(words.utf8.count <= 200 ? words : "COMMAND")"
   }
 }

@@ -106,15 +106,15 @@ private struct TaskWords {
       if word.isValue { lists[option, default: []].append(word) } else { others += [option, word] }
       return
     }
-    let typed = word.prefix { $0 != "=" }
+    let typedOption = word.prefix { $0 != "=" }
     // Both spellings share a list, because the order of the values counts.
-    let name = typed == "-e" ? "--env" : typed
+    let name = typedOption == "-e" ? "--env" : typedOption
     guard isPacking, Self.repeated.contains(name) else {
       others.append(word)
       endsWithValue = word.isValue
       return
     }
-    let value = word[typed.endIndex...].dropFirst()
+    let value = word[typedOption.endIndex...].dropFirst()
     if value.isEmpty { open = String(name) } else { lists[String(name), default: []].append(String(value)) }
   }
 

@@ -11,33 +11,33 @@ enum ProcessEnvironment {
 
   /// All variables whose names `isWanted` accepts, by name.
   static func all(where isWanted: (String) -> Bool) throws(UsageError) -> [String: String] {
-    var all: [String: String] = [:]
+    var variables: [String: String] = [:]
     var pointer = environ
     while let entry = pointer.pointee {
       pointer += 1
       guard let equals = strchr(entry, Int32(UInt8(ascii: "="))), equals > entry else { continue }
       let bytes = UnsafeRawBufferPointer(start: entry, count: equals - entry)
       // A name that isn't UTF-8 can't be a name in a shell, either.
-      guard let name = String(validating: bytes, as: UTF8.self), isWanted(name), all[name] == nil else {
+      guard let name = String(validating: bytes, as: UTF8.self), isWanted(name), variables[name] == nil else {
         continue
       }
-      all[name] = try text(
+      variables[name] = try text(
         of: equals + 1,
         name: name,
         advice: "run `unset \(name)`, or set it with --env \(name)=VALUE"
       )
     }
-    return all
+    return variables
   }
 
   /// Checks the variables that Reeve reads itself, most of them paths. An agent also gives some to its tasks.
-  static func check(for verb: String?) throws(UsageError) {
+  static func check(for commandName: String?) throws(UsageError) {
     var names = [
       "REEVE_ADDRESS", "REEVE_CLUSTER", "REEVE_DATA", "REEVE_LOGIN_SOCKET", "REEVE_SPAWN", "REEVE_STORE",
       "REEVE_TOKEN_FILE",
       "XDG_STATE_HOME",
     ]
-    if ["agent", "up"].contains(verb) { names += ["HOME", "USER", "LOGNAME", "LANG", "TZ"] }
+    if ["agent", "up"].contains(commandName) { names += ["HOME", "USER", "LOGNAME", "LANG", "TZ"] }
     if getenv("REEVE_DATA") == nil, getenv("XDG_STATE_HOME") == nil { names.append("HOME") }
     for name in names {
       guard let value = getenv(name) else { continue }

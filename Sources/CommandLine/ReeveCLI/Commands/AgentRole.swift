@@ -49,7 +49,7 @@ struct AgentRole: Verb {
       of: "node",
       as: "--name"
     )
-    for one in rack { try check(one, of: "rack", as: "--rack") }
+    for rackName in rack { try check(rackName, of: "rack", as: "--rack") }
     guard rack.count <= 1 || virtual.count != nil else {
       throw UsageError(
         "--rack is given \(rack.count) times, but a node belongs to one rack",

@@ -100,9 +100,9 @@ struct Retry: Verb {
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    let order = TaskChange.retry(alsoCancelled: cancelled)
+    let command = TaskChange.retry(alsoCancelled: cancelled)
     return try await selection.order(
-      order,
+      command,
       output,
       nothing: "nothing to retry: no selected task has failed"
     ) {
@@ -167,16 +167,16 @@ struct SelectionOptions: ParsableArguments {
   @OptionGroup var connection: ConnectionOptions
 
   func validate() throws {
-    for one in what.unpacked { try one.check() }
+    for selector in what.unpacked { try selector.check() }
     // The API takes an empty name for all users.
     if user == "" { throw UsageError("--user is empty", hint: "name a user, or leave the option out") }
   }
 
   /// The selection in a message, such as `job 12` or `job 12 and 3 others`.
   var names: String {
-    let all = what.unpacked
-    let first = all.first.map { $0.isWholeJob ? "job \($0.text)" : $0.text } ?? ""
-    return all.count > 1 ? "\(first) and \(Amounts.count(all.count - 1, "other"))" : first
+    let selectors = what.unpacked
+    let first = selectors.first.map { $0.isWholeJob ? "job \($0.text)" : $0.text } ?? ""
+    return selectors.count > 1 ? "\(first) and \(Amounts.count(selectors.count - 1, "other"))" : first
   }
 
   /// Sends the command, and prints how many tasks it applies to.

@@ -49,11 +49,11 @@ struct TestDriver: Verb {
   @concurrent func perform() async throws -> Int32 {
     let driver = try DriverUnderTest(command: try command(), image: image, limit: timeout ?? .seconds(120))
     defer { driver.removeFiles() }
-    var (passed, failed) = (0, 0)
+    var (passedCount, failed) = (0, 0)
     for rule in DriverRule.all where !(rule.needsImage && image.isEmpty) {
       do {
         try rule.check(driver)
-        passed += 1
+        passedCount += 1
         StandardOutput.line("passed  \(rule.claim)")
       } catch {
         failed += 1
@@ -62,7 +62,7 @@ struct TestDriver: Verb {
       }
       StandardOutput.flush()
     }
-    StandardOutput.line("\(passed) passed, \(failed) failed")
+    StandardOutput.line("\(passedCount) passed, \(failed) failed")
     return failed == 0 ? ExitStatus.done : ExitStatus.someFailed
   }
 

@@ -107,8 +107,8 @@ struct GetFiles: Verb {
       for file in result.unreadable.prefix(Self.shownMax) {
         StandardError.write("reeve: can't read \(file.path): \(file.reason)\n")
       }
-      let more = result.unreadable.count - Self.shownMax
-      if more > 0 { StandardError.write("reeve: can't read \(Amounts.count(more, "other file"))\n") }
+      let hiddenCount = result.unreadable.count - Self.shownMax
+      if hiddenCount > 0 { StandardError.write("reeve: can't read \(Amounts.count(hiddenCount, "other file"))\n") }
     }
     return result.unreadable.isEmpty ? ExitStatus.done : ExitStatus.someFailed
   }

@@ -45,8 +45,8 @@ struct InputPump: Sendable {
         window.leave()
         unsent -= 1
       }
-      guard let news = await events.next() else { return }
-      for event in news {
+      guard let pumpEvent = await events.next() else { return }
+      for event in pumpEvent {
         switch event {
         case .read(let bytes):
           buffer.append(bytes)

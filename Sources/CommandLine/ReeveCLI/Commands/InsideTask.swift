@@ -172,8 +172,8 @@ struct AwaitWarning: Verb {
   @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
-    let (reason, left) = try connection.line().awaitWarning()
-    StandardOutput.write("\(reason) \(Quantity.text(left))\n")
+    let (reason, remainingTime) = try connection.line().awaitWarning()
+    StandardOutput.write("\(reason) \(Quantity.text(remainingTime))\n")
     return ExitStatus.done
   }
 }

@@ -28,18 +28,18 @@ struct ListImages: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let (all, images) = try await connection.with { (try await $0.nodes(), try await $0.images()) }
-    let (named, known) = (Set(nodes.unpacked), Set(all.map(\.name)))
-    if let unknown = nodes.unpacked.first(where: { !known.contains($0) }) {
+    let (allNodes, images) = try await connection.with { (try await $0.nodes(), try await $0.images()) }
+    let (requestedNames, existingNames) = (Set(nodes.unpacked), Set(allNodes.map(\.name)))
+    if let unknownNode = nodes.unpacked.first(where: { !existingNames.contains($0) }) {
       throw Refusal(
         .notFound,
         field: "node",
-        "node \(unknown.quoted) not found",
+        "node \(unknownNode.quoted) not found",
         hint: "list the nodes with `reeve nodes`"
       )
     }
     let output = ListOutput<ImageRow>(list.format)
-    output.page(ImageRow.rows(of: images.filter { named.isEmpty || named.contains($0.node) }))
+    output.page(ImageRow.rows(of: images.filter { requestedNames.isEmpty || requestedNames.contains($0.node) }))
     output.end()
     return ExitStatus.done
   }

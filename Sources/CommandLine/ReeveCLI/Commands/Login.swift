@@ -172,10 +172,10 @@ struct ListClusters: Verb {
 
   @concurrent func perform() async throws -> Int32 {
     let store = LoginStore()
-    let chosen = store.defaultName
-    var rows = [ClusterRow(name: ClusterAddress.localName, isDefault: chosen == nil)]
+    let defaultName = store.defaultName
+    var rows = [ClusterRow(name: ClusterAddress.localName, isDefault: defaultName == nil)]
     for name in store.names {
-      var row = ClusterRow(name: name, isDefault: name == chosen)
+      var row = ClusterRow(name: name, isDefault: name == defaultName)
       do {
         let login = try store.login(named: name)
         let token = UserToken(unverified: login.token)
@@ -190,14 +190,14 @@ struct ListClusters: Verb {
       }
       rows.append(row)
     }
-    rows += try configuredRows(besides: store.names, default: chosen)
+    rows += try configuredRows(besides: store.names, default: defaultName)
     let output = ListOutput<ClusterRow>(list.format)
     output.page(rows)
     output.end()
     return ExitStatus.done
   }
 
-  private func configuredRows(besides logins: [String], default chosen: String?) throws -> [ClusterRow] {
+  private func configuredRows(besides logins: [String], default defaultName: String?) throws -> [ClusterRow] {
     let configuration = try ClusterConfiguration()
     return configuration.clusters.compactMap { cluster in
       guard !logins.contains(cluster.name) else {
@@ -207,7 +207,7 @@ struct ListClusters: Verb {
         )
         return nil
       }
-      var row = ClusterRow(name: cluster.name, isDefault: cluster.name == chosen)
+      var row = ClusterRow(name: cluster.name, isDefault: cluster.name == defaultName)
       row.addresses = (cluster.address ?? "").split { $0 == "," || $0 == " " }.map(String.init)
       return row
     }

@@ -93,8 +93,8 @@ struct DrainNodes: Verb {
   }
 
   private func line(running: Int) -> String {
-    let all = nodes.unpacked
-    let names = all.count <= 3 ? all.joined(separator: ", ") : Amounts.count(all.count, "node")
+    let nodeNames = nodes.unpacked
+    let names = nodeNames.count <= 3 ? nodeNames.joined(separator: ", ") : Amounts.count(nodeNames.count, "node")
     guard running > 0 else { return "drained \(names): no tasks running" }
     return "draining \(names): \(Amounts.count(running, "task")) running"
       + (deadline.map { ", will be stopped in \(Quantity.text($0))" } ?? "")
@@ -169,16 +169,16 @@ struct MoveNodes: Verb {
     let request = Reeve_Api_V1_MoveNodesRequest.with {
       ($0.nodes, $0.rack, $0.asLabelled) = (nodes.unpacked, rack ?? "", asLabelled)
     }
-    let moved = try await connection.change {
+    let movedCount = try await connection.change {
       Int(try await $0.nodes.moveNodes(request, options: $0.options).movedCount)
     }
     let target = rack.map { "rack \($0)" } ?? "the racks that their agents name"
     output.report(
       [
         Field("nodes", .strings(nodes.unpacked)), Field("rack", .word(rack ?? "")),
-        Field("moved", .integer(moved)),
+        Field("moved", .integer(movedCount)),
       ],
-      line: "moved \(Amounts.count(moved, "node")) to \(target)"
+      line: "moved \(Amounts.count(movedCount, "node")) to \(target)"
     )
     return ExitStatus.done
   }
@@ -259,11 +259,11 @@ struct MoveRack: Verb {
 
   @concurrent func perform() async throws -> Int32 {
     let request = Reeve_Api_V1_MoveRackRequest.with { ($0.rack, $0.address) = (rack, address) }
-    let moved = try await connection.change { try await $0.nodes.moveRack(request, options: $0.options) }
+    let movedCount = try await connection.change { try await $0.nodes.moveRack(request, options: $0.options) }
       .moved
     output.report(
-      [Field("rack", .text(rack)), Field("address", .text(address)), Field("moved", .flag(moved))],
-      line: moved ? "moving rack \(rack) to \(address)" : "rack \(rack) is already at \(address)"
+      [Field("rack", .text(rack)), Field("address", .text(address)), Field("moved", .flag(movedCount))],
+      line: movedCount ? "moving rack \(rack) to \(address)" : "rack \(rack) is already at \(address)"
     )
     return ExitStatus.done
   }

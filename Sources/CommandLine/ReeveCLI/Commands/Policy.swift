@@ -86,9 +86,9 @@ struct Policy: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let wanted = try newPolicy()
+    let operatorCommand = try newPolicy()
     return try await connection.with { client in
-      let current = if let wanted { try await client.setPolicy(wanted) } else { try await client.policy() }
+      let current = if let operatorCommand { try await client.setPolicy(operatorCommand) } else { try await client.policy() }
       let sheet = PolicySheet(current)
       output.report(sheet.fields, line: sheet.text)
       return ExitStatus.done
@@ -138,25 +138,25 @@ struct Policy: Verb {
 extension PolicySetting {
   /// Creates a policy from options of the command line.
   package init(word: String, criteria file: String?, backfills: Bool, preempts: Bool = false) throws {
-    guard let order = QueueOrder(word: word) else {
+    guard let queueOrder = QueueOrder(word: word) else {
       throw UsageError("invalid policy \(word.quoted)", hint: "use one of: \(QueueOrder.words)")
     }
-    guard order == .priority || !preempts else {
+    guard queueOrder == .priority || !preempts else {
       throw UsageError(
-        "--preempt has no effect under the policy \(order.word)",
+        "--preempt has no effect under the policy \(queueOrder.word)",
         hint: "leave it out, or use the policy priority"
       )
     }
     guard let file else {
-      self.init(order, backfills: backfills, preempts: preempts)
+      self.init(queueOrder, backfills: backfills, preempts: preempts)
       return
     }
-    guard order == .priority || order == .fair else {
+    guard queueOrder == .priority || queueOrder == .fair else {
       throw UsageError(
-        "--criteria has no effect under the policy \(order.word)",
+        "--criteria has no effect under the policy \(queueOrder.word)",
         hint: "leave it out, or use the policy priority or fair"
       )
     }
-    self.init(order, backfills: backfills, preempts: preempts, criteria: try readCriteria(try readFile(file)))
+    self.init(queueOrder, backfills: backfills, preempts: preempts, criteria: try readCriteria(try readFile(file)))
   }
 }

@@ -41,20 +41,20 @@ struct Priority: Verb {
 
   /// Separates the priority from the tasks.
   private func separated() throws(UsageError) -> (priority: Int32, tasks: [Selector]) {
-    let all = selection.what.unpacked
+    let selectors = selection.what.unpacked
     let usage = "use `reeve priority JOB 20`"
     guard set.count < 2 else {
       throw UsageError("more than one priority: \(set[0]) and \(set[1])", hint: usage)
     }
-    if let priority = set.first { return (priority, all) }
-    guard all.count > 1, let last = all.last else { throw UsageError("missing job or priority", hint: usage) }
+    if let priority = set.first { return (priority, selectors) }
+    guard selectors.count > 1, let last = selectors.last else { throw UsageError("missing job or priority", hint: usage) }
     guard let priority = Int32(last.text) else {
       throw UsageError(
         "invalid priority \(last.text.quoted)",
         hint: "put a whole number from -1000000 to 1000000 last, as in `reeve priority JOB 20`"
       )
     }
-    return (priority, all.dropLast())
+    return (priority, selectors.dropLast())
   }
 
   @concurrent func perform() async throws -> Int32 {
@@ -63,8 +63,8 @@ struct Priority: Verb {
     (priority, selection.what) = try separated()
     // Both arguments can be numbers. The names show whether they were swapped.
     let names = selection.names
-    let nothing = "nothing to change: all tasks of \(names) have ended"
-    return try await selection.order(.priority(priority), output, nothing: nothing) {
+    let unchangedMessage = "nothing to change: all tasks of \(names) have ended"
+    return try await selection.order(.priority(priority), output, nothing: unchangedMessage) {
       "set priority \(priority) for \(names) (\($0))"
     }
   }

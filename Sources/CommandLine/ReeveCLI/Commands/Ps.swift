@@ -111,22 +111,22 @@ struct Ps: Verb {
   }
 
   private func listTasks(_ client: ClusterClient) async throws {
-    let what =
+    let selector =
       try await what?.resolve(client, state: state, user: user)
       ?? TaskSelector(job: "", state: state?.rawValue, user: user)
     let labels = LabelsByJob()
     let output = ListOutput<TaskRow>(list.format)
     let pending = Mutex<String?>(nil)
     if let node { try TaskName.validate(node, of: "node", field: "node") }
-    var request = Reeve_Api_V1_ListTasksRequest(what, pageSize: Self.page)
+    var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: Self.page)
     (request.node, request.includeSettings) = (node ?? "", showsSettings)
     // With a node, the API rejects the states of ended tasks. Here, they give an empty list.
     if node != nil { request.states = [] }
     try await client.tasks(request) { page in
       let tasks = state == nil ? page : page.filter { $0.state.shown == state?.rawValue }
       if showsSettings { try await labels.look(up: Set(tasks.lazy.map(\.jobID)), client) }
-      let known = labels.known
-      output.page(tasks.map { TaskRow($0, labels: known[$0.jobID] ?? [:]) })
+      let jobLabels = labels.known
+      output.page(tasks.map { TaskRow($0, labels: jobLabels[$0.jobID] ?? [:]) })
       pending.withLock { $0 = $0 ?? tasks.first { $0.state == .pending }?.fullName }
     }
     output.end()
@@ -150,8 +150,8 @@ private final class LabelsByJob: Sendable {
   var known: [String: [String: String]] { labels.withLock { $0 } }
 
   func look(up jobs: Set<String>, _ client: ClusterClient) async throws {
-    let found = try await client.jobs(withIDs: jobs.filter { known[$0] == nil })
-    labels.withLock { labels in for job in found { labels[job.jobID] = job.labels } }
+    let jobLabels = try await client.jobs(withIDs: jobs.filter { known[$0] == nil })
+    labels.withLock { labels in for job in jobLabels { labels[job.jobID] = job.labels } }
   }
 }
 

@@ -63,12 +63,12 @@ struct ResetStore: Verb {
       )
       return ExitStatus.done
     }
-    let ended = try reset.nodes.reduce(0) { try $0 + endNode(in: $1) }
-    let kept = try await reset.replace()
+    let endedCount = try reset.nodes.reduce(0) { try $0 + endNode(in: $1) }
+    let backupPath = try await reset.replace()
     output.report(
-      [Field("kept", .flag(false)), Field("ended", .integer(ended)), Field("files", .text(kept))],
+      [Field("kept", .flag(false)), Field("ended", .integer(endedCount)), Field("files", .text(backupPath))],
       line:
-        "the next start makes a new cluster: stopped \(Amounts.count(ended, "task")), old files are in \(kept)"
+        "the next start makes a new cluster: stopped \(Amounts.count(endedCount, "task")), old files are in \(backupPath)"
     )
     return ExitStatus.done
   }
@@ -78,14 +78,14 @@ struct ResetStore: Verb {
     guard !yes else { return }
     let cluster = loss.cluster.map { "cluster \($0)" } ?? "the nodes"
     let jobs = loss.jobs.map { "\(Amounts.count($0, "job")) with \(Amounts.count(loss.tasks ?? 0, "task"))" }
-    let what =
+    let consequence =
       keep
       ? "\(cluster) will continue with \(jobs ?? "the readable jobs"), and lose all later changes"
       : "\(cluster) will be replaced, and lose \(jobs ?? "all jobs")"
     guard isatty(STDIN_FILENO) == 1 else {
-      throw UsageError(what, hint: "confirm this with --yes")
+      throw UsageError(consequence, hint: "confirm this with --yes")
     }
-    StandardError.write("reeve: \(what)\nType yes to continue: ")
+    StandardError.write("reeve: \(consequence)\nType yes to continue: ")
     guard readLine() == "yes" else { throw UsageError("nothing was changed") }
   }
 }

@@ -238,8 +238,8 @@ struct MasterRole: Verb {
 }
 
 /// Checks a name in the `validate` of a command.
-func check(_ name: String, of what: String, as option: String) throws {
-  try TaskName.validate(name, of: what, field: option)
+func check(_ name: String, of noun: String, as option: String) throws {
+  try TaskName.validate(name, of: noun, field: option)
 }
 
 struct RackRole: Verb {
@@ -267,9 +267,9 @@ struct RackRole: Verb {
   var name: [String] = []
 
   func validate() throws {
-    for one in name { try check(one, of: "rack", as: "--name") }
-    if let twice = name.first(where: { one in name.count { $0 == one } > 1 }) {
-      throw UsageError("--name \(twice.quoted) is given twice", hint: "name each rack once")
+    for rackName in name { try check(rackName, of: "rack", as: "--name") }
+    if let duplicateName = name.first(where: { rackName in name.count { $0 == rackName } > 1 }) {
+      throw UsageError("--name \(duplicateName.quoted) is given twice", hint: "name each rack once")
     }
   }
 

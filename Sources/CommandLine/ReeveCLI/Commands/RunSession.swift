@@ -84,8 +84,8 @@ struct RunSession: Sendable {
         switch event {
         case .submitted(let submitted):
           id = submitted.id
-          if let earlier = try await client.earlierJob(submitted, job) {
-            StandardError.write("reeve: \(earlier.line)\n")
+          if let earlierJob = try await client.earlierJob(submitted, job) {
+            StandardError.write("reeve: \(earlierJob.line)\n")
           }
           if job.givesPriorities { await client.noticeIgnoredPriorities() }
           if keeps {
@@ -170,12 +170,12 @@ struct RunSession: Sendable {
   }
 
   private func follow(_ id: JobID) async throws -> LogsEnd {
-    let wanted = Reeve_Api_V1_StreamLogsRequest.with {
+    let logRequest = Reeve_Api_V1_StreamLogsRequest.with {
       ($0.jobID, $0.taskID, $0.follow) = (id.text, job.taskNames[0], true)
     }
     let outagePolicy = OutagePolicy.announced { StandardError.write($0 + "\n") }
     let isLost = LatestValue<Bool>()
-    return try await client.logs(wanted, outagePolicy: outagePolicy) { piece in
+    return try await client.logs(logRequest, outagePolicy: outagePolicy) { piece in
       guard isLost.value == nil else { return }
       if let notice = piece.cutNotice(of: id.text) {
         StandardOutput.flush()
@@ -203,8 +203,8 @@ struct RunSession: Sendable {
 
   private func status(of end: LogsEnd, _ interruption: RunInterruption?) throws -> Int32 {
     // `explain` says why a task couldn't start.
-    if let missing = end.missing, end.task?.failure.precedesStart != true {
-      StandardError.write("reeve: \(missing)\n")
+    if let missingOutput = end.missing, end.task?.failure.precedesStart != true {
+      StandardError.write("reeve: \(missingOutput)\n")
     }
     guard let task = end.task else {
       throw Refusal(

@@ -61,9 +61,9 @@ struct ServerRole: Verb {
   @concurrent func perform() async throws -> Int32 {
     store.pass()
     Readiness.begin(awaiting: "the master")
-    let given = data ?? ClusterAddress.dataDirectory()
-    try makeDirectory(given)
-    let data = try wholePath(given)
+    let dataPath = data ?? ClusterAddress.dataDirectory()
+    try makeDirectory(dataPath)
+    let data = try wholePath(dataPath)
     let cluster = ClusterAddress(addresses: [address], token: try Token.readOrCreate("\(data)/token"))
     let roles = RoleSupervisor(logs: nil, parentDeathPipe: try ParentDeathPipe())
     roles.add("master", masterArguments(data))

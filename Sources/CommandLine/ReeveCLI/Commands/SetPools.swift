@@ -52,18 +52,18 @@ struct SetPools: Verb {
   }
 
   @concurrent func perform() async throws -> Int32 {
-    let listed = try file.map(Self.read)
+    let filePools = try file.map(Self.read)
     return try await connection.with { client in
       let existing = try await client.pools()
-      let known = try existing.map { try MachinePool($0.spec, field: "pools") }
-      let pools = try listed ?? [settings.pool(named: pool ?? "", among: known)]
+      let existingPools = try existing.map { try MachinePool($0.spec, field: "pools") }
+      let pools = try filePools ?? [settings.pool(named: pool ?? "", among: existingPools)]
       // Unchanged arguments pass, because the machines may run another version.
       for pool in pools
-      where pool.agentArguments != known.first(where: { $0.name == pool.name })?.agentArguments {
+      where pool.agentArguments != existingPools.first(where: { $0.name == pool.name })?.agentArguments {
         try Self.checkAgentArguments(of: pool)
       }
       try await Self.send(pools, client)
-      let isNew = pools.map { pool in !known.contains { $0.name == pool.name } }
+      let isNew = pools.map { pool in !existingPools.contains { $0.name == pool.name } }
       output.report(
         [Field("pools", .strings(pools.map(\.name)))],
         line: zip(pools, isNew).map { "\($1 ? "added" : "updated") pool \($0.name)" }.joined(separator: "\n")
@@ -99,8 +99,8 @@ struct SetPools: Verb {
   /// Rejects arguments with which each agent would exit at once.
   private static func checkAgentArguments(of pool: MachinePool) throws {
     // The programs of drivers exist only on the machines.
-    let words = zip([""] + pool.agentArguments, pool.agentArguments).filter { before, word in
-      before != "--driver" && word != "--driver" && !word.hasPrefix("--driver=")
+    let words = zip([""] + pool.agentArguments, pool.agentArguments).filter { previousWord, word in
+      previousWord != "--driver" && word != "--driver" && !word.hasPrefix("--driver=")
     }.map(\.1)
     guard !words.isEmpty else { return }
     do { _ = try AgentRole.parse(words) } catch {
@@ -114,14 +114,14 @@ struct SetPools: Verb {
 
   /// Says if a change concerns only machines that start from now on.
   private static func noteOldMachines(of pool: MachinePool, among existing: [Reeve_Api_V1_Pool]) throws {
-    guard let old = existing.first(where: { $0.spec.name == pool.name }) else { return }
-    var same = try MachinePool(old.spec, field: "pools")
-    (same.machinesMax, same.idle, same.hourlyPrice) = (pool.machinesMax, pool.idle, pool.hourlyPrice)
-    (same.finishWithin, same.joinWithin, same.keepOutputs) = (
+    guard let existingPool = existing.first(where: { $0.spec.name == pool.name }) else { return }
+    var comparablePool = try MachinePool(existingPool.spec, field: "pools")
+    (comparablePool.machinesMax, comparablePool.idle, comparablePool.hourlyPrice) = (pool.machinesMax, pool.idle, pool.hourlyPrice)
+    (comparablePool.finishWithin, comparablePool.joinWithin, comparablePool.keepOutputs) = (
       pool.finishWithin, pool.joinWithin, pool.keepOutputs
     )
-    let count = Int(old.orderedCount) + old.starting + old.running
-    guard same != pool, count > 0 else { return }
+    let count = Int(existingPool.orderedCount) + existingPool.starting + existingPool.running
+    guard comparablePool != pool, count > 0 else { return }
     StandardError.notice(
       "the old settings still apply to \(Amounts.count(count, "machine")) of pool \(pool.name.quoted)",
       hint: "to replace them when they are idle, set --max 0, and raise it again later"

@@ -61,13 +61,13 @@ struct RemoveFramework: Verb {
 
   @concurrent func perform() async throws -> Int32 {
     let request = Reeve_Api_V1_RemoveFrameworkRequest.with { $0.frameworkID = framework }
-    let ended = try await connection.change {
+    let endedJobs = try await connection.change {
       Int(try await $0.cluster.removeFramework(request, options: $0.options).cancelledTaskCount)
     }
     output.report(
-      [Field("framework", .text(framework)), Field("ended", .integer(ended))],
+      [Field("framework", .text(framework)), Field("ended", .integer(endedJobs))],
       line: "removed framework \(framework)"
-        + (ended > 0 ? ", cancelling \(Amounts.count(ended, "task"))" : "")
+        + (endedJobs > 0 ? ", cancelling \(Amounts.count(endedJobs, "task"))" : "")
     )
     return ExitStatus.done
   }

@@ -95,11 +95,11 @@ struct Show: Verb {
 
   private func show(_ fields: [Field], cancelledBy users: [String]) {
     if isJSON {
-      let more = users.isEmpty ? [] : [Field("cancelledBy", .strings(users))]
-      StandardOutput.write(JSON.pretty(.object(fields + more)) + "\n")
+      let extraFields = users.isEmpty ? [] : [Field("cancelledBy", .strings(users))]
+      StandardOutput.write(JSON.pretty(.object(fields + extraFields)) + "\n")
     } else {
-      let more = users.isEmpty ? [] : [Field("note", .text("cancelled by " + users.joined(separator: ", ")))]
-      StandardOutput.write(Sheet.text(fields + more))
+      let extraFields = users.isEmpty ? [] : [Field("note", .text("cancelled by " + users.joined(separator: ", ")))]
+      StandardOutput.write(Sheet.text(fields + extraFields))
     }
     StandardOutput.flush()
   }

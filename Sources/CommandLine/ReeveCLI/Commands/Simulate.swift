@@ -63,10 +63,10 @@ package struct Simulate: ParsableCommand, Sendable {
       ("--blocks", workloads.blocks, 1_000_000), ("--replicas", workloads.replicas, 10),
     ]
     sizes += racks.map { ("--racks", $0, 1_000) }
-    for case (let name, let value?, let most) in sizes {
+    for case (let name, let value?, let limit) in sizes {
       guard value >= 1 else { throw UsageError.outOfRange(name, value, use: "1 or more") }
-      guard value <= most else {
-        throw UsageError.outOfRange(name, value, use: "at most \(most)")
+      guard value <= limit else {
+        throw UsageError.outOfRange(name, value, use: "at most \(limit)")
       }
     }
     guard count >= 1 else { throw UsageError.outOfRange("--seeds", count, use: "1 or more") }
@@ -78,8 +78,8 @@ package struct Simulate: ParsableCommand, Sendable {
   }
 
   private func rejectUnusedOptions(racks: [Int]) throws {
-    var uses = workloads.uses
-    uses += [
+    var usedOptions = workloads.uses
+    usedOptions += [
       ("--seed", seed != nil, [.faults, .pods, .blocks, .shares]), ("--seeds", seeds != nil, [.faults]),
       ("--jobs", jobs != nil, [.faults]), ("--pools", hasPools, [.faults]), ("--trace", isTraced, [.faults]),
       ("--power-cuts", hasPowerCuts, [.faults]),
@@ -87,7 +87,7 @@ package struct Simulate: ParsableCommand, Sendable {
       ("--nodes", nodes != nil, [.faults, .log, .workflow, .blocks, .shares]),
       ("a list in --racks", racks.count > 1, SimulationKind.workloads),
     ]
-    for (name, isGiven, kinds) in uses where isGiven {
+    for (name, isGiven, kinds) in usedOptions where isGiven {
       if workloads.chosen.isEmpty, !kinds.contains(.faults) {
         throw UsageError(
           "\(name) needs \(kinds.count == 1 ? kinds[0].rawValue : "a file, --blocks or --shares")",

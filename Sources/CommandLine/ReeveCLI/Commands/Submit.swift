@@ -47,12 +47,12 @@ struct Submit: Verb {
   private var output: JSONOption { options.output }
 
   @concurrent func perform() async throws -> Int32 {
-    var verb = self
+    var resolvedCommand = self
     if options.opening.open, words.isEmpty, let option = options.files.given.first {
       throw Self.noCommand(for: option)
     }
-    let upload = try options.files.read(for: &verb.options.task)
-    var job = try await verb.makeJob()
+    let upload = try options.files.read(for: &resolvedCommand.options.task)
+    var job = try await resolvedCommand.makeJob()
     try upload?.add(to: &job)
     let inputs = try Upload(ofInputsIn: &job)
     if !output.json { LikelyMistake.engine(in: job)?.report() }
@@ -86,9 +86,9 @@ struct Submit: Verb {
 
   /// Creates the job. If it depends on `last`, the master is asked for that job first.
   private func makeJob() async throws -> JobSpec {
-    var verb = self
-    verb.options.task.after = try await task.namedDependencies(options.connection)
-    return try verb.makeNamedJob(try await options.opening.addition(named: task.id, options.connection))
+    var resolvedCommand = self
+    resolvedCommand.options.task.after = try await task.namedDependencies(options.connection)
+    return try resolvedCommand.makeNamedJob(try await options.opening.addition(named: task.id, options.connection))
   }
 
   private func makeNamedJob(_ addition: OpenOptions.Addition?) throws -> JobSpec {
@@ -103,10 +103,10 @@ struct Submit: Verb {
       throw ForeignWords.unknownOption(first, in: words, of: CommandPath(Reeve.self, ["submit"]))
     }
     if options.file != nil { throw UsageError.conflict("-f", "a command or script") }
-    let rest = Array(words.dropFirst())
-    if first == "--" { return try job(fromCommand: rest, addition) }
+    let remainingWords = Array(words.dropFirst())
+    if first == "--" { return try job(fromCommand: remainingWords, addition) }
     try options.checkStandardInput(script: first)
-    let (scripted, notices) = try options.job(fromScript: first, arguments: rest)
+    let (scripted, notices) = try options.job(fromScript: first, arguments: remainingWords)
     var job = scripted
     try options.readStandardInput(into: &job)
     if !output.json {
@@ -117,7 +117,7 @@ struct Submit: Verb {
           hint: isPartition ? "choose nodes with --constraint, such as gpu=a100" : ""
         )
       }
-      LikelyMistake.option(in: rest)?.report()
+      LikelyMistake.option(in: remainingWords)?.report()
     }
     return try whole(job, addition)
   }
@@ -139,9 +139,9 @@ struct Submit: Verb {
 
   /// The script that a command runs, if it has `#SBATCH` or `#REEVE` lines.
   private static func scriptWithOptions(in command: [String]) -> String? {
-    var found = stat()
+    var fileStatus = stat()
     guard let path = command.prefix(2).first(where: { $0 != "sh" && $0 != "bash" }), path != "-",
-      stat(path, &found) == 0, found.st_mode & S_IFMT == S_IFREG, found.st_size <= Limits.argumentBytes,
+      stat(path, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG, fileStatus.st_size <= Limits.argumentBytes,
       let lines = try? readFile(path).split(separator: UInt8(ascii: "\n"))
     else { return nil }
     return lines.contains { $0.starts(with: "#SBATCH".utf8) || $0.starts(with: "#REEVE".utf8) } ? path : nil
@@ -205,21 +205,21 @@ struct Submit: Verb {
     if task.hold { job.isHeld = true }
     if options.opening.open { job.isOpen = true }
     if task.allowPending { job.mayWaitForNodes = true }
-    if let most = many.maxFailures { job.failuresMax = most }
+    if let failuresMax = many.maxFailures { job.failuresMax = failuresMax }
     if !task.labels.isEmpty { job.labels = try task.jobLabels() }
     try job.validate()
     return job
   }
 
-  private func report(_ submitted: Submitted, _ job: JobSpec, _ earlier: EarlierJob?) {
+  private func report(_ submitted: Submitted, _ job: JobSpec, _ earlierJob: EarlierJob?) {
     let fields = [
       Field("id", .text(submitted.id.text)), Field("tasks", .integer(submitted.tasks)),
       Field("known", .flag(submitted.known)),
     ]
-    let known = submitted.known ? " (already submitted)" : ""
-    let done = !job.addition.isEmpty ? "added to" : job.isOpen ? "opened" : "submitted"
-    let line = "\(done) job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))\(known)"
-    output.report(fields, line: options.quiet ? submitted.id.text : earlier?.line ?? line)
+    let duplicateNote = submitted.known ? " (already submitted)" : ""
+    let actionText = !job.addition.isEmpty ? "added to" : job.isOpen ? "opened" : "submitted"
+    let line = "\(actionText) job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))\(duplicateNote)"
+    output.report(fields, line: options.quiet ? submitted.id.text : earlierJob?.line ?? line)
   }
 }
 
@@ -268,11 +268,11 @@ struct SubmitOptions: ParsableArguments {
 
   /// Rejects options that all read standard input. The second one would find nothing.
   func checkStandardInput(script: String) throws(UsageError) {
-    let all = [
+    let inputReaders = [
       ("the script", script == "-"), ("--stdin", stdin == "-"), ("--each-line", many.eachLine == "-"),
       ("--from-json", many.fromJson == "-"),
     ]
-    let readers = all.filter(\.1).map(\.0)
+    let readers = inputReaders.filter(\.1).map(\.0)
     guard readers.count < 2 else {
       throw UsageError(
         "\(readers[0]) and \(readers[1]) can't both be standard input",

@@ -37,9 +37,9 @@ struct SyntheticTask: ParsableCommand {
     guard arguments.count >= 2, arguments[0] == "workflow", arguments[1] == "task" else { return nil }
     var work = Work()
     var written = 0
-    var rest = arguments[2...]
-    while let option = rest.popFirst() {
-      guard let value = rest.popFirst() else { return nil }
+    var remainingWords = arguments[2...]
+    while let option = remainingWords.popFirst() {
+      guard let value = remainingWords.popFirst() else { return nil }
       switch option {
       case "--cpu":
         guard let number = Double(value) else { return nil }
@@ -138,9 +138,9 @@ private struct Work {
     defer { close(file) }
     var state = output.path.utf8.reduce(seed) { ($0 ^ UInt64($1)) &* 0x100_0000_01B3 } | 1
     var bytes = [UInt8](repeating: 0x2e, count: min(output.size, block))
-    var left = output.size
-    while left > 0 {
-      let count = min(left, bytes.count)
+    var remainingBytes = output.size
+    while remainingBytes > 0 {
+      let count = min(remainingBytes, bytes.count)
       if output.isMade {
         for i in 0..<count {
           step(&state)
@@ -148,18 +148,18 @@ private struct Work {
         }
       }
       guard writeAll(bytes[..<count], to: file) else { return false }
-      left -= count
+      remainingBytes -= count
     }
     return true
   }
 
   private static func writeAll(_ bytes: ArraySlice<UInt8>, to file: Int32) -> Bool {
-    var rest = bytes
-    while !rest.isEmpty {
-      let count = rest.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
+    var unwritten = bytes
+    while !unwritten.isEmpty {
+      let count = unwritten.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
       if count < 0 && errno == EINTR { continue }
       guard count > 0 else { return false }
-      rest = rest.dropFirst(count)
+      unwritten = unwritten.dropFirst(count)
     }
     return true
   }

@@ -137,13 +137,13 @@ struct Up: Verb {
     }
   }
 
-  private func rejectOptionsOfNodes(besides others: [String]) throws {
-    let given = [
+  private func rejectOptionsOfNodes(besides otherOptions: [String]) throws {
+    let givenOptions = [
       ("--racks", racks > 1), ("--cpus", cpus != nil), ("--memory", memory != nil),
       ("--attribute", !attributes.texts.isEmpty), ("--resource", !units.texts.isEmpty),
     ]
-    guard let name = (given.filter(\.1).map(\.0) + others).first else { return }
-    let forPools = others.contains(name) && name != "--stop-tasks"
+    guard let name = (givenOptions.filter(\.1).map(\.0) + otherOptions).first else { return }
+    let forPools = otherOptions.contains(name) && name != "--stop-tasks"
     let step = forPools ? "put \(name) into the agentArguments of your pools" : "leave out \(name)"
     throw UsageError.conflict(name, "--nodes 0", hint: "\(step): it only applies to local nodes")
   }
@@ -155,7 +155,7 @@ struct Up: Verb {
     parentDeathPipe.follow()
     Readiness.begin(awaiting: "the nodes")
     store.pass()
-    let given = try address.map { text throws(Refusal) in try Address(parsing: text) }
+    let givenAddress = try address.map { text throws(Refusal) in try Address(parsing: text) }
     let attributesOfNodes = try attributes.ofNodes(nodeCount)
     let unitsOfNodes =
       try virtual.count == nil
@@ -164,7 +164,7 @@ struct Up: Verb {
     try limits.rights.validate(for: directory.path)
     directory.recordHolder()
     leaveSession(for: directory)
-    var addresses = given.map { [$0] } ?? directory.lastAddresses
+    var addresses = givenAddress.map { [$0] } ?? directory.lastAddresses
     if addresses.isEmpty { addresses = [Address(host: "127.0.0.1", port: 0)] }
     let cluster = LocalCluster(
       directory: directory,

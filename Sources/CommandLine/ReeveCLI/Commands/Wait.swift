@@ -45,10 +45,10 @@ struct Wait: Verb {
     for job in jobs { try job.checkWholeJob("wait") }
     return try await connection.with { client in
       var ids: [JobID] = []
-      var known: Set<JobID> = []
+      var seenJobs: Set<JobID> = []
       for job in jobs {
         let id = try await job.jobID(client)
-        if known.insert(id).inserted { ids.append(id) }
+        if seenJobs.insert(id).inserted { ids.append(id) }
       }
       var wait = JobWait(jobs: ids, quiet: quiet || output.json)
       wait.timeout = limit.map { .microseconds($0.microseconds) }
@@ -82,7 +82,7 @@ struct JobWait: Sendable {
       hint: "wait again with `reeve wait \(names)`"
     )
     let display = ProgressDisplay(jobs: jobs.count, quiet: quiet)
-    let ended = try await withThrowingTaskGroup(of: [Reeve_Api_V1_Job]?.self) { group in
+    let endedJobs = try await withThrowingTaskGroup(of: [Reeve_Api_V1_Job]?.self) { group in
       group.addTask {
         try await client.watch(jobs, outagePolicy: .announced(display.say), onProgress: display.note)
       }
@@ -96,13 +96,13 @@ struct JobWait: Sendable {
       return try await group.next() ?? nil
     }
     display.end()
-    guard let ended else {
+    guard let endedJobs else {
       StandardError.notice("timed out, but \(continues)", hint: "wait again with `reeve wait \(names)`")
       return ExitStatus.timedOut
     }
-    onEnd(ended)
-    if !quiet { await nameFailures(in: ended, client) }
-    return ExitStatus.of(ended)
+    onEnd(endedJobs)
+    if !quiet { await nameFailures(in: endedJobs, client) }
+    return ExitStatus.of(endedJobs)
   }
 
   /// Prints which tasks have failed and why.
@@ -118,8 +118,8 @@ struct JobWait: Sendable {
 }
 
 extension OutagePolicy {
-  /// Retries forever, and calls `say` if the master stays away.
-  static func announced(_ say: @escaping @Sendable (String) -> Void) -> OutagePolicy {
-    OutagePolicy { refusal in say("reeve: \(refusal.message); retrying until it is back") }
+  /// Retries forever, and calls `announce` if the master stays away.
+  static func announced(_ announce: @escaping @Sendable (String) -> Void) -> OutagePolicy {
+    OutagePolicy { refusal in announce("reeve: \(refusal.message); retrying until it is back") }
   }
 }

@@ -69,11 +69,11 @@ struct WorkflowRun: Verb {
     let job = try makeJob()
     return try await connection.with { client in
       let submitted = try await client.submit(job)
-      let earlier = try await client.earlierJob(submitted, job)
+      let earlierJob = try await client.earlierJob(submitted, job)
       let line = "submitted job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))"
       output.report(
         [Field("id", .text(submitted.id.text)), Field("tasks", .integer(submitted.tasks))],
-        line: quiet ? submitted.id.text : earlier?.line ?? line
+        line: quiet ? submitted.id.text : earlierJob?.line ?? line
       )
       guard wait else { return ExitStatus.done }
       return try await JobWait(jobs: [submitted.id], quiet: quiet || output.json).perform(client)

@@ -98,10 +98,10 @@ struct DriverRule {
       },
       DriverRule(claim: "the network is the node's, or none") { driver in
         let script = "ls -l /proc/self/ns/net"
-        let own = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/ns/net")
+        let ownNamespace = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/ns/net")
         for network in ["host", "none"] {
           let output = try driver.run(script: script, .init(network: network)).expect(status: 0).output
-          guard output.contains(own) == (network == "host") else {
+          guard output.contains(ownNamespace) == (network == "host") else {
             throw BrokenRule("the command has the wrong network namespace for \"\(network)\"")
           }
         }

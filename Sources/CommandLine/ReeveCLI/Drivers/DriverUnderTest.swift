@@ -103,14 +103,14 @@ final class DriverUnderTest {
     var groups = [gid_t](repeating: 0, count: Int(max(getgroups(0, nil), 0)))
     _ = getgroups(Int32(groups.count), &groups)
     let home = ProcessInfo.processInfo.environment["HOME"] ?? root
-    let common = [
+    let commonArguments = [
       "NODE": node, "CACHE": "\(root)/cache", "PULL": "missing", "HOME": home,
       "UID": "\(getuid())", "GID": "\(getgid())", "GROUPS": groups.map { "\($0)" }.joined(separator: ","),
     ]
-    var all: [String: String] = [:]
-    for (name, value) in common.merging(variables, uniquingKeysWith: { $1 }) {
-      all["REEVE_DRIVER_\(name)"] = value
+    var environment: [String: String] = [:]
+    for (name, value) in commonArguments.merging(variables, uniquingKeysWith: { $1 }) {
+      environment["REEVE_DRIVER_\(name)"] = value
     }
-    return try DriverProcess(command + arguments, variables: all, input: input, limit: limit)
+    return try DriverProcess(command + arguments, variables: environment, input: input, limit: limit)
   }
 }

@@ -19,8 +19,8 @@ struct LoginStore {
 
   /// The names of all clusters, sorted.
   var names: [String] {
-    let all = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
-    return all.filter(ClusterAddress.isClusterName).sorted()
+    let fileNames = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
+    return fileNames.filter(ClusterAddress.isClusterName).sorted()
   }
 
   /// `nil`: commands use the cluster on this machine.

@@ -27,11 +27,11 @@ struct FetchResult: Sendable {
 
   var sentence: String {
     guard files > 0 else {
-      let known = Amounts.count(unchanged, "file")
-      return "nothing to copy: " + (unchanged == 1 ? "\(known) is already here" : "\(known) are already here")
+      let unchangedText = Amounts.count(unchanged, "file")
+      return "nothing to copy: " + (unchanged == 1 ? "\(unchangedText) is already here" : "\(unchangedText) are already here")
     }
-    let known = unchanged > 0 ? ", \(Amounts.count(unchanged)) already here" : ""
-    return "copied \(Amounts.count(files, "file")) (\(Amounts.size(bytes)))\(known)"
+    let unchangedText = unchanged > 0 ? ", \(Amounts.count(unchanged)) already here" : ""
+    return "copied \(Amounts.count(files, "file")) (\(Amounts.size(bytes)))\(unchangedText)"
   }
 }
 
@@ -80,10 +80,10 @@ final class SandboxFetch: Sendable {
 
   private func copy(_ task: Reeve_Api_V1_Task, into directory: String) async throws {
     let sandbox = try await client.sandbox(of: task, attempt)
-    let found = try await client.connection.files(in: sandbox, path: path)
-    guard !found.isEmpty else { throw task.emptySandbox }
+    let listedFiles = try await client.connection.files(in: sandbox, path: path)
+    guard !listedFiles.isEmpty else { throw task.emptySandbox }
     let hint = "use --overwrite, or --to for another directory"
-    let target = try TargetDirectory(directory, for: found, overwrites: overwrites, conflictHint: hint)
+    let target = try TargetDirectory(directory, for: listedFiles, overwrites: overwrites, conflictHint: hint)
     notice(target.plan.omitted.filter { !$0.isFailure }, of: task)
     defer { add(target.result, target.plan, of: task) }
     try await client.connection.copy(sandbox, to: target, outagePolicy: outagePolicy)
@@ -100,8 +100,8 @@ final class SandboxFetch: Sendable {
 
   private func notice(_ omitted: [FetchPlan.OmittedFile], of task: Reeve_Api_V1_Task) {
     guard let first = omitted.first else { return }
-    let others = omitted.count > 1 ? ", and \(Amounts.count(omitted.count - 1, "other file"))" : ""
-    StandardError.write("reeve: \(task.fullName): left out \(first.path.quoted), \(first.reason)\(others)\n")
+    let othersText = omitted.count > 1 ? ", and \(Amounts.count(omitted.count - 1, "other file"))" : ""
+    StandardError.write("reeve: \(task.fullName): left out \(first.path.quoted), \(first.reason)\(othersText)\n")
   }
 
   /// - Returns: All files that were fetched.

@@ -30,10 +30,10 @@ struct Upload: Sendable {
       var tar = TarArchive()
       // The time is always the same, so that equal inputs are equal archives.
       tar.add(UploadedFile(path: UploadedInput.path, size: Int64(bytes.count), modified: 1), bytes)
-      let new = PackedArchive(tar)
+      let newArchive = PackedArchive(tar)
       job.templates[i].standardInput = .stream
-      job.templates[i].inputs.append(DataName(upload: new.checksum).description)
-      if !archives.contains(where: { $0.checksum == new.checksum }) { archives.append(new) }
+      job.templates[i].inputs.append(DataName(upload: newArchive.checksum).description)
+      if !archives.contains(where: { $0.checksum == newArchive.checksum }) { archives.append(newArchive) }
     }
     self.archives = archives
     if !archives.isEmpty { try job.validate() }
@@ -55,9 +55,9 @@ struct Upload: Sendable {
     }
     defer { notice.cancel() }
     try await withThrowingTaskGroup(of: Void.self) { group in
-      for (i, one) in archives.enumerated() {
+      for (i, archive) in archives.enumerated() {
         if i >= Self.parallelMax { try await group.next() }
-        group.addTask { try await client.connection.upload(one) }
+        group.addTask { try await client.connection.upload(archive) }
       }
       try await group.waitForAll()
     }

@@ -34,11 +34,11 @@ struct CommandPage {
     let configuration = path.command.configuration
     self.path = path
     summary = configuration.abstract
-    var all = configuration.discussion.split(separator: "\n\n").map {
+    var allParagraphs = configuration.discussion.split(separator: "\n\n").map {
       $0.split(separator: "\n").map(String.init)
     }
-    examples = all.first?.first?.last == ":" ? all.removeFirst() : []
-    paragraphs = all
+    examples = allParagraphs.first?.first?.last == ":" ? allParagraphs.removeFirst() : []
+    paragraphs = allParagraphs
     let runner = configuration.subcommands.isEmpty ? path.command : configuration.defaultSubcommand
     parameters = runner.map(ParserParameter.all) ?? []
     usage = configuration.usage?.split(separator: "\n").map(String.init) ?? [Self.usage(of: path, parameters)]

@@ -41,25 +41,25 @@ struct CommandPath {
     guard let word = words.dropFirst(names.count - 1).first, word.first != "-", !children.isEmpty else {
       return
     }
-    let shown = tree.dropFirst()
-    let own = children.filter(\.isShown).compactMap(\.names.last)
+    let commandNames = tree.dropFirst()
+    let subcommandNames = children.filter(\.isShown).compactMap(\.names.last)
     var hint =
-      isRoot ? "list all commands with `\(name) --help`" : "use one of: \(own.joined(separator: ", "))"
+      isRoot ? "list all commands with `\(name) --help`" : "use one of: \(subcommandNames.joined(separator: ", "))"
     // `reeve drain` means `reeve nodes drain`.
-    let deeper = shown.filter { $0.names.last == word }
+    let deeper = commandNames.filter { $0.names.last == word }
     if deeper.count == 1 {
       hint = "did you mean `\(deeper[0].name)`?"
     } else if let other = ForeignWords.hint(forCommand: (names.dropFirst() + [word]).joined(separator: " ")) {
       hint = other
-    } else if let near = likelyWord(for: word, among: own) {
-      hint = "did you mean `\(name) \(near)`?"
+    } else if let suggestion = likelyWord(for: word, among: subcommandNames) {
+      hint = "did you mean `\(name) \(suggestion)`?"
     }
     throw UsageError("unknown command \(word.quoted)" + (isRoot ? "" : " for `\(name)`"), hint: hint)
   }
 }
 
 /// Finds the word that the user probably meant: the shortest one that starts with `word`, or else the nearest.
-func likelyWord(for word: String, among known: [String]) -> String? {
-  let longer = word.count < 2 ? [] : known.filter { $0.hasPrefix(word) }
-  return longer.min { $0.count < $1.count } ?? nearest(to: word, among: known)
+func likelyWord(for word: String, among candidates: [String]) -> String? {
+  let completions = word.count < 2 ? [] : candidates.filter { $0.hasPrefix(word) }
+  return completions.min { $0.count < $1.count } ?? nearest(to: word, among: candidates)
 }

@@ -103,15 +103,15 @@ struct HelpText {
 
   /// Splits a text into words. A phrase of up to four words in backticks or brackets stays together.
   private static func units(of text: String) -> [String] {
-    var rest = text.split(separator: " ")[...]
+    var remainingWords = text.split(separator: " ")[...]
     var units: [String] = []
-    while let first = rest.first {
+    while let first = remainingWords.first {
       let closer = first.first.flatMap { closers[$0] }
       let isOpen = closer.map { !first.dropFirst().contains($0) } ?? false
-      let end = isOpen ? rest.dropFirst().prefix(3).firstIndex { $0.contains { $0 == closer } } : nil
-      let words = rest[...(end ?? rest.startIndex)]
+      let end = isOpen ? remainingWords.dropFirst().prefix(3).firstIndex { $0.contains { $0 == closer } } : nil
+      let words = remainingWords[...(end ?? remainingWords.startIndex)]
       units.append(words.joined(separator: " "))
-      rest = rest.dropFirst(words.count)
+      remainingWords = remainingWords.dropFirst(words.count)
     }
     return units
   }

@@ -57,9 +57,9 @@ private struct ManPage {
   /// The pages of the parents and of the subcommands.
   private var related: [String] {
     let names = page.path.names
-    let all =
+    let relatedPaths =
       (1..<names.count).map { Array(names[..<$0]) } + page.path.children.filter(\.isShown).map(\.names)
-    return all.enumerated().map { ".BR \(escaped(Self.name($1))) (1)\($0 < all.count - 1 ? "," : "")" }
+    return relatedPaths.enumerated().map { ".BR \(escaped(Self.name($1))) (1)\($0 < relatedPaths.count - 1 ? "," : "")" }
       + [".PP", "The manual is in share/doc/reeve/manual of the installed package."]
   }
 

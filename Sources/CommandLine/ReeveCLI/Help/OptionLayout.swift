@@ -62,7 +62,7 @@ struct OptionLayout {
   )
 
   func groups(of options: [ParserParameter]) -> [CommandPage.ItemGroup] {
-    var rest = options
+    var ungrouped = options
     let common = common.map { Set($0.split(separator: " ").map(String.init)) }
     func item(_ option: ParserParameter) -> CommandPage.HelpItem {
       var item = option.item
@@ -72,11 +72,11 @@ struct OptionLayout {
     var groups: [CommandPage.ItemGroup] = []
     for (title, names) in titles {
       let items = names.split(separator: " ").compactMap { name in
-        rest.firstIndex { $0.longName == String(name) }.map { item(rest.remove(at: $0)) }
+        ungrouped.firstIndex { $0.longName == String(name) }.map { item(ungrouped.remove(at: $0)) }
       }
       groups.append(CommandPage.ItemGroup(title: title, items: items))
     }
-    return (groups + [CommandPage.ItemGroup(title: "Options", items: rest.map(item))]).filter {
+    return (groups + [CommandPage.ItemGroup(title: "Options", items: ungrouped.map(item))]).filter {
       !$0.items.isEmpty
     }
   }

@@ -43,10 +43,10 @@ struct ArrayOptions: ParsableArguments {
 
   /// The given options that only apply to a command on the command line.
   var given: [String] {
-    let given: [(String, Bool)] = [
+    let givenOptions: [(String, Bool)] = [
       ("--array", array != nil), ("--each-line", eachLine != nil), ("--from-json", fromJson != nil),
     ]
-    return given.filter(\.1).map(\.0)
+    return givenOptions.filter(\.1).map(\.0)
   }
 
   /// Turns the job's only entry into an array if an option asks for it.
@@ -60,8 +60,8 @@ struct ArrayOptions: ParsableArguments {
     if eachLine != nil, fromJson != nil { throw UsageError.conflict("--each-line", "--from-json") }
     let values = try self.values()
     guard array != nil || values != nil else { return }
-    var made = TaskArray(entry: 0, runs: [])
-    if let array { (made.runs, made.parallel) = try TaskArray.parse(array, field: "--array") }
+    var newArray = TaskArray(entry: 0, runs: [])
+    if let array { (newArray.runs, newArray.parallel) = try TaskArray.parse(array, field: "--array") }
     if let values {
       guard !values.isEmpty else {
         throw UsageError(
@@ -69,24 +69,24 @@ struct ArrayOptions: ParsableArguments {
           hint: "an array needs at least one value"
         )
       }
-      if made.runs.isEmpty { made.runs = [TaskArray.IndexRun(first: 0, count: UInt32(values.count))] }
-      guard made.count == values.count else {
+      if newArray.runs.isEmpty { newArray.runs = [TaskArray.IndexRun(first: 0, count: UInt32(values.count))] }
+      guard newArray.count == values.count else {
         throw UsageError(
-          "--array \(array ?? "") has \(made.count) indices for \(values.count) values",
+          "--array \(array ?? "") has \(newArray.count) indices for \(values.count) values",
           hint: "give one value for each index, or leave out --array"
         )
       }
-      made.values = values
+      newArray.values = values
     }
-    job.arrays = [made]
+    job.arrays = [newArray]
   }
 
   static let filesHint =
     "for a task per file, use `ls FILES | reeve submit --each-line - -- COMMAND %{value}`"
 
   private func values() throws -> PackedStrings? {
-    var found = stat()
-    if let eachLine, eachLine != "-", stat(eachLine, &found) == 0, found.st_mode & S_IFMT == S_IFDIR {
+    var fileStatus = stat()
+    if let eachLine, eachLine != "-", stat(eachLine, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFDIR {
       throw UsageError(
         "--each-line takes a file, but \(eachLine.quoted) is a directory",
         hint: Self.filesHint
@@ -103,8 +103,8 @@ extension PackedStrings {
     self.init()
     let end = bytes.last == UInt8(ascii: "\n") || bytes.isEmpty ? 1 : 0
     let lines = bytes.split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false).dropLast(end)
-    for (i, whole) in lines.enumerated() {
-      let line = whole.last == UInt8(ascii: "\r") ? whole.dropLast() : whole
+    for (i, rawLine) in lines.enumerated() {
+      let line = rawLine.last == UInt8(ascii: "\r") ? rawLine.dropLast() : rawLine
       guard let text = String(validating: line, as: UTF8.self) else {
         throw UsageError(
           "line \(i + 1) of \(file.quoted), \(ForeignText(line).quoted), isn't UTF-8",

@@ -34,9 +34,9 @@ struct AttributeOptions: ParsableArguments {
   func ofNodes(_ count: Int) throws -> [[TaskTemplate.Variable]] {
     let attributes = try Self.attributes(texts)
     return try (0..<count).map { node in
-      let own = count > 1 ? attributes.map { $0.inTurn(node) } : attributes
-      try own.validateAttributes(field: "--attribute")
-      return own.normalisedAttributes
+      let nodeAttributes = count > 1 ? attributes.map { $0.inTurn(node) } : attributes
+      try nodeAttributes.validateAttributes(field: "--attribute")
+      return nodeAttributes.normalisedAttributes
     }
   }
 }

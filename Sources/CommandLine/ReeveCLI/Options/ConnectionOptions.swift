@@ -44,10 +44,10 @@ struct ConnectionOptions: ParsableArguments {
 
   /// Runs `body` with a client, and closes its connection afterwards.
   @concurrent func with<R: Sendable>(_ body: @Sendable (ClusterClient) async throws -> R) async throws -> R {
-    guard let early = await EarlyConnection.take() else {
+    guard let earlyConnection = await EarlyConnection.take() else {
       return try await ClusterClient.with(try await cluster(), outagePolicy: try outagePolicy, body: body)
     }
-    let client = ClusterClient(ReeveClient(continuing: early, outagePolicy: try outagePolicy))
+    let client = ClusterClient(ReeveClient(continuing: earlyConnection, outagePolicy: try outagePolicy))
     defer { client.close() }
     return try await body(client)
   }
@@ -85,9 +85,9 @@ struct ConnectTimeoutOption: ParsableArguments {
     text == "0" ? .zero : try Quantity.duration(text, field: field)
   }
 
-  fileprivate static func policy(_ given: TimeSpan?) throws -> OutagePolicy {
+  fileprivate static func policy(_ givenTimeout: TimeSpan?) throws -> OutagePolicy {
     let limit =
-      try given ?? ClusterAddress.variable(variable).map { try timeout($0, field: variable) }
+      try givenTimeout ?? ClusterAddress.variable(variable).map { try timeout($0, field: variable) }
       ?? .seconds(OutagePolicy.usualLimit.components.seconds)
     let isQuiet = ErrorReport.wantsJSON(CommandLine.arguments)
     return OutagePolicy(limit: .microseconds(limit.microseconds)) { failure in

@@ -7,15 +7,15 @@ extension Resources {
   /// - Parameter machine: the most that a node of this machine may offer.
   /// - Throws: a usage error that names the option.
   func validate(on machine: Resources) throws {
-    let wanted: [(String, Int64, Int64, (Int64) -> String)] = [
+    let requestedAmounts: [(String, Int64, Int64, (Int64) -> String)] = [
       ("--cpus", cpuMillis, machine.cpuMillis, Amounts.cpus),
       ("--memory", memory, machine.memory, Amounts.size),
       ("--disk", disk, machine.disk, Amounts.size),
     ]
-    for (option, value, most, text) in wanted where value > most {
+    for (option, value, limit, text) in requestedAmounts where value > limit {
       throw UsageError(
         "\(option): \(text(value)) is more than a node of this machine can offer",
-        hint: "use at most \(text(most))"
+        hint: "use at most \(text(limit))"
       )
     }
   }

@@ -99,26 +99,26 @@ struct PoolOptions: ParsableArguments {
 
   /// The names of the given options.
   var names: [String] {
-    let given: [(String, Any?)] = [
+    let givenOptions: [(String, Any?)] = [
       ("--provider", provider), ("--cpus", cpus), ("--memory", memory), ("--disk", disk),
       ("--resource", resource.first), ("--attribute", attribute.first), ("--max", max), ("--idle", idle),
       ("--finish-within", finishWithin), ("--join-within", joinWithin), ("--keep-outputs", keepOutputs),
       ("--price", price), ("--package", package), ("--package-sha256", packageSHA256),
       ("--agent-argument", agentArgument.first), ("--options", options), ("--time", time),
     ]
-    return given.filter { $0.1 != nil }.map(\.0)
+    return givenOptions.filter { $0.1 != nil }.map(\.0)
   }
 
   /// Applies the options to a known pool or to a new one, and validates the result.
-  func pool(named name: String, among known: [MachinePool]) throws -> MachinePool {
-    let old = known.first { $0.name == name }
-    if old == nil, let missing = ["--provider", "--cpus", "--memory"].first(where: { !names.contains($0) }) {
+  func pool(named name: String, among existingPools: [MachinePool]) throws -> MachinePool {
+    let existingPool = existingPools.first { $0.name == name }
+    if existingPool == nil, let missingOption = ["--provider", "--cpus", "--memory"].first(where: { !names.contains($0) }) {
       throw UsageError(
-        "the new pool \(name.quoted) needs \(missing)",
+        "the new pool \(name.quoted) needs \(missingOption)",
         hint: "give --provider, --cpus and --memory, or see the existing pools with `reeve pools`"
       )
     }
-    var pool = old ?? MachinePool(name: name, provider: "", resources: .zero)
+    var pool = existingPool ?? MachinePool(name: name, provider: "", resources: .zero)
     if let provider { pool.provider = PoolFile.provider(provider, in: try wholePath(".")) }
     if let cpus { pool.resources.cpuMillis = cpus }
     if let memory { pool.resources.memory = memory }

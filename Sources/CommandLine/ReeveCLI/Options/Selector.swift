@@ -60,12 +60,12 @@ struct Selector: ExpressibleByArgument, Sendable {
   var isWholeJob: Bool { label == nil && task == nil && TaskSelector.indexed(job) == nil }
 
   /// Throws unless this selector names one whole job.
-  func checkWholeJob(_ taker: String) throws {
+  func checkWholeJob(_ commandName: String) throws {
     try check()
     if label != nil { throw noJob }
     if task != nil {
       throw UsageError(
-        "\(taker) takes whole jobs, not the task \(text.quoted)",
+        "\(commandName) takes whole jobs, not the task \(text.quoted)",
         hint: "name only the job: \(job)"
       )
     }

@@ -61,10 +61,10 @@ struct SpotOptions: ParsableArguments {
 
   /// The names of the given options.
   var names: [String] {
-    let given: [(String, Any?)] = [
+    let givenOptions: [(String, Any?)] = [
       ("--interruptions", interruptions), ("--shutdown-grace", shutdownGrace), ("--ends-at", endsAt),
     ]
-    return given.filter { $0.1 != nil }.map(\.0)
+    return givenOptions.filter { $0.1 != nil }.map(\.0)
   }
 
   var options: InterruptionOptions {

@@ -28,9 +28,9 @@ struct TaskOption {
     isForFiles = false
     isGiven = { !$0[keyPath: list].isEmpty }
     fill = {
-      let own = $0[keyPath: list]
+      let ownValues = $0[keyPath: list]
       // Own values come last, because the last value of a name counts.
-      if joins || own.isEmpty { $0[keyPath: list] = $1[keyPath: list] + own }
+      if joins || ownValues.isEmpty { $0[keyPath: list] = $1[keyPath: list] + ownValues }
     }
   }
 }
@@ -51,10 +51,10 @@ extension TaskOptions {
     if directory != nil { other.sandbox = false }
     if sandbox { other.directory = nil }
     // A task can name a resource only once.
-    var named = Set(units.map { String($0.prefix { $0 != "=" }) })
-    if gpus != nil { named.insert(CustomResourceAmount.gpuName) }
-    other.units.removeAll { named.contains(String($0.prefix { $0 != "=" })) }
-    if named.contains(CustomResourceAmount.gpuName) { other.gpus = nil }
+    var unitNames = Set(units.map { String($0.prefix { $0 != "=" }) })
+    if gpus != nil { unitNames.insert(CustomResourceAmount.gpuName) }
+    other.units.removeAll { unitNames.contains(String($0.prefix { $0 != "=" })) }
+    if unitNames.contains(CustomResourceAmount.gpuName) { other.gpus = nil }
     for option in Self.ofTask { option.fill(&self, other) }
     name = name ?? other.name
     id = id ?? other.id

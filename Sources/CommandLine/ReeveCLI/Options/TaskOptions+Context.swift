@@ -29,8 +29,8 @@ extension TaskOptions {
   func submitterContext(_ choice: VariableChoice = .usual) throws -> SubmitterContext {
     if sandbox, directory != nil { throw UsageError.conflict("--sandbox", "--directory") }
     let choice = envAll ? .all : choice
-    let own = Set(environment.map { String($0.prefix { $0 != "=" }) })
-    let variables = try ProcessEnvironment.all { choice.includes($0) && !own.contains($0) }
+    let explicitNames = Set(environment.map { String($0.prefix { $0 != "=" }) })
+    let variables = try ProcessEnvironment.all { choice.includes($0) && !explicitNames.contains($0) }
     // Tasks that start elsewhere can do without the current directory.
     let needsDirectory = !sandbox && directory?.hasPrefix("/") != true
     return SubmitterContext(

@@ -10,10 +10,10 @@ extension TaskOptions {
       } else if let reason = FailureReason(code: String(word)), reason.mayBeRetried {
         rule.reasons.append(reason)
       } else {
-        let known = FailureReason.allCases.filter(\.mayBeRetried).map(\.code).joined(separator: ", ")
+        let validReasons = FailureReason.allCases.filter(\.mayBeRetried).map(\.code).joined(separator: ", ")
         throw UsageError(
           "invalid value \(String(word).quoted) for --retry-on",
-          hint: "use an exit code from 1 to 255, or one of: \(known)"
+          hint: "use an exit code from 1 to 255, or one of: \(validReasons)"
         )
       }
     }

@@ -40,19 +40,19 @@ extension SubmitOptions {
     let script = try Script.read(bytes)
     let directives = script.directives
     let name = path == "-" ? "script" : TaskOptions.lastPart(of: path)
-    var (task, many) = (task, many)
+    var (task, arrayOptions) = (task, many)
     for line in directives.own.reversed() {
-      let said = try Self.parse(line)
-      task.fill(from: said.task)
-      many.fill(from: said.many)
+      let directive = try Self.parse(line)
+      task.fill(from: directive.task)
+      arrayOptions.fill(from: directive.many)
     }
     let ownCPUs = task.cpus
     var allocation = directives.allocation
     allocation.gpuOverride = try task.requestedGPUCount()
     if directives.isForSlurm {
       task.fill(from: try TaskOptions.slurm(directives, allocation, besides: task))
-      if many.given.isEmpty { many.array = directives.array?.value }
-      task.fillOutputFiles(from: directives, jobName: task.name ?? name, isArray: !many.given.isEmpty)
+      if arrayOptions.given.isEmpty { arrayOptions.array = directives.array?.value }
+      task.fillOutputFiles(from: directives, jobName: task.name ?? name, isArray: !arrayOptions.given.isEmpty)
     }
     var notices = directives.notices.map { "line \($0.line): \($0.value)" }
     if let warning = directives.warning, task.warn == warning.value, task.time == nil {
@@ -66,17 +66,17 @@ extension SubmitOptions {
       called: name,
       inheriting: directives.variableChoice
     )
-    try many.apply(to: &job)
+    try arrayOptions.apply(to: &job)
     if directives.isForSlurm {
-      var named = job
-      named.user = TaskOptions.localUser
-      let told = slurmVariables(
-        of: named,
+      var namedJob = job
+      namedJob.user = TaskOptions.localUser
+      let slurmEnvironment = slurmVariables(
+        of: namedJob,
         allocation,
         cpuMillis: ownCPUs,
         directory: files.upload == nil ? try TaskOptions.currentDirectory() : nil
       )
-      job.templates[0].environment = told.overridden(by: job.templates[0].environment)
+      job.templates[0].environment = slurmEnvironment.overridden(by: job.templates[0].environment)
     }
     try job.validate()
     return (job, notices)
@@ -97,15 +97,15 @@ extension SubmitOptions {
 }
 
 extension TaskOptions {
-  /// Converts `#SBATCH` directives to options. `own` has the options that take precedence.
+  /// Converts `#SBATCH` directives to options. `explicitOptions` has the options that take precedence.
   fileprivate static func slurm(
     _ directives: ScriptDirectives,
     _ allocation: SlurmAllocation,
-    besides own: TaskOptions
+    besides explicitOptions: TaskOptions
   ) throws -> TaskOptions {
     var options = try parse([])
     options.name = directives.name?.value
-    options.fill(from: allocation, besides: own)
+    options.fill(from: allocation, besides: explicitOptions)
     options.disk = directives.disk?.value
     options.time = directives.time?.value
     options.begin = directives.begin?.value
@@ -119,10 +119,10 @@ extension TaskOptions {
     return options
   }
 
-  private mutating func fill(from allocation: SlurmAllocation, besides own: TaskOptions) {
+  private mutating func fill(from allocation: SlurmAllocation, besides explicitOptions: TaskOptions) {
     cpus = allocation.cpuMillis
     memory = allocation.memoryBytes(
-      cpuMillis: own.cpus ?? cpus ?? TaskTemplate.defaultResources.cpuMillis
+      cpuMillis: explicitOptions.cpus ?? cpus ?? TaskTemplate.defaultResources.cpuMillis
     )
     exclusive = allocation.needsWholeNode
     constraints = allocation.constraints.map(\.text)
@@ -166,9 +166,9 @@ extension ArrayOptions {
 }
 
 extension [TaskTemplate.Variable] {
-  /// Merges two lists that are sorted by name. Variables in `own` win.
-  fileprivate func overridden(by own: [TaskTemplate.Variable]) -> [TaskTemplate.Variable] {
-    let names = Set(own.map(\.name))
-    return (filter { !names.contains($0.name) } + own).sorted { $0.name < $1.name }
+  /// Merges two lists that are sorted by name. Variables in `overrides` win.
+  fileprivate func overridden(by overrides: [TaskTemplate.Variable]) -> [TaskTemplate.Variable] {
+    let names = Set(overrides.map(\.name))
+    return (filter { !names.contains($0.name) } + overrides).sorted { $0.name < $1.name }
   }
 }

@@ -31,16 +31,16 @@ struct UnitOptions: ParsableArguments {
   /// The nodes share the machine's ports and GPUs, so each gets its own part of them.
   func arguments(ofNode node: Int, of nodes: Int) throws -> [String] {
     func part(of unit: CustomResourceAmount) -> String? {
-      let own = unit.ids.indices.filter { $0 % nodes == node }.map { unit.ids[$0] }
-      return own.isEmpty ? nil : CustomResourceAmount(unit.name, ids: own).text
+      let nodeUnitIDs = unit.ids.indices.filter { $0 % nodes == node }.map { unit.ids[$0] }
+      return nodeUnitIDs.isEmpty ? nil : CustomResourceAmount(unit.name, ids: nodeUnitIDs).text
     }
     var values = try units().compactMap { unit in
       unit.name == "port" && !unit.ids.isEmpty ? part(of: unit) : unit.text
     }
     if aboutGPUs == [Self.noGPUs] {
       values.append(Self.noGPUs)
-    } else if aboutGPUs.isEmpty, nodes > 1, let found = discoverGPUs() {
-      values.append(part(of: found) ?? Self.noGPUs)
+    } else if aboutGPUs.isEmpty, nodes > 1, let discoveredGPUs = discoverGPUs() {
+      values.append(part(of: discoveredGPUs) ?? Self.noGPUs)
     }
     return values.flatMap { ["--resource", $0] }
   }
@@ -58,8 +58,8 @@ struct UnitOptions: ParsableArguments {
       units.setGPUs(try numberGPUs(count: Int(gpus.count)))
       try units.validate(field: "--resource")
     }
-    guard aboutGPUs.isEmpty, let found = discoverGPUs() else { return units }
-    return (units + [found]).inOrder
+    guard aboutGPUs.isEmpty, let discoveredGPUs = discoverGPUs() else { return units }
+    return (units + [discoveredGPUs]).inOrder
   }
 
   /// Parses values of `--resource`, and sorts them by name.

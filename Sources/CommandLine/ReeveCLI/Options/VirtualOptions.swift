@@ -108,9 +108,9 @@ struct RunTimeChoice {
   init(parsing text: String) throws {
     var file: String?
     times = try RunTimes(parsing: text, field: "") { path in
-      let whole = try wholePath(path)
-      file = whole
-      return try readLog(whole) { log throws(Refusal) in try RunTimes(log: log) }
+      let absolutePath = try wholePath(path)
+      file = absolutePath
+      return try readLog(absolutePath) { log throws(Refusal) in try RunTimes(log: log) }
     }
     self.text = file.map { "trace:\($0)" } ?? text
   }

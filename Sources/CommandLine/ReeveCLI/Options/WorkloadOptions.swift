@@ -98,10 +98,10 @@ package struct WorkloadOptions: ParsableArguments, Sendable {
 
   /// The chosen workloads, each with its file or its name. Empty: random clusters with faults.
   package var chosen: [(kind: SimulationKind, name: String)] {
-    var chosen = files.map { (kind: SimulationKind(file: $0), name: $0) }
-    if blocks != nil { chosen.append((.blocks, "blocks")) }
-    if let shares { chosen.append((.shares, shares)) }
-    return chosen
+    var chosenWorkloads = files.map { (kind: SimulationKind(file: $0), name: $0) }
+    if blocks != nil { chosenWorkloads.append((.blocks, "blocks")) }
+    if let shares { chosenWorkloads.append((.shares, shares)) }
+    return chosenWorkloads
   }
 
   package var policyNames: [String] {
@@ -110,10 +110,10 @@ package struct WorkloadOptions: ParsableArguments, Sendable {
 
   /// Each option, with the kinds of work that use it.
   var uses: [(name: String, isGiven: Bool, kinds: [SimulationKind])] {
-    let all = SimulationKind.workloads
+    let allWorkloads = SimulationKind.workloads
     return [
-      ("--policy", policy != nil, all), ("--criteria", criteria != nil, all), ("--svg", svg != nil, all),
-      ("--json", output.json, all), ("--cores", cores != nil, [.log]), ("--memory", memory != nil, [.log]),
+      ("--policy", policy != nil, allWorkloads), ("--criteria", criteria != nil, allWorkloads), ("--svg", svg != nil, allWorkloads),
+      ("--json", output.json, allWorkloads), ("--cores", cores != nil, [.log]), ("--memory", memory != nil, [.log]),
       ("--max-jobs", maxJobs != nil, [.log]), ("--users", users, [.log]), ("--starts", starts != nil, [.log]),
       ("--unknown-times", unknownTimes, [.workflow]), ("--inventory", inventory != nil, [.pods]),
       ("--whole-gpus", wholeGpus, [.pods]), ("--gpu-models", gpuModels, [.pods]),
@@ -134,8 +134,8 @@ package struct WorkloadOptions: ParsableArguments, Sendable {
     if let memory, !(Limits.leastMemory...Limits.nodeAmounts.upperBound).contains(memory) {
       throw UsageError.outOfRange("--memory", "\(memory)B", use: "1MiB to 1PiB")
     }
-    if let nodes, let most = racks.max(), most > nodes {
-      throw UsageError.outOfRange("--racks", most, use: "at most \(nodes), the number of nodes")
+    if let nodes, let rackCount = racks.max(), rackCount > nodes {
+      throw UsageError.outOfRange("--racks", rackCount, use: "at most \(nodes), the number of nodes")
     }
     let runs = chosen.count * policyNames.count * max(1, racks.count)
     if starts != nil, runs > 1 {

@@ -31,8 +31,8 @@ extension ClusterClient {
   /// - Throws: `conflict` if the job has ended, because nothing runs then.
   @concurrent func earlierJob(_ submitted: Submitted, _ spec: JobSpec) async throws -> EarlierJob? {
     guard submitted.known, spec.addition.isEmpty else { return nil }
-    let earlier = EarlierJob(job: try await job(submitted.id.text))
-    if let refusal = earlier.refusal { throw refusal }
-    return earlier
+    let earlierJob = EarlierJob(job: try await job(submitted.id.text))
+    if let refusal = earlierJob.refusal { throw refusal }
+    return earlierJob
   }
 }

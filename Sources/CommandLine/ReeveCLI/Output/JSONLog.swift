@@ -18,13 +18,13 @@ struct JSONLog: LogHandler {
 
   func log(event: LogEvent) {
     guard let details = details(of: event) else { return }
-    let more = details.map { Field($0.key, .text($0.value)) }
+    let extraFields = details.map { Field($0.key, .text($0.value)) }
     let fields = [
       Field("time", .time(BootClock().now().wall)), Field("level", .text(event.level.rawValue)),
       Field("role", .text(label)), Field("event", .text("\(event.message)")),
     ]
     // Each line is a single write, because several threads log at the same time.
-    StandardError.write(JSON.line(.object(fields + more)) + "\n")
+    StandardError.write(JSON.line(.object(fields + extraFields)) + "\n")
   }
 }
 

@@ -112,7 +112,7 @@ struct LogReader: Sendable {
   /// Prints lines of all tasks as they come, until all have ended.
   private func followAll() async throws {
     let silentPolicy = OutagePolicy(limit: outagePolicy.limit)
-    let followed = FollowedCount()
+    let followedCount = FollowedCount()
     var reader = self
     try await withThrowingDiscardingTaskGroup { group in
       var search = LogSearch()
@@ -127,11 +127,11 @@ struct LogReader: Sendable {
           defer { search.endPage(nextToken: page.nextPageToken) }
           next = page.nextPageToken.isEmpty ? nil : page.nextPageToken
           for task in page.tasks {
-            let hasRoom = followed.count < Self.followedMax
+            let hasRoom = followedCount.count < Self.followedMax
             guard search.take(task, hasOutput: hasOutput(task), hasRoom: hasRoom) else { continue }
-            followed.add(1)
+            followedCount.add(1)
             group.addTask { [reader] in
-              defer { followed.add(-1) }
+              defer { followedCount.add(-1) }
               try await reader.read(task, into: reader.log(of: task, after: nil), silentPolicy)
             }
           }
@@ -162,15 +162,15 @@ struct LogReader: Sendable {
   private func read(_ task: Reeve_Api_V1_Task, into log: TaskLog, _ outagePolicy: OutagePolicy) async throws {
     // Otherwise the next task would wait forever after an error.
     defer { log.isOver.give(()) }
-    var wanted = Reeve_Api_V1_StreamLogsRequest()
-    (wanted.jobID, wanted.taskID, wanted.follow) = (task.jobID, task.taskID, follows)
-    if streams != .both { wanted.stream = streams == .stderr ? .stderr : .stdout }
+    var logRequest = Reeve_Api_V1_StreamLogsRequest()
+    (logRequest.jobID, logRequest.taskID, logRequest.follow) = (task.jobID, task.taskID, follows)
+    if streams != .both { logRequest.stream = streams == .stderr ? .stderr : .stdout }
     // All lines are needed to find the last ones that match.
     if let tail = format.tail {
-      wanted.tailLines = format.pattern == nil ? Int32(clamping: max(1, tail)) : .max
+      logRequest.tailLines = format.pattern == nil ? Int32(clamping: max(1, tail)) : .max
     }
-    if let attempt { wanted.attemptID = try await find(attempt, of: task) }
-    let end = try await client.logs(wanted, outagePolicy: outagePolicy) { await log.show($0) }
+    if let attempt { logRequest.attemptID = try await find(attempt, of: task) }
+    let end = try await client.logs(logRequest, outagePolicy: outagePolicy) { await log.show($0) }
     let matches = await log.end()
     let last = end.task ?? task
     if last.mayLackOutput { summary.notePowerCut(of: last) }

@@ -43,24 +43,24 @@ final class LogSummary: Sendable {
   }
 
   /// Tells the user once that the output of some tasks comes later.
-  func noticeLimit(_ most: Int) {
+  func noticeLimit(_ limit: Int) {
     let isKnown = state.withLock { state in
       defer { state.isLimitKnown = true }
       return state.isLimitKnown
     }
     guard !isKnown else { return }
-    StandardError.write("reeve: following \(most) tasks at a time. Others are shown when these have ended\n")
+    StandardError.write("reeve: following \(limit) tasks at a time. Others are shown when these have ended\n")
   }
 
   /// - Returns: Whether a line matched the pattern.
   /// - Throws: If no task had output to show, or some of it is missing.
-  func end(_ wanted: String, of what: TaskSelector) throws(Refusal) -> Bool {
+  func end(_ expectedEnd: String, of selector: TaskSelector) throws(Refusal) -> Bool {
     let state = state.withLock { $0 }
     if let (task, count) = state.powerCut {
-      let others = count > 1 ? " (likewise for \(Amounts.count(count - 1, "other task")))" : ""
+      let othersText = count > 1 ? " (likewise for \(Amounts.count(count - 1, "other task")))" : ""
       StandardError.write(
         "reeve: \(task.fullName): output may be lost, because node \(task.node.quoted) had a power cut or a "
-          + "crash soon after the task ended\(others)\n"
+          + "crash soon after the task ended\(othersText)\n"
       )
     }
     if let (first, count) = state.missing {
@@ -72,7 +72,7 @@ final class LogSummary: Sendable {
     if let reason = state.skipped { throw reason }
     throw Refusal(
       .notFound,
-      "no \(wanted) of \(what.description.quoted) has output",
+      "no \(expectedEnd) of \(selector.description.quoted) has output",
       hint: "see the states of the tasks with `reeve ps JOB`"
     )
   }

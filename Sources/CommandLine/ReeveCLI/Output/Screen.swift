@@ -19,7 +19,7 @@ struct Screen {
     _ client: ClusterClient,
     show: @escaping @Sendable (Reeve_Api_V1_Overview) async throws -> Void
   ) async throws {
-    let (changes, news) = AsyncStream.makeStream(
+    let (changes, changeContinuation) = AsyncStream.makeStream(
       of: Reeve_Api_V1_Overview.self,
       bufferingPolicy: .bufferingNewest(1)
     )
@@ -29,13 +29,13 @@ struct Screen {
         let outagePolicy = OutagePolicy.announced { StandardError.write($0 + "\n") }
         try await client.watchCluster(outagePolicy: outagePolicy) { overview in
           last.value = overview
-          news.yield(overview)
+          changeContinuation.yield(overview)
         }
       }
       group.addTask {
         while true {
           try await Task.sleep(for: Self.timeout)
-          if let overview = last.value { news.yield(overview) }
+          if let overview = last.value { changeContinuation.yield(overview) }
         }
       }
       group.addTask {

@@ -108,9 +108,9 @@ private func abandon(_ stream: String) -> Never {
 /// Writes all bytes. `false`: the write has failed, and `errno` has the reason.
 private func writeAll(_ bytes: [UInt8], to descriptor: Int32) -> Bool {
   bytes.withUnsafeBytes { bytes in
-    var rest = bytes[...]
-    while !rest.isEmpty {
-      let count = Glibc.write(descriptor, UnsafeRawBufferPointer(rebasing: rest).baseAddress, rest.count)
+    var unwritten = bytes[...]
+    while !unwritten.isEmpty {
+      let count = Glibc.write(descriptor, UnsafeRawBufferPointer(rebasing: unwritten).baseAddress, unwritten.count)
       if count < 0 {
         if errno == EINTR { continue }
         guard errno == EAGAIN else { return false }
@@ -118,7 +118,7 @@ private func writeAll(_ bytes: [UInt8], to descriptor: Int32) -> Bool {
         poll(&wait, 1, -1)
         continue
       }
-      rest = rest.dropFirst(count)
+      unwritten = unwritten.dropFirst(count)
     }
     return true
   }

@@ -55,9 +55,9 @@ final class TaskLog: Sendable {
       state.attempt = piece.attempt
       if let notice = piece.cutNotice(of: name) { write((true, Array(notice.utf8)), &state) }
       let stream = piece.isStderr ? 1 : 0
-      var shown = state.lines[stream].take(piece.bytes)
-      if follows, !piece.hasMore { shown += state.lines[stream].release() }
-      write((piece.isStderr && streams == .both, shown), &state)
+      var outputBytes = state.lines[stream].take(piece.bytes)
+      if follows, !piece.hasMore { outputBytes += state.lines[stream].release() }
+      write((piece.isStderr && streams == .both, outputBytes), &state)
       return state.heldBytes > Self.heldMax
     }
     if isFull { await takeTurn() }

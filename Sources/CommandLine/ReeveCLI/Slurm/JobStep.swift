@@ -99,8 +99,8 @@ extension JobStep {
   /// Removes the variables that `--export` leaves out.
   private func limitVariables() {
     if let exports = options.exports {
-      let kept = ["SLURM_", "REEVE_"]
-      let names = (try? ProcessEnvironment.all { name in !kept.contains { name.hasPrefix($0) } }) ?? [:]
+      let keptPrefixes = ["SLURM_", "REEVE_"]
+      let names = (try? ProcessEnvironment.all { name in !keptPrefixes.contains { name.hasPrefix($0) } }) ?? [:]
       for name in names.keys where name != "PATH" && !exports.contains(name) { unsetenv(name) }
     }
     for text in options.assignments {
@@ -140,9 +140,9 @@ extension JobStep {
     let job = variable("SLURM_ARRAY_JOB_ID") ?? variable("SLURM_JOB_ID") ?? ""
     let index = variable("SLURM_ARRAY_TASK_ID")
     var path = ""
-    var rest = pattern[...]
-    while let character = rest.popFirst() {
-      guard character == "%", let letter = rest.popFirst() else {
+    var unparsed = pattern[...]
+    while let character = unparsed.popFirst() {
+      guard character == "%", let letter = unparsed.popFirst() else {
         path.append(character)
         continue
       }

@@ -52,13 +52,13 @@ struct StepOptions {
     processes = 0
     cpusPerProcess = variable("SLURM_CPUS_PER_TASK").flatMap { Int($0) } ?? 1
     command = []
-    var rest = words[...]
-    while let word = rest.first, word.first == "-", word != "-" {
-      rest.removeFirst()
+    var remainingWords = words[...]
+    while let word = remainingWords.first, word.first == "-", word != "-" {
+      remainingWords.removeFirst()
       if word == "--" { break }
-      try word.hasPrefix("--") ? readLong(word.dropFirst(2), &rest) : readShort(word.dropFirst(), &rest)
+      try word.hasPrefix("--") ? readLong(word.dropFirst(2), &remainingWords) : readShort(word.dropFirst(), &remainingWords)
     }
-    command = Array(rest)
+    command = Array(remainingWords)
     if processes == 0 { processes = processesPerNode ?? variable("SLURM_NTASKS").flatMap { Int($0) } ?? 1 }
     guard !command.isEmpty else {
       throw UsageError("missing command", hint: "write it after the options, such as `srun -n 4 ./simulate`")
@@ -71,20 +71,20 @@ struct StepOptions {
     }
   }
 
-  private mutating func readLong(_ word: Substring, _ rest: inout ArraySlice<String>) throws(UsageError) {
+  private mutating func readLong(_ word: Substring, _ remainingWords: inout ArraySlice<String>) throws(UsageError) {
     let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
     let name = String(parts.first ?? "")
     let attached = parts.count > 1 ? String(parts[1]) : nil
-    try set(name, attached ?? (Self.flags.contains(name) ? nil : rest.popFirst()))
+    try set(name, attached ?? (Self.flags.contains(name) ? nil : remainingWords.popFirst()))
   }
 
   /// Reads a word such as `-n4`, `-lu` or `-K1`.
-  private mutating func readShort(_ word: Substring, _ rest: inout ArraySlice<String>) throws(UsageError) {
+  private mutating func readShort(_ word: Substring, _ remainingWords: inout ArraySlice<String>) throws(UsageError) {
     var letters = word
     while let letter = letters.popFirst() {
       guard let flag = Self.flagLetters[letter] else {
         // All other letters take a value.
-        let value = letters.isEmpty ? rest.popFirst() : String(letters)
+        let value = letters.isEmpty ? remainingWords.popFirst() : String(letters)
         return try set(Self.letters[letter] ?? String(letter), value)
       }
       let digits = letters.prefix { $0.isNumber }

@@ -127,8 +127,8 @@ struct DataDirectory {
     let socket = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
     guard socket >= 0 else { return false }
     defer { close(socket) }
-    var on: Int32 = 1
-    setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, socklen_t(MemoryLayout<Int32>.size))
+    var enabled: Int32 = 1
+    setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &enabled, socklen_t(MemoryLayout<Int32>.size))
     var socketAddress = sockaddr_in()
     socketAddress.sin_family = sa_family_t(AF_INET)
     socketAddress.sin_port = in_port_t(address.port).bigEndian
@@ -150,14 +150,14 @@ struct DataDirectory {
 
 /// The absolute path without links. Roles get it as an argument, and may have another working directory.
 func wholePath(_ path: String) throws -> String {
-  guard let whole = realpath(path, nil) else {
+  guard let absolutePath = realpath(path, nil) else {
     throw UsageError(
       "can't find \(path.quoted): \(String(cString: strerror(errno)))",
       hint: "check the path and its permissions"
     )
   }
-  defer { free(whole) }
-  return try pathText(whole)
+  defer { free(absolutePath) }
+  return try pathText(absolutePath)
 }
 
 /// Converts a path from the system, and rejects it if it isn't UTF-8.

@@ -14,7 +14,7 @@ package enum Executable {
 
   /// The path of `reeve-spawn`: `REEVE_SPAWN`, or the file next to this program.
   static var supervisor: String {
-    if let named = ClusterAddress.variable("REEVE_SPAWN") { return named }
+    if let configuredPath = ClusterAddress.variable("REEVE_SPAWN") { return configuredPath }
     return beside("reeve-spawn")
   }
 

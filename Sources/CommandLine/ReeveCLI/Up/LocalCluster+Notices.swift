@@ -14,34 +14,34 @@ extension LocalCluster {
   func announce(_ cluster: ClusterAddress, _ roles: RoleSupervisor) async throws {
     try await ClusterClient.with(cluster, outagePolicy: OutagePolicy(limit: .zero)) { client in
       var notice = WaitNotice()
-      var seen: Set<String> = []
+      var seenNodes: Set<String> = []
       while !roles.isEnding {
-        let all = try? await client.nodes()
-        let up =
-          all?.filter { ![.suspect, .lost, .unknown].contains($0.state) && $0.name.hasPrefix("node-") } ?? []
-        seen.formUnion(up.lazy.map(\.name))
-        if all != nil, seen.count >= nodes {
+        let allNodes = try? await client.nodes()
+        let nodesUp =
+          allNodes?.filter { ![.suspect, .lost, .unknown].contains($0.state) && $0.name.hasPrefix("node-") } ?? []
+        seenNodes.formUnion(nodesUp.lazy.map(\.name))
+        if allNodes != nil, seenNodes.count >= nodes {
           // With a certificate, the page is at a host name that only `reeve ui` shows.
           let page =
             masterOptions.contains("--http-cert") ? nil : try? await client.masters().first?.httpAddress
-          greet(up, page: page ?? "")
+          greet(nodesUp, page: page ?? "")
           try tell(cluster)
           if isDetached { try BackgroundStart.finish(loggingTo: "\(directory.logs)/up.log") }
           return Readiness.report()
         }
-        notice.tell("\(nodes - seen.count) of \(Amounts.count(nodes, "node"))\(reason(besides: seen))")
+        notice.tell("\(nodes - seenNodes.count) of \(Amounts.count(nodes, "node"))\(reason(besides: seenNodes))")
         try await Task.sleep(for: .milliseconds(20))
       }
     }
   }
 
   /// The last line in the log of the first missing node.
-  private func reason(besides seen: Set<String>) -> String {
+  private func reason(besides seenNodes: Set<String>) -> String {
     guard virtual == nil,
-      let missing = (0..<nodes).lazy.map({ "node-\($0)" }).first(where: { !seen.contains($0) }),
-      let line = directory.tail(ofLog: missing).split(separator: "\n").last
+      let missingNode = (0..<nodes).lazy.map({ "node-\($0)" }).first(where: { !seenNodes.contains($0) }),
+      let line = directory.tail(ofLog: missingNode).split(separator: "\n").last
     else { return "" }
-    return ". The log of \(missing) ends with:\n\(line)"
+    return ". The log of \(missingNode) ends with:\n\(line)"
   }
 
   /// Tells people on standard error. Scripts read the variables on standard output.

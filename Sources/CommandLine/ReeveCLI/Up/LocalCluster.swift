@@ -70,27 +70,27 @@ struct LocalCluster: Sendable {
 
   /// Starts the masters one by one, because a new address in the file must belong to the last one.
   private func startMasters(_ roles: RoleSupervisor) async throws -> [Address] {
-    var known: [Address] = []
+    var masterAddresses: [Address] = []
     for index in 0..<masters {
       let name = index == 0 ? "master" : "master-\(index + 1)"
-      let wanted = index < addresses.count ? addresses[index] : Address(host: addresses[0].host, port: 0)
-      roles.add(name, masterArguments(wanted))
-      let own = try await address(of: name, besides: known, roles)
+      let requestedAddress = index < addresses.count ? addresses[index] : Address(host: addresses[0].host, port: 0)
+      roles.add(name, masterArguments(requestedAddress))
+      let masterAddress = try await address(of: name, besides: masterAddresses, roles)
       // A restarted master uses the same address, so that racks and nodes find it.
-      roles.setArguments(masterArguments(own), of: name)
-      known.append(own)
+      roles.setArguments(masterArguments(masterAddress), of: name)
+      masterAddresses.append(masterAddress)
     }
-    return known
+    return masterAddresses
   }
 
-  private func address(of name: String, besides known: [Address], _ roles: RoleSupervisor) async throws
+  private func address(of name: String, besides knownAddresses: [Address], _ roles: RoleSupervisor) async throws
     -> Address
   {
     var notice = WaitNotice()
     while !roles.isEnding {
-      let all =
+      let publishedAddresses =
         readSmallFile(directory.address).flatMap { try? [Address](parsing: $0, field: "address") } ?? []
-      if let own = all.first(where: { !known.contains($0) }) { return own }
+      if let masterAddress = publishedAddresses.first(where: { !knownAddresses.contains($0) }) { return masterAddress }
       guard roles.deaths(of: name) < Self.startsMax else {
         throw Refusal(
           .unavailable,
@@ -106,11 +106,11 @@ struct LocalCluster: Sendable {
   private func startRest(_ roles: RoleSupervisor, _ masters: [Address]) {
     let schedulers = min(racks, max(Self.schedulers, sysconf(Int32(_SC_NPROCESSORS_ONLN))))
     for scheduler in 0..<schedulers {
-      let others = stride(from: scheduler + schedulers, to: racks, by: schedulers)
+      let otherRacks = stride(from: scheduler + schedulers, to: racks, by: schedulers)
         .flatMap { ["--name", "rack-\($0)"] }
       roles.add(
         "rack-\(scheduler)",
-        role("rack", "rack-\(scheduler)", masters) + others + locality,
+        role("rack", "rack-\(scheduler)", masters) + otherRacks + locality,
         // Virtual nodes and their rack schedulers run as batch processes. Otherwise they would interrupt
         // the master. A higher niceness would also let all other programs of a busy machine starve them.
         yields: virtual != nil
@@ -133,11 +133,11 @@ struct LocalCluster: Sendable {
       agent += ["--checkpoints", directory.checkpoints]
     }
     for node in 0..<nodes {
-      let own =
+      let nodeArguments =
         [
           "--rack", "rack-\(node % racks)", "--data", directory.path, "--supervisor", Executable.supervisor,
         ] + attributes[node].flatMap { ["--attribute", "\($0.name)=\($0.value)"] } + agent
-      roles.add("node-\(node)", role("agent", "node-\(node)", masters) + offer + units[node] + own)
+      roles.add("node-\(node)", role("agent", "node-\(node)", masters) + offer + units[node] + nodeArguments)
     }
   }
 
@@ -149,11 +149,11 @@ struct LocalCluster: Sendable {
       + masterOptions + log
   }
 
-  private func role(_ verb: String, _ name: String, _ masters: [Address]) -> [String] {
+  private func role(_ commandName: String, _ name: String, _ masters: [Address]) -> [String] {
     // Other nodes fetch data from an agent, and can't connect to 0.0.0.0.
-    let host = verb == "agent" ? masters[0].reachable.host : masters[0].host
+    let host = commandName == "agent" ? masters[0].reachable.host : masters[0].host
     return [
-      verb, "--name", name, "--master", masters.list, "--token-file", directory.token, "--address",
+      commandName, "--name", name, "--master", masters.list, "--token-file", directory.token, "--address",
       "\(Address(host: host, port: 0))", "--exit-with-parent",
     ] + log
   }

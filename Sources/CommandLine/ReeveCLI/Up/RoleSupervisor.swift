@@ -120,9 +120,9 @@ final class RoleSupervisor: Sendable {
 
   private func killOverdue(_ state: inout RoleSupervisorState) {
     guard let deadline = state.deadline, BootClock.boot() >= deadline else { return }
-    let left = state.roles.filter { $0.pid > 0 }.map(\.name)
-    guard state.killsAtDeadline || left.isEmpty else {
-      let names = left.joined(separator: ", ")
+    let runningRoles = state.roles.filter { $0.pid > 0 }.map(\.name)
+    guard state.killsAtDeadline || runningRoles.isEmpty else {
+      let names = runningRoles.joined(separator: ", ")
       StandardError.notice("waiting for the end of \(names)", hint: "to kill them, press Ctrl-C again")
       (state.deadline, state.killsAtDeadline) = (deadline + Self.patience, true)
       return
@@ -160,7 +160,7 @@ final class RoleSupervisor: Sendable {
     guard !state.isEnding else { return }
     let now = BootClock.boot()
     for i in state.roles.indices {
-      guard let due = state.roles[i].due, due <= now else { continue }
+      guard let dueAt = state.roles[i].due, dueAt <= now else { continue }
       do throws(Refusal) {
         let role = state.roles[i]
         state.roles[i].pid = try ChildProcess.spawn(

@@ -18,10 +18,10 @@ enum SignalPipe {
     input = ends[1]
     for number in signals {
       signal(number) { number in
-        let before = errno
+        let savedErrno = errno
         var byte = UInt8(truncatingIfNeeded: number)
         write(SignalPipe.input, &byte, 1)
-        errno = before
+        errno = savedErrno
       }
     }
     return ends[0]

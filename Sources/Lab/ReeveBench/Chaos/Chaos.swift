@@ -16,19 +16,19 @@ struct ChaosScenario: Scenario {
     } body: { cluster, fragile in
       _ = try await cluster.run(.array(20_000))
       let tasks = Double(setting.tasks)
-      let calm = tasks / (try await cluster.run(.array(setting.tasks))).seconds
-      var trouble = Trouble(of: fragile, client: cluster.client, ProcessCosts(cluster))
-      let time = try await trouble.during { try await cluster.run(.array(setting.tasks), mayFail: true) }
+      let faultlessRate = tasks / (try await cluster.run(.array(setting.tasks))).seconds
+      var faultInjector = Trouble(of: fragile, client: cluster.client, ProcessCosts(cluster))
+      let time = try await faultInjector.during { try await cluster.run(.array(setting.tasks), mayFail: true) }
       report(Figure("chaos.tasks_per_second", tasks / time.seconds, "tasks/s"))
-      report(Figure("chaos.of_calm", tasks / time.seconds / calm, "ratio"))
-      let result = try await trouble.during {
+      report(Figure("chaos.of_calm", tasks / time.seconds / faultlessRate, "ratio"))
+      let result = try await faultInjector.during {
         try await ClientLoad(cluster: cluster, tasks: setting.tasks).run()
       }
       result.tell("chaos.mixed", tasks: setting.tasks, report)
       for fault in Trouble.ChaosFault.allCases {
-        report(Figure("chaos.faults.\(fault)", Double(trouble.counts[fault] ?? 0), "times"))
+        report(Figure("chaos.faults.\(fault)", Double(faultInjector.counts[fault] ?? 0), "times"))
       }
-      trouble.accounts.tell(name, tasks: 2 * setting.tasks, report)
+      faultInjector.accounts.tell(name, tasks: 2 * setting.tasks, report)
     }
   }
 }

@@ -63,9 +63,9 @@ private final class Pump: ChannelInboundHandler {
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
     let bytes = unwrapInboundIn(data)
     line.bytes.add(bytes.readableBytes, ordering: .relaxed)
-    let due = NIODeadline.now() + .nanoseconds(Int64(line.delay.load(ordering: .relaxed)))
+    let dueAt = NIODeadline.now() + .nanoseconds(Int64(line.delay.load(ordering: .relaxed)))
     // Data never overtakes earlier data, even if that has a longer delay.
-    held.append((max(due, held.last?.due ?? due), bytes))
+    held.append((max(dueAt, held.last?.due ?? dueAt), bytes))
     if held.count == 1 { pass(on: context.eventLoop) }
   }
 

@@ -111,9 +111,9 @@ struct FragileCluster: Sendable {
   }
 
   private func end() {
-    let all = agents + racks + masters
-    for role in all { role.end() }
-    for role in all { role.waitForEnd() }
+    let allProcesses = agents + racks + masters
+    for role in allProcesses { role.end() }
+    for role in allProcesses { role.waitForEnd() }
   }
 }
 
@@ -140,8 +140,8 @@ private struct Wiring {
 
   func rack(_ index: Int, of count: Int) -> [String] {
     let names = stride(from: index, to: setting.racks, by: count).flatMap { ["--name", "rack-\($0)"] }
-    let (own, relay) = (ports[setting.masters + index], relays[setting.masters + index])
-    return ["rack"] + names + way + ["--address", "\(address(own))", "--advertise", "\(address(relay))"]
+    let (rackPort, relay) = (ports[setting.masters + index], relays[setting.masters + index])
+    return ["rack"] + names + way + ["--address", "\(address(rackPort))", "--advertise", "\(address(relay))"]
   }
 
   func agent(_ index: Int, of count: Int) -> [String] {

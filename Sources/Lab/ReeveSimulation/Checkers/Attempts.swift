@@ -18,7 +18,7 @@ struct Attempts: Checker {
       return starts.flatMap { mustBeCurrent($0.attempt, of: $0.task, "started", ledger) }
     case .resumed(let starts):
       return starts.compactMap { start in
-        guard let known = ledger.task(start.task), known.state == .queued, known.missing == start.attempt
+        guard let ledgerTask = ledger.task(start.task), ledgerTask.state == .queued, ledgerTask.missing == start.attempt
         else {
           return "attempt \(start.attempt) of task \(start.task) is resumed, and isn't missing"
         }
@@ -42,8 +42,8 @@ struct Attempts: Checker {
   private func submitted(_ spec: JobSpec, _ ledger: ReferenceLedger) -> [String] {
     guard !spec.addition.isEmpty else {
       if ledger.jobs[spec.id] != nil { return ["job \(spec.id) exists twice"] }
-      let earlier = ledger.jobs.values.first { !spec.key.isEmpty && $0.parts[0].spec.key == spec.key }
-      return earlier.map { ["job \(spec.id) is job \($0.parts[0].spec.id), submitted twice"] } ?? []
+      let earlierJob = ledger.jobs.values.first { !spec.key.isEmpty && $0.parts[0].spec.key == spec.key }
+      return earlierJob.map { ["job \(spec.id) is job \($0.parts[0].spec.id), submitted twice"] } ?? []
     }
     guard let job = ledger.jobs[spec.id], job.isOpen else {
       return ["\(spec.id) is added to, and is not open"]
@@ -53,36 +53,36 @@ struct Attempts: Checker {
   }
 
   private func assigned(_ tasks: [TaskNumber], from first: AttemptID, _ ledger: ReferenceLedger) -> [String] {
-    var found: [String] = []
-    if first <= ledger.highestAttempt { found.append("attempt \(first) follows \(ledger.highestAttempt)") }
-    if Set(tasks).count != tasks.count { found.append("a task is assigned twice in \(tasks)") }
+    var violations: [String] = []
+    if first <= ledger.highestAttempt { violations.append("attempt \(first) follows \(ledger.highestAttempt)") }
+    if Set(tasks).count != tasks.count { violations.append("a task is assigned twice in \(tasks)") }
     for task in tasks {
-      guard let known = ledger.task(task) else {
-        found.append("task \(task) is assigned, and is not known")
+      guard let ledgerTask = ledger.task(task) else {
+        violations.append("task \(task) is assigned, and is not known")
         continue
       }
-      if known.state != .queued { found.append("task \(task) is assigned while \(known.state)") }
-      if known.isHeld { found.append("task \(task) is assigned while it is held") }
+      if ledgerTask.state != .queued { violations.append("task \(task) is assigned while \(ledgerTask.state)") }
+      if ledgerTask.isHeld { violations.append("task \(task) is assigned while it is held") }
     }
-    return found
+    return violations
   }
 
   private func mustHaveNone(_ task: TaskNumber, _ ledger: ReferenceLedger) -> [String] {
-    guard let known = ledger.task(task) else { return ["task \(task) is called off, and is not known"] }
-    return known.state == .blocked || known.state == .queued
-      ? [] : ["task \(task) is called off while it is \(known.state)"]
+    guard let ledgerTask = ledger.task(task) else { return ["task \(task) is called off, and is not known"] }
+    return ledgerTask.state == .blocked || ledgerTask.state == .queued
+      ? [] : ["task \(task) is called off while it is \(ledgerTask.state)"]
   }
 
   private func mustBeCurrent(
     _ attempt: AttemptID,
     of task: TaskNumber,
-    _ what: String,
+    _ action: String,
     _ ledger: ReferenceLedger
   ) -> [String] {
-    guard let known = ledger.task(task) else { return ["task \(task) has \(what), and is not known"] }
-    guard known.attempt == attempt, known.state.hasAttempt else {
+    guard let ledgerTask = ledger.task(task) else { return ["task \(task) has \(action), and is not known"] }
+    guard ledgerTask.attempt == attempt, ledgerTask.state.hasAttempt else {
       return [
-        "attempt \(attempt) of task \(task) has \(what); the task is \(known.state) with \(known.attempt)"
+        "attempt \(attempt) of task \(task) has \(action); the task is \(ledgerTask.state) with \(ledgerTask.attempt)"
       ]
     }
     return []

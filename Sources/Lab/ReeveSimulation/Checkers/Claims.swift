@@ -14,46 +14,46 @@ struct Claims: Checker {
 
   mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
-    case .stated(let agent, let said): nodes[agent] = said.units
+    case .stated(let agent, let registration): nodes[agent] = registration.units
     case .exited(let agent, let end): running[agent]?[end.attempt] = nil
     case .nodeDied(let agent, _): running[agent] = nil
     case .spawned(let agent, let spawn, _, _, _):
       running[agent, default: [:]][spawn.attempt] = spawn
-      let all = Array(running[agent, default: [:]].values)
-      return found(wrong: all, on: agent, after: spawn)
+      let runningSpawns = Array(running[agent, default: [:]].values)
+      return found(wrong: runningSpawns, on: agent, after: spawn)
     default: break
     }
     return []
   }
 
-  private func found(wrong all: [AgentEffect.Spawn], on agent: Int, after spawn: AgentEffect.Spawn)
+  private func found(wrong runningSpawns: [AgentEffect.Spawn], on agent: Int, after spawn: AgentEffect.Spawn)
     -> [String]
   {
-    var found: [String] = []
-    if all.count > 1, all.contains(where: \.template.placement.isExclusive) {
-      found.append(
-        "with \(spawn.attempt) \(all.count) attempts are on node \(agent), which one has for itself"
+    var violations: [String] = []
+    if runningSpawns.count > 1, runningSpawns.contains(where: \.template.placement.isExclusive) {
+      violations.append(
+        "with \(spawn.attempt) \(runningSpawns.count) attempts are on node \(agent), which one has for itself"
       )
     }
     let antiAffinity = spawn.template.placement.antiAffinity
-    if !antiAffinity.isEmpty, all.count(where: { $0.template.placement.antiAffinity == antiAffinity }) > 1 {
-      found.append("with \(spawn.attempt) node \(agent) has two of \(antiAffinity), which keep apart")
+    if !antiAffinity.isEmpty, runningSpawns.count(where: { $0.template.placement.antiAffinity == antiAffinity }) > 1 {
+      violations.append("with \(spawn.attempt) node \(agent) has two of \(antiAffinity), which keep apart")
     }
     for unit in spawn.template.placement.units {
-      let got = all.compactMap { $0.units[unit.name] }
+      let grants = runningSpawns.compactMap { $0.units[unit.name] }
       var loads: [String: Int64] = [:]
-      for one in got { for id in one.ids { loads[id, default: 0] += one.millisPerUnit } }
-      let count = got.reduce(Int64(loads.count)) { $1.ids.isEmpty ? $0 + $1.count : $0 }
-      let has = nodes[agent]?[unit.name]?.count ?? 0
-      if count > has {
-        found.append("with \(spawn.attempt) node \(agent) has given \(count) of \(has) \(unit.name)")
+      for grant in grants { for id in grant.ids { loads[id, default: 0] += grant.millisPerUnit } }
+      let count = grants.reduce(Int64(loads.count)) { $1.ids.isEmpty ? $0 + $1.count : $0 }
+      let availableCount = nodes[agent]?[unit.name]?.count ?? 0
+      if count > availableCount {
+        violations.append("with \(spawn.attempt) node \(agent) has given \(count) of \(availableCount) \(unit.name)")
       }
       let ids = loads.filter { $0.value > 1_000 }.keys
       if !ids.isEmpty {
-        found.append("on node \(agent) \(unit.name) is two attempts': \(ids.sorted())")
+        violations.append("on node \(agent) \(unit.name) is two attempts': \(ids.sorted())")
       }
-      if spawn.units[unit.name]?.withoutIDs != unit { found.append("\(spawn.attempt) got \(spawn.units)") }
+      if spawn.units[unit.name]?.withoutIDs != unit { violations.append("\(spawn.attempt) got \(spawn.units)") }
     }
-    return found
+    return violations
   }
 }

@@ -19,8 +19,8 @@ struct Dependencies: Checker {
 
   private func unmet(_ task: TaskNumber, _ ledger: ReferenceLedger) -> String? {
     // A task that was ready once stays ready, even if a new round of its dependencies begins.
-    guard let known = ledger.task(task), !known.wasReady, !ledger.isReady(known) else { return nil }
-    return "task \(task) begins before \(known.edges.filter { !ledger.isMet($0) }) are met"
+    guard let ledgerTask = ledger.task(task), !ledgerTask.wasReady, !ledger.isReady(ledgerTask) else { return nil }
+    return "task \(task) begins before \(ledgerTask.edges.filter { !ledger.isMet($0) }) are met"
   }
 
   /// Finds tasks that ended because of a dependency that can still be met.
@@ -29,9 +29,9 @@ struct Dependencies: Checker {
   private func withoutCause(_ ending: [Int], _ reason: FailureReason, _ ledger: ReferenceLedger) -> [String] {
     var caused = Set(ending.filter { ledger.tasks[$0 - 1].edges.contains(where: ledger.isUnmeetable) })
     var next = Array(caused)
-    let all = Set(ending)
+    let endingTasks = Set(ending)
     while let number = next.popLast() {
-      for waiting in ledger.dependents(of: number) where all.contains(waiting) && !caused.contains(waiting) {
+      for waiting in ledger.dependents(of: number) where endingTasks.contains(waiting) && !caused.contains(waiting) {
         let isLost = ledger.tasks[waiting - 1].edges.contains { edge in
           guard edge.targets.contains(number) || edge.whole == ledger.tasks[number - 1].job else {
             return false
@@ -44,7 +44,7 @@ struct Dependencies: Checker {
         next.append(waiting)
       }
     }
-    return all.subtracting(caused).sorted().map {
+    return endingTasks.subtracting(caused).sorted().map {
       "task \($0) ends with \(reason) for its dependencies \(ledger.tasks[$0 - 1].edges), all of which may still be met"
     }
   }

@@ -42,8 +42,8 @@ struct InterruptionCheck: Checker {
       return ends.filter { $0.reason == .interrupted }.map {
         "task \($0.task) ends with its interrupted attempt"
       }
-    case .retried(let all):
-      let ends = all.filter { $0.reason == .interrupted }
+    case .retried(let retriedEnds):
+      let ends = retriedEnds.filter { $0.reason == .interrupted }
       requeued.formUnion(ends.map(\.task))
       return ends.compactMap { end in
         guard let agent = running[end.attempt], !declaredLost.contains("n\(agent)") else { return nil }
@@ -57,9 +57,9 @@ struct InterruptionCheck: Checker {
   /// Only the other attempts of a task can have used retries or counted as losses.
   private func costs(of task: TaskNumber, in state: ClusterState) -> String? {
     guard let retryState = state.retryStates[task] else { return nil }
-    let others = Int(retryState.attempts) - retryState.past.count { $0.reason == .interrupted }
-    guard Int(retryState.retries) + Int(retryState.losses) > others else { return nil }
+    let uninterruptedAttempts = Int(retryState.attempts) - retryState.past.count { $0.reason == .interrupted }
+    guard Int(retryState.retries) + Int(retryState.losses) > uninterruptedAttempts else { return nil }
     return
-      "task \(task) has \(retryState.retries) retries and \(retryState.losses) losses after \(others) other attempts"
+      "task \(task) has \(retryState.retries) retries and \(retryState.losses) losses after \(uninterruptedAttempts) other attempts"
   }
 }

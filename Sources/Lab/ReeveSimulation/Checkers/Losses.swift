@@ -13,7 +13,7 @@ struct Losses: Checker {
   mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .durable(.assigned(_, let first, let tasks)):
-      for k in tasks.indices { assignedAt[first.advanced(by: k)] = declarations }
+      for offset in tasks.indices { assignedAt[first.advanced(by: offset)] = declarations }
     case .durable(.lost(let attempts)): return attempts.compactMap { hasNoCause($0.attempt) }
     case .declaredLost(let node, _, _, _):
       declarations += 1

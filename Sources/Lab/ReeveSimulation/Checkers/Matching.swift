@@ -11,8 +11,8 @@ struct Matching: Checker {
 
   mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
-    case .stated(let agent, let said):
-      nodes[agent] = NodeAttributes(node: said.name, rack: "", own: said.attributes)
+    case .stated(let agent, let registration):
+      nodes[agent] = NodeAttributes(node: registration.name, rack: "", own: registration.attributes)
     case .spawned(let agent, let spawn, _, _, _):
       guard let constraints = ledger.task(spawn.task)?.template.nodeConstraints, let node = nodes[agent],
         !constraints.areMet(by: node)

@@ -18,15 +18,15 @@ struct PolicyOrder: Checker {
       return passed.map(\.sentence)
     }
     let assigned = tasks.map { $0.index - 1 }.filter { !ledger.tasks[$0].isOfFramework }
-    let taken = Set(assigned)
-    passed.removeAll { taken.contains($0.index) }
+    let assignedTasks = Set(assigned)
+    passed.removeAll { assignedTasks.contains($0.index) }
     for ready in ledger.competingTasks {
-      let passer = assigned.last {
+      let overtaker = assigned.last {
         ledger.areInterchangeable(ready, $0) && ledger.precedes(ready, $0)
           && (!ledger.ordersUsers || ledger.tasks[ready].user == ledger.tasks[$0].user)
       }
-      guard let passer, !taken.contains(ready) else { continue }
-      let sentence = "task \(ready + 1) is ready, and task \(passer + 1) of its shape is assigned before it"
+      guard let overtaker, !assignedTasks.contains(ready) else { continue }
+      let sentence = "task \(ready + 1) is ready, and task \(overtaker + 1) of its shape is assigned before it"
       guard ledger.tasks[ready].readsData else { return [sentence] }
       passed.append((ready, sentence))
     }

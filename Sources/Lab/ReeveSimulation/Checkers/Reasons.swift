@@ -33,28 +33,28 @@ struct Reasons: Checker {
 
   private mutating func look(at core: MasterCore, _ now: Now) -> [String] {
     var next: [TaskNumber: ImminentStart] = [:]
-    var found: [String] = []
+    var violations: [String] = []
     guard case .tasks(let waiting, _)? = core.ask(.queue(limit: Self.tasks), at: now) else { return [] }
     for task in waiting {
-      let what = TaskSelector(job: task.job, task: task.name)
-      guard let why = core.explanation(of: what, at: now), why.code == .notYetConsidered else {
+      let selector = TaskSelector(job: task.job, task: task.name)
+      guard let explanation = core.explanation(of: selector, at: now), explanation.code == .notYetConsidered else {
         continue
       }
       var claim = claims[task.number] ?? ImminentStart(since: now.boot)
       claim.looks += 1
       next[task.number] = claim
       if claim.looks > Self.looksMax, claim.since + Self.timeout < now.boot {
-        found.append("task \(task.number) is queued since \(claim.since.seconds) s: \(why.sentence)")
+        violations.append("task \(task.number) is queued since \(claim.since.seconds) s: \(explanation.sentence)")
       }
     }
     claims = next
-    return found
+    return violations
   }
 }
 
 extension MasterCore {
   func explanation(of task: TaskSelector, at now: Now) -> Explanation? {
-    if case .explained(let why)? = ask(.explain(task), at: now) { why } else { nil }
+    if case .explained(let explanation)? = ask(.explain(task), at: now) { explanation } else { nil }
   }
 
   /// Asks a copy of the core, so that checks don't change the simulation.

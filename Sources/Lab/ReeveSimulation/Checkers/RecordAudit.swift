@@ -44,7 +44,7 @@ package struct RecordAudit: Sendable {
     case .jobSubmitted(let job): add(job)
     case .assigned(_, let first, let numbers):
       if first <= highest { find("attempt \(first) is given after \(highest)") }
-      for (k, number) in numbers.enumerated() { assign(first.advanced(by: k), to: number) }
+      for (offset, number) in numbers.enumerated() { assign(first.advanced(by: offset), to: number) }
       highest = max(highest, first.advanced(by: numbers.count - 1))
     case .started(let starts): for start in starts { move(start.attempt, of: start.task, to: .running) }
     case .resumed(let starts): for start in starts { resume(start.attempt, of: start.task) }
@@ -67,11 +67,11 @@ package struct RecordAudit: Sendable {
       find("\(name(of: i)) has not ended: it is \(tasks[i].state), and had attempt \(tasks[i].attempt)")
     }
     for (id, count) in acknowledged {
-      let known = (partsOf[id] ?? []).reduce(0) { $0 + parts[$1].layout.count }
-      if known != count { find("of job \(id) \(count) tasks were acknowledged, and \(known) are on record") }
+      let earlierTaskCount = (partsOf[id] ?? []).reduce(0) { $0 + parts[$1].layout.count }
+      if earlierTaskCount != count { find("of job \(id) \(count) tasks were acknowledged, and \(earlierTaskCount) are on record") }
     }
-    let told = Set(shown.map(\.id))
-    for id in acknowledged.keys where !told.contains(id) {
+    let shownIDs = Set(shown.map(\.id))
+    for id in acknowledged.keys where !shownIDs.contains(id) {
       find("job \(id) was acknowledged, and is not shown")
     }
     for job in shown {
@@ -84,8 +84,8 @@ package struct RecordAudit: Sendable {
   }
 
   private static func text(_ counts: TaskCounts) -> String {
-    let all = TaskState.allCases.filter { counts[$0] > 0 }.map { "\(counts[$0]) \($0)" }
-    return all.isEmpty ? "no tasks" : all.joined(separator: ", ")
+    let countTexts = TaskState.allCases.filter { counts[$0] > 0 }.map { "\(counts[$0]) \($0)" }
+    return countTexts.isEmpty ? "no tasks" : countTexts.joined(separator: ", ")
   }
 
   // MARK: Journal entries
@@ -104,24 +104,24 @@ package struct RecordAudit: Sendable {
     if tasks[i].state != .queued {
       find("\(name(of: i)) gets attempt \(attempt) while it is \(tasks[i].state) with \(tasks[i].attempt)")
     }
-    if let open = firstOpenDependency(of: i) {
-      find("\(name(of: i)) gets attempt \(attempt) before \(name(of: open)) has ended")
+    if let openDependency = firstOpenDependency(of: i) {
+      find("\(name(of: i)) gets attempt \(attempt) before \(name(of: openDependency)) has ended")
     }
     (tasks[i].attempt, tasks[i].state) = (attempt, .assigned)
   }
 
-  private func firstOpenDependency(of i: Int) -> Int? {
-    let part = parts[part(of: i)]
+  private func firstOpenDependency(of taskIndex: Int) -> Int? {
+    let part = parts[part(of: taskIndex)]
     guard !part.spec.dependencies.isEmpty else { return nil }
-    let entry = part.layout.entry(at: i - part.first)
+    let entry = part.layout.entry(at: taskIndex - part.first)
     for edge in part.spec.dependencyRange(entry) {
       var indices = part.layout.indices(ofEntry: Int(part.spec.dependencies[edge]))
       if part.spec.dependencyKind(edge).isEach {
-        let own = indices.lowerBound + i - part.first - part.layout.indices(ofEntry: entry).lowerBound
-        indices = own..<own + 1
+        let elementOffset = indices.lowerBound + taskIndex - part.first - part.layout.indices(ofEntry: entry).lowerBound
+        indices = elementOffset..<elementOffset + 1
       }
-      if let open = indices.first(where: { !tasks[part.first + $0].hasEnded }) {
-        return part.first + open
+      if let unfinishedIndex = indices.first(where: { !tasks[part.first + $0].hasEnded }) {
+        return part.first + unfinishedIndex
       }
     }
     return nil
@@ -178,14 +178,14 @@ package struct RecordAudit: Sendable {
     return nil
   }
 
-  private func part(of i: Int) -> Int { parts.partitioningIndex { $0.first > i } - 1 }
+  private func part(of taskIndex: Int) -> Int { parts.partitioningIndex { $0.first > taskIndex } - 1 }
 
-  private func name(of i: Int) -> String {
-    let part = parts[part(of: i)]
-    return "\(part.spec.id)/\(part.spec.taskName(at: i - part.first, part.layout))"
+  private func name(of taskIndex: Int) -> String {
+    let part = parts[part(of: taskIndex)]
+    return "\(part.spec.id)/\(part.spec.taskName(at: taskIndex - part.first, part.layout))"
   }
 
-  private mutating func find(_ what: String) {
-    if findings.count < Self.findingsMax { findings.append(what) }
+  private mutating func find(_ violation: String) {
+    if findings.count < Self.findingsMax { findings.append(violation) }
   }
 }

@@ -61,12 +61,12 @@ extension ReferenceLedger {
     guard Set(spec.taskTemplates).count == 1 || !limits.contains(nil) else { return nil }
     let seconds = limits.map { Float($0?.seconds ?? 1) }
     lengths = seconds
-    var open = Array(lengths.indices)
-    while let entry = open.popLast() {
+    var openChains = Array(lengths.indices)
+    while let entry = openChains.popLast() {
       for target in spec.dependencies[spec.dependencyRange(entry)].map(Int.init)
       where lengths[target] < seconds[target] + lengths[entry] {
         lengths[target] = seconds[target] + lengths[entry]
-        open.append(target)
+        openChains.append(target)
       }
     }
     return lengths

@@ -167,14 +167,14 @@ struct ReferenceLedger: Sendable {
 
   private mutating func updateUrgencies() {
     urgencies = tasks.indices.map { tasks[$0].priority }
-    var open = tasks.indices.filter { tasks[$0].state == .blocked }
-    while let i = open.popLast() {
+    var blockedTasks = tasks.indices.filter { tasks[$0].state == .blocked }
+    while let i = blockedTasks.popLast() {
       for edge in tasks[i].edges {
         let targets = edge.whole.flatMap { jobs[$0]?.tasks } ?? edge.targets
         for target in targets.map({ $0 - 1 }) where urgencies[target] < urgencies[i] {
           guard !tasks[target].state.isTerminal else { continue }
           urgencies[target] = urgencies[i]
-          if tasks[target].state == .blocked { open.append(target) }
+          if tasks[target].state == .blocked { blockedTasks.append(target) }
         }
       }
     }
@@ -203,8 +203,8 @@ struct ReferenceLedger: Sendable {
     case .termBegan(let term): highestTerm = max(highestTerm, term)
     case .jobSubmitted(let job): add(job)
     case .assigned(_, let first, let numbers):
-      for (k, number) in numbers.enumerated() {
-        let attempt = first.advanced(by: k)
+      for (offset, number) in numbers.enumerated() {
+        let attempt = first.advanced(by: offset)
         tasks[number.index - 1].state = .assigned
         tasks[number.index - 1].attempt = attempt
         taskOf[attempt] = number.index
@@ -306,8 +306,8 @@ struct ReferenceLedger: Sendable {
     }
     for i in part.tasks {
       for edge in tasks[i - 1].edges {
-        for d in edge.targets { tasks[d - 1].dependents.append(i) }
-        if let whole = edge.whole { jobs[whole]?.dependents.append(i) }
+        for target in edge.targets { tasks[target - 1].dependents.append(i) }
+        if let targetJob = edge.whole { jobs[targetJob]?.dependents.append(i) }
       }
     }
     for i in part.tasks { queueIfReady(i) }
@@ -333,14 +333,14 @@ struct ReferenceLedger: Sendable {
     for (external, target) in zip(job.spec.externalDependencies, job.externalTargets)
     where Int(external.entry) == entry {
       var edge = LedgerDependency(targets: [], condition: external.kind.condition)
-      let known = parts[target.job]?.firstTask ?? 1
+      let firstTargetTask = parts[target.job]?.firstTask ?? 1
       let element = target.indices.lowerBound + index - layout.indices(ofEntry: entry).lowerBound
       if target.isWhole {
         edge.whole = external.job
       } else if external.kind.isEach {
-        edge.targets = [known + element]
+        edge.targets = [firstTargetTask + element]
       } else {
-        edge.targets = target.indices.map { known + $0 }
+        edge.targets = target.indices.map { firstTargetTask + $0 }
       }
       edges.append(edge)
     }
@@ -359,7 +359,7 @@ struct ReferenceLedger: Sendable {
     tasks[number - 1].state = reason.outcome
     tasks[number - 1].isHeld = false
     unfinishedCount -= 1
-    for d in dependents(of: number) { queueIfReady(d) }
+    for dependent in dependents(of: number) { queueIfReady(dependent) }
   }
 
   private mutating func beginRound(_ numbers: [TaskNumber]) {

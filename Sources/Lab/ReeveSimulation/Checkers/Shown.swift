@@ -38,34 +38,34 @@ struct Shown: Checker {
     guard let job = ledger.jobs[progress.id] else { return ["job \(progress.id) is shown"] }
     // Answers from before a new round may leave after it.
     guard job.rounds == 0 else { return [] }
-    var found: [String] = []
+    var violations: [String] = []
     for state in TaskState.allCases where state.isTerminal {
       let durable = ledger.count(state, of: progress.id)
       if progress.counts[state] > durable {
-        found.append(
+        violations.append(
           "job \(progress.id) is shown with \(progress.counts[state]) \(state), \(durable) are durable"
         )
       }
     }
     // Answers from before an addition may leave after it.
     if progress.counts.total > job.count || job.parts.count == 1 && progress.counts.total < job.count {
-      found.append("job \(progress.id) is shown with \(progress)")
+      violations.append("job \(progress.id) is shown with \(progress)")
     }
     if (progress.ended != .none) != (progress.counts.unfinished == 0 && !progress.isOpen) {
-      found.append("job \(progress.id) is shown as ended with \(progress.counts)")
+      violations.append("job \(progress.id) is shown as ended with \(progress.counts)")
     }
     if progress.counts.ended < mostEnded[progress.id] ?? 0 {
-      found.append("of job \(progress.id) more had been shown to have ended than \(progress.counts.ended)")
+      violations.append("of job \(progress.id) more had been shown to have ended than \(progress.counts.ended)")
     }
     mostEnded[progress.id] = max(mostEnded[progress.id] ?? 0, progress.counts.ended)
-    return found
+    return violations
   }
 
   private mutating func see(_ view: TaskView, _ ledger: ReferenceLedger) -> [String] {
     guard let task = ledger.task(view.number) else { return ["task \(view.number) is shown"] }
     guard task.round == 0 else { return [] }
-    if let before = shownTasks[view.number], before != view.state {
-      return ["task \(view.number) was shown as \(before), and is as \(view.state)"]
+    if let previousState = shownTasks[view.number], previousState != view.state {
+      return ["task \(view.number) was shown as \(previousState), and is as \(view.state)"]
     }
     if view.attempt > ledger.highestAttempt { return ["attempt \(view.attempt) is shown"] }
     guard view.state.isTerminal else { return [] }
@@ -85,13 +85,13 @@ struct Shown: Checker {
   }
 
   private func see(_ commands: RackCommands, _ ledger: ReferenceLedger) -> [String] {
-    var found: [String] = []
+    var violations: [String] = []
     for launch in commands.launches.launches where ledger.task(of: launch.attempt) != launch.task {
-      found.append("\(launch.attempt) of task \(launch.task) is sent")
+      violations.append("\(launch.attempt) of task \(launch.task) is sent")
     }
     for attempt in commands.acknowledged where ledger.isCurrent(attempt) || attempt > ledger.highestAttempt {
-      found.append("the end of \(attempt) is acknowledged")
+      violations.append("the end of \(attempt) is acknowledged")
     }
-    return found
+    return violations
   }
 }

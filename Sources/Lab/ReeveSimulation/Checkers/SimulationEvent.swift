@@ -93,8 +93,8 @@ struct InvariantChecks: Sendable {
 
   mutating func see(_ event: SimulationEvent, at time: Instant) {
     for i in checkers.indices {
-      for what in checkers[i].see(event, ledger) {
-        findings.append(Finding(invariant: type(of: checkers[i]).invariant, what: what, at: time))
+      for violation in checkers[i].see(event, ledger) {
+        findings.append(Finding(invariant: type(of: checkers[i]).invariant, what: violation, at: time))
       }
       // Later checkers may rely on the invariant that was just violated.
       guard findings.isEmpty else { return }

@@ -10,12 +10,12 @@ struct SingleEndCheck: Checker {
         .map { "task \($0) has ended, and is called off" }
     }
     guard case .durable(.ended(let ends)) = event else { return [] }
-    var found: [String] = []
-    if Set(ends.map(\.task)).count != ends.count { found.append("one record ends a task twice: \(ends)") }
+    var violations: [String] = []
+    if Set(ends.map(\.task)).count != ends.count { violations.append("one record ends a task twice: \(ends)") }
     for end in ends {
       guard let task = ledger.task(end.task) else { continue }
-      if task.state.isTerminal { found.append("task \(end.task) has ended as \(task.state), and ends again") }
+      if task.state.isTerminal { violations.append("task \(end.task) has ended as \(task.state), and ends again") }
     }
-    return found
+    return violations
   }
 }

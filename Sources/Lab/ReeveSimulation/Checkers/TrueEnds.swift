@@ -20,12 +20,12 @@ struct TrueEnds: Checker {
           ? "task \(end.task) ends with \(end.reason), and \(end.attempt) was begun" : nil
       default: break
       }
-      guard let seen = ends[end.attempt] else {
+      guard let earlierEnd = ends[end.attempt] else {
         return "task \(end.task) ends with \(end.reason), and \(end.attempt) has not ended on any node"
       }
-      guard seen.reason == end.reason, seen.status == end.status, seen.task == end.task else {
+      guard earlierEnd.reason == end.reason, earlierEnd.status == end.status, earlierEnd.task == end.task else {
         return
-          "\(end.attempt) ended with \(seen.reason), \(seen.status); on record with \(end.reason), \(end.status)"
+          "\(end.attempt) ended with \(earlierEnd.reason), \(earlierEnd.status); on record with \(end.reason), \(end.status)"
       }
       return nil
     }

@@ -88,14 +88,14 @@ extension World {
   }
 
   private func dropDependants(from launches: inout LaunchBatch) {
-    var kept = LaunchBatch()
-    for template in launches.newTemplates { kept.carry(template) }
+    var keptLaunches = LaunchBatch()
+    for template in launches.newTemplates { keptLaunches.carry(template) }
     for (i, launch) in launches.launches.enumerated() {
       let waitedFor = promises.ledger.task(launch.task)?.edges.flatMap(\.targets) ?? []
       if waitedFor.contains(where: { promises.ledger.tasks[$0 - 1].wasRequeued }) { continue }
-      kept.append(i, of: &launches)
+      keptLaunches.append(i, of: &launches)
     }
-    launches = kept
+    launches = keptLaunches
   }
 
   /// Answers repeated submissions without waiting for the journal.
@@ -141,9 +141,9 @@ extension World {
   }
 
   /// The total resources of a node that a restarted agent assumes.
-  func plantedTotal(of i: Int) -> Resources {
-    guard plants(.returnsCapacityTwice) else { return agents[i].total }
-    return agents[i].machine.ends.reduce(agents[i].total) { sum, end in
+  func plantedTotal(of agentIndex: Int) -> Resources {
+    guard plants(.returnsCapacityTwice) else { return agents[agentIndex].total }
+    return agents[agentIndex].machine.ends.reduce(agents[agentIndex].total) { sum, end in
       sum + (promises.ledger.task(end.task)?.template.resources ?? .zero)
     }
   }

@@ -24,7 +24,7 @@ struct IdleNodeCheck: Sendable {
     _ tally: inout CoverageTally,
     explain: (Int) -> Explanation?
   ) -> String? {
-    let (earlier, waiting) = (fits, cluster.waitingTasks)
+    let (earlierFits, waiting) = (fits, cluster.waitingTasks)
     let shapes = waiting.map { cluster.ledger.tasks[$0].shape }
     fits = [:]
     for (task, shape) in zip(waiting, shapes) {
@@ -41,16 +41,16 @@ struct IdleNodeCheck: Sendable {
         node: node.number,
         startCount: node.startCount
       )
-      let (since, explainedAt) = earlier[fit] ?? (cluster.now, cluster.now)
+      let (since, explainedAt) = earlierFits[fit] ?? (cluster.now, cluster.now)
       fits[fit] = (since, explainedAt)
-      guard since < cluster.now, let why = explain(task) else { continue }
+      guard since < cluster.now, let explanation = explain(task) else { continue }
       let isAwaited =
         node.isReserved
         && (cluster.frameworkShapes + shapes).contains {
           node.fits($0, beside: []) && !node.fits($0, beside: node.processes)
         }
       if let mark = confirm(
-        why.code,
+        explanation.code,
         for: cluster.ledger.tasks[task],
         isAwaited: isAwaited,
         since: since,
@@ -59,7 +59,7 @@ struct IdleNodeCheck: Sendable {
         tally[mark] += 1
         fits[fit]?.explainedAt = cluster.now
       } else if explainedAt + Self.unexplainedMax <= cluster.now {
-        return "task \(task + 1) has fitted on \(node.name) since \(since.seconds) s: \(why.sentence)"
+        return "task \(task + 1) has fitted on \(node.name) since \(since.seconds) s: \(explanation.sentence)"
       }
     }
     return nil

@@ -97,18 +97,18 @@ struct PreemptionCheck: Sendable {
   private func canFree(_ shape: Shape, on node: SettledNode, below priority: Int32, _ ledger: ReferenceLedger)
     -> Bool
   {
-    let spared = node.processes.filter {
+    let sparedProcesses = node.processes.filter {
       let index = $0.spawn.task.index - 1
       return ledger.urgencies[index] >= priority || ledger.tasks[index].isOfFramework
         || ledger.tasks[index].preemptions >= MasterCore.Settings().preemptionsMax
     }
-    return node.fits(shape, beside: spared)
+    return node.fits(shape, beside: sparedProcesses)
   }
 
   mutating func inspect(_ cluster: SettledCluster, _ tally: inout CoverageTally) -> (
     invariant: String, sentence: String
   )? {
-    var done: Set<ReservationID> = []
+    var finishedReservations: Set<ReservationID> = []
     for (index, preemption) in open.enumerated() where preemption.requestedAt + Self.reportTime < cluster.now
     {
       for node in cluster.nodes
@@ -120,15 +120,15 @@ struct PreemptionCheck: Sendable {
       if preemption.victims.contains(where: cluster.running.contains) {
         open[index].victimsRanAt = cluster.now
       } else if preemption.victims.isEmpty || preemption.isSuperseded {
-        done.insert(preemption.request.id)
+        finishedReservations.insert(preemption.request.id)
       } else if takeStart(for: preemption) {
         tally[.preemptorStarted] += 1
-        done.insert(preemption.request.id)
+        finishedReservations.insert(preemption.request.id)
       } else if preemption.victimsRanAt + Self.startTime < cluster.now, !cluster.awaitsInputs {
         return (Self.startInvariant, "\(preemption.victims) were preempted for nothing")
       }
     }
-    open.removeAll { done.contains($0.request.id) }
+    open.removeAll { finishedReservations.contains($0.request.id) }
     if open.isEmpty { starts = [] }
     return nil
   }

@@ -23,19 +23,19 @@ struct SettledCluster {
 
   /// The indices of the queue's ready tasks without a process. One task stands for adjacent equal ones.
   var waitingTasks: [Int] {
-    var found: [Int] = []
+    var waitingNumbers: [Int] = []
     for index in ledger.tasks.indices {
       let state = ledger.tasks[index].state
       guard state == .queued || state == .assigned && !running.contains(ledger.tasks[index].attempt),
         !ledger.tasks[index].isHeld, !ledger.tasks[index].isOfFramework
       else { continue }
-      let isRepeat = found.suffix(Self.interleavedMax).contains {
+      let isRepeat = waitingNumbers.suffix(Self.interleavedMax).contains {
         ledger.areInterchangeable($0, index) && ledger.tasks[$0].part == ledger.tasks[index].part
           && ledger.tasks[$0].state == state && ledger.urgencies[$0] == ledger.urgencies[index]
       }
-      if !isRepeat { found.append(index) }
+      if !isRepeat { waitingNumbers.append(index) }
     }
-    return found
+    return waitingNumbers
   }
 
   /// Most jobs mix at most this many shapes.
@@ -67,22 +67,22 @@ struct SettledNode {
 
   var name: String { attributes.node }
 
-  func fits(_ shape: Shape, beside others: [SimulatedMachine.Process]) -> Bool {
-    guard others.indices.reduce(shape.resources, { $0 + others[$1].resources }).fits(in: total) else {
+  func fits(_ shape: Shape, beside otherProcesses: [SimulatedMachine.Process]) -> Bool {
+    guard otherProcesses.indices.reduce(shape.resources, { $0 + otherProcesses[$1].resources }).fits(in: total) else {
       return false
     }
-    let (request, claims) = (shape.placement, others.map { $0.spawn.template.placement })
+    let (request, claims) = (shape.placement, otherProcesses.map { $0.spawn.template.placement })
     return !claims.contains { $0.isExclusive || request.isExclusive }
       && (request.antiAffinity.isEmpty || !claims.contains { $0.antiAffinity == request.antiAffinity })
       && request.units.allSatisfy { unit in
-        fits(unit, beside: others.compactMap { $0.spawn.units[unit.name] })
+        fits(unit, beside: otherProcesses.compactMap { $0.spawn.units[unit.name] })
       }
   }
 
-  private func fits(_ unit: CustomResourceAmount, beside taken: [CustomResourceAmount]) -> Bool {
+  private func fits(_ unit: CustomResourceAmount, beside usedUnits: [CustomResourceAmount]) -> Bool {
     var loads: [String: Int64] = [:]
-    for amount in taken { for id in amount.ids { loads[id, default: 0] += amount.millisPerUnit } }
-    let used = taken.reduce(Int64(loads.count)) { $1.ids.isEmpty ? $0 + $1.count : $0 }
+    for amount in usedUnits { for id in amount.ids { loads[id, default: 0] += amount.millisPerUnit } }
+    let used = usedUnits.reduce(Int64(loads.count)) { $1.ids.isEmpty ? $0 + $1.count : $0 }
     return used + unit.count <= units[unit.name]?.count ?? 0
       || loads.values.contains { $0 + unit.millis <= 1_000 }
   }

@@ -25,10 +25,10 @@ extension World {
       cluster.ledger.selector(at: $0).flatMap { core.explanation(of: $0, at: time) }
     }
     if let idle { find(IdleNodeCheck.invariant, idle) }
-    if let wrong = scheduling.preemptions.inspect(cluster, &promises.tally) {
-      find(wrong.invariant, wrong.sentence)
+    if let violations = scheduling.preemptions.inspect(cluster, &promises.tally) {
+      find(violations.invariant, violations.sentence)
     }
-    if let passed = scheduling.passing.inspect(cluster) { find(PassingCheck.invariant, passed) }
+    if let passingViolation = scheduling.passing.inspect(cluster) { find(PassingCheck.invariant, passingViolation) }
   }
 
   /// `nil`: faults may still have effects.
@@ -57,12 +57,12 @@ extension World {
   }
 
   /// `nil`: the node isn't in service, or its rack scheduler may have reasons to avoid it.
-  private func settledNode(_ i: Int) -> SettledNode? {
-    guard let location = agents[i].location, let rack = Int(location.address),
+  private func settledNode(_ agentIndex: Int) -> SettledNode? {
+    guard let location = agents[agentIndex].location, let rack = Int(location.address),
       let session = racks[rack].master.flatMap({ connections[$0.index].server.session }),
       racks[rack].core.distrustedNodes == 0,
-      racks[rack].nodes.contains(where: { $0.connection == agents[i].rack }),
-      let health = agents[i].core?.health, health.isWell, health.interruption == nil,
+      racks[rack].nodes.contains(where: { $0.connection == agents[agentIndex].rack }),
+      let health = agents[agentIndex].core?.health, health.isWell, health.interruption == nil,
       master.core.state.registry.has(location.node),
       master.core.state.registry[location.node].rack == location.rack,
       master.core.state.registry.drains[location.node] == nil
@@ -70,13 +70,13 @@ extension World {
     return SettledNode(
       number: location.node,
       rack: location.rack,
-      attributes: NodeAttributes(node: agents[i].name, rack: "", own: agents[i].attributes),
-      total: agents[i].total,
-      units: agents[i].units,
-      processes: agents[i].machine.running,
-      startCount: agents[i].machine.nextSerial,
-      changedAt: agents[i].machine.changedAt,
-      hasLaunches: agents[i].launchedOn.keys.contains { promises.ledger.isUnstarted($0) },
+      attributes: NodeAttributes(node: agents[agentIndex].name, rack: "", own: agents[agentIndex].attributes),
+      total: agents[agentIndex].total,
+      units: agents[agentIndex].units,
+      processes: agents[agentIndex].machine.running,
+      startCount: agents[agentIndex].machine.nextSerial,
+      changedAt: agents[agentIndex].machine.changedAt,
+      hasLaunches: agents[agentIndex].launchedOn.keys.contains { promises.ledger.isUnstarted($0) },
       isReserved: scheduling.reservedNodes[session]?.contains(location.node) ?? false
     )
   }

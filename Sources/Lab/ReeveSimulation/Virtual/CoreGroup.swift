@@ -26,13 +26,13 @@ struct CoreGroup<Member: Core> {
   /// Delivers the events that have arrived.
   /// - Returns: the indices of the cores that need a turn.
   mutating func deliverEvents(at now: Instant) -> [Int] {
-    var due: [Int] = []
+    var dueAgents: [Int] = []
     while let time = queue.nextTime, time <= now, let (index, event) = queue.popFirst()?.happening {
       if let event { inboxes[index].append(event) } else if deadlines[index] != time { continue }
-      if !isDue[index] { due.append(index) }
+      if !isDue[index] { dueAgents.append(index) }
       isDue[index] = true
     }
-    return due
+    return dueAgents
   }
 
   mutating func runTurn(of index: Int, at now: Now) -> [Member.Effect] {

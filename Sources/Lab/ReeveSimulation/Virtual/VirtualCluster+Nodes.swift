@@ -19,15 +19,15 @@ extension VirtualCluster {
 
   /// - Returns: whether any agent had a turn.
   func runAgents() -> Bool {
-    let due = agents.deliverEvents(at: time.boot)
-    for node in due {
+    let dueAgents = agents.deliverEvents(at: time.boot)
+    for node in dueAgents {
       for effect in agents.runTurn(of: node, at: time) { perform(effect, on: node) }
     }
-    return !due.isEmpty
+    return !dueAgents.isEmpty
   }
 
   func endDueAttempts() {
-    while let due = plannedEnds.nextTime, due <= time.boot, let attempt = plannedEnds.popFirst()?.happening {
+    while let dueAt = plannedEnds.nextTime, dueAt <= time.boot, let attempt = plannedEnds.popFirst()?.happening {
       end(attempt, reason: .none)
     }
   }

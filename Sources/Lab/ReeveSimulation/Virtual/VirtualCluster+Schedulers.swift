@@ -19,11 +19,11 @@ extension VirtualCluster {
 
   /// - Returns: whether any rack had a turn.
   func runRacks() -> Bool {
-    let due = rackSchedulers.deliverEvents(at: time.boot)
-    for rack in due {
+    let dueRacks = rackSchedulers.deliverEvents(at: time.boot)
+    for rack in dueRacks {
       for effect in rackSchedulers.runTurn(of: rack, at: time) { perform(effect) }
     }
-    return !due.isEmpty
+    return !dueRacks.isEmpty
   }
 
   /// - Returns: whether the master had a turn.

@@ -53,7 +53,7 @@ extension PolicySetting {
 
   /// Finds one of the compared policies.
   package init(compared name: String) throws(Refusal) {
-    guard let found = Self.compared.first(where: { $0.name == name }) else {
+    guard let namedPolicy = Self.compared.first(where: { $0.name == name }) else {
       throw Refusal(
         .invalid,
         field: "policy",
@@ -61,11 +61,11 @@ extension PolicySetting {
         hint: "use one of: \(Self.compared.map(\.name).joined(separator: ", "))"
       )
     }
-    self = found.policy
+    self = namedPolicy.policy
   }
 
-  private static func easy(_ order: QueueOrder) -> PolicySetting {
-    var policy = PolicySetting(order, backfills: true)
+  private static func easy(_ queueOrder: QueueOrder) -> PolicySetting {
+    var policy = PolicySetting(queueOrder, backfills: true)
     policy.reservationsMax = 1
     return policy
   }

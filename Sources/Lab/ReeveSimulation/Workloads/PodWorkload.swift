@@ -33,14 +33,14 @@ package struct PodWorkload: MeasuredWorkload {
     }
     cluster.run(for: Self.settling)
     let (running, total) = (cluster.running, nodes.total)
-    let used = running.reduce(ResourceSet.zero) { $0 + $1.amounts }
+    let usedResources = running.reduce(ResourceSet.zero) { $0 + $1.amounts }
     return WorkloadResult(
       cluster,
       waits: running.map { $0.start.seconds - (Double($0.spawn.job.text) ?? 0) * Self.interval.seconds },
       countsGPUs: true,
       figures: [
-        ("gpus_in_use", Double(used[Self.gpu]) / Double(total[Self.gpu])),
-        ("cpus_in_use", Double(used.standard.cpuMillis) / Double(total.standard.cpuMillis)),
+        ("gpus_in_use", Double(usedResources[Self.gpu]) / Double(total[Self.gpu])),
+        ("cpus_in_use", Double(usedResources.standard.cpuMillis) / Double(total.standard.cpuMillis)),
         ("pods", Double(arrivals.count)), ("running", Double(running.count)),
         ("refused", Double(cluster.refusals.count)),
       ]
@@ -50,14 +50,14 @@ package struct PodWorkload: MeasuredWorkload {
   /// Draws pods without replacement. If the list runs out, it is shuffled again.
   private func arrivals() throws(Refusal) -> [TaskTemplate] {
     var chance = SeededRandom(seed)
-    var missing = nodes.total[Self.gpu] * Self.requestedPercent / 100
-    guard missing > 0 else {
+    var missingAmount = nodes.total[Self.gpu] * Self.requestedPercent / 100
+    guard missingAmount > 0 else {
       throw Refusal(.invalid, field: "inventory", "the nodes have 0 GPUs", hint: "add nodes with GPUs")
     }
-    var (arrivals, left): ([TaskTemplate], [TaskTemplate]) = ([], [])
-    while missing > 0 {
-      if left.isEmpty { left = pods.shuffled(using: &chance) }
-      guard arrivals.count < Self.arrivalsMax, var pod = left.popLast() else {
+    var (arrivals, leftoverTemplates): ([TaskTemplate], [TaskTemplate]) = ([], [])
+    while missingAmount > 0 {
+      if leftoverTemplates.isEmpty { leftoverTemplates = pods.shuffled(using: &chance) }
+      guard arrivals.count < Self.arrivalsMax, var pod = leftoverTemplates.popLast() else {
         throw Refusal(
           .invalid,
           field: "num_gpu",
@@ -69,7 +69,7 @@ package struct PodWorkload: MeasuredWorkload {
         pod.placement.units = pod.placement.units.map { CustomResourceAmount($0.name, $0.count) }
       }
       if !hasConstraints { pod.constraints = [] }
-      missing -= pod.shape.amounts[Self.gpu]
+      missingAmount -= pod.shape.amounts[Self.gpu]
       arrivals.append(pod)
     }
     return arrivals

@@ -35,15 +35,15 @@ private struct RecordedTable {
     return rows.map { String($0.cells[column]) }
   }
 
-  func amounts(_ name: String, atMost most: Int64 = amountMax) throws(Refusal) -> [Int64] {
+  func amounts(_ name: String, atMost limit: Int64 = amountMax) throws(Refusal) -> [Int64] {
     var amounts: [Int64] = []
     for (row, text) in zip(rows, try texts(name)) {
-      guard let amount = Int64(text), (0...most).contains(amount) else {
+      guard let amount = Int64(text), (0...limit).contains(amount) else {
         throw Refusal(
           .syntax,
           field: name,
           "line \(row.line): invalid number \(text.quoted)",
-          hint: "use 0 to \(most)"
+          hint: "use 0 to \(limit)"
         )
       }
       amounts.append(amount)

@@ -26,13 +26,13 @@ package struct TraceFigures: Equatable, Sendable {
   package init(of trace: JobTrace, starts: [TimeSpan], cores: Int) {
     let jobs = trace.jobs
     guard !jobs.isEmpty else { return }
-    let waits = jobs.indices.map { starts[$0].seconds - jobs[$0].submit.seconds }
+    let waitTimes = jobs.indices.map { starts[$0].seconds - jobs[$0].submit.seconds }
     let slowdowns = jobs.indices.map { i in
-      max(1, (waits[i] + jobs[i].run.seconds) / max(jobs[i].run.seconds, Self.shortest))
+      max(1, (waitTimes[i] + jobs[i].run.seconds) / max(jobs[i].run.seconds, Self.shortest))
     }
-    let sorted = waits.sorted()
+    let sorted = waitTimes.sorted()
     let count = Double(jobs.count)
-    meanWait = waits.reduce(0, +) / count
+    meanWait = waitTimes.reduce(0, +) / count
     medianWait = sorted[(jobs.count - 1) / 2]
     p95Wait = sorted[min(jobs.count - 1, Int(0.95 * count))]
     maxWait = sorted[jobs.count - 1]

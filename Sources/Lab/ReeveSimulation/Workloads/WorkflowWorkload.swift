@@ -19,17 +19,17 @@ package struct WorkflowWorkload: MeasuredWorkload {
     cluster.submit(job)
     try cluster.finish()
     var ends = workflow.tasks.map { _ in 0.0 }
-    var waits: [Double] = []
+    var waitTimes: [Double] = []
     for attempt in cluster.attempts {
       guard let index = Int(attempt.spawn.name.dropFirst()) else { continue }
       ends[index] = (attempt.end ?? cluster.now).seconds
-      waits.append(attempt.start.seconds - (workflow.tasks[index].parents.map { ends[$0] }.max() ?? 0))
+      waitTimes.append(attempt.start.seconds - (workflow.tasks[index].parents.map { ends[$0] }.max() ?? 0))
     }
     return WorkloadResult(
       cluster,
-      waits: waits,
+      waits: waitTimes,
       figures: [
-        ("makespan_s", cluster.now.seconds), ("mean_wait_s", waits.reduce(0, +) / Double(waits.count)),
+        ("makespan_s", cluster.now.seconds), ("mean_wait_s", waitTimes.reduce(0, +) / Double(waitTimes.count)),
         ("utilization", cluster.cpuUse(during: .zero..<cluster.now)),
       ]
     )

@@ -30,35 +30,35 @@ struct FeedSources: Sendable {
     }
   }
 
-  @concurrent private func run(_ job: JobID, _ tell: @Sendable (EventHub.TopicContent) -> Void) async {
+  @concurrent private func run(_ job: JobID, _ publish: @Sendable (EventHub.TopicContent) -> Void) async {
     do throws(Refusal) {
       try await cluster.watch(job) { progress in
-        tell(.job(progress))
+        publish(.job(progress))
         try? await Task.sleep(for: Self.interval)
       }
-    } catch { tell(.problem(error)) }
+    } catch { publish(.problem(error)) }
     try? await Task.sleep(for: Self.rest)
   }
 
   @concurrent private func run(
     _ task: TaskSelector,
-    _ tell: @escaping @Sendable (EventHub.TopicContent) -> Void
+    _ publish: @escaping @Sendable (EventHub.TopicContent) -> Void
   )
     async
   {
     // Queries run one after the other. Otherwise an older state could follow a newer one.
-    let (changes, news) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let (changes, changeContinuation) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     await withTaskGroup { group in
       group.addTask {
-        do throws(Refusal) { try await cluster.follow(task) { _ in news.yield() } } catch {
-          tell(.problem(error))
+        do throws(Refusal) { try await cluster.follow(task) { _ in changeContinuation.yield() } } catch {
+          publish(.problem(error))
         }
         try? await Task.sleep(for: Self.rest)
       }
-      group.addTask { while (try? await Task.sleep(for: Self.lookEvery)) != nil { news.yield() } }
+      group.addTask { while (try? await Task.sleep(for: Self.lookEvery)) != nil { changeContinuation.yield() } }
       group.addTask {
         for await _ in changes {
-          await look(at: task, tell)
+          await look(at: task, publish)
           try? await Task.sleep(for: Self.interval)
         }
       }
@@ -68,13 +68,13 @@ struct FeedSources: Sendable {
   }
 
   /// Reports a task with its current resource usage.
-  @concurrent private func look(at task: TaskSelector, _ tell: @Sendable (EventHub.TopicContent) -> Void)
+  @concurrent private func look(at task: TaskSelector, _ publish: @Sendable (EventHub.TopicContent) -> Void)
     async
   {
     let filter = Query.TaskFilter(what: task, limit: 1, details: true)
     guard case .tasks(let tasks, _) = await cluster.answer(.tasks(filter)), let view = tasks.first,
       !Task.isCancelled
     else { return }
-    tell(.task(view))
+    publish(.task(view))
   }
 }

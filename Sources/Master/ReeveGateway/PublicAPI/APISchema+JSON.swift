@@ -38,7 +38,7 @@ extension APISchema {
     at path: String
   ) throws(Refusal) {
     guard json.kind(node) == .object else { throw invalid(json, node, at: path, hint: "use an object") }
-    var seen: [FieldSchema] = []
+    var seenFields: [FieldSchema] = []
     for (key, value) in json.children(of: node) {
       let (name, prefix) = (json.string(key), path.isEmpty ? "" : "\(path).")
       guard let field = type.field(named: name) else {
@@ -50,7 +50,7 @@ extension APISchema {
         )
       }
       guard json.kind(value) != .null else { continue }
-      if let other = seen.first(where: { field.oneof != nil && $0.oneof == field.oneof }) {
+      if let other = seenFields.first(where: { field.oneof != nil && $0.oneof == field.oneof }) {
         let reason = field.refusal(togetherWith: other)
         throw Refusal(
           .invalid,
@@ -59,7 +59,7 @@ extension APISchema {
           hint: reason.hint
         )
       }
-      seen.append(field)
+      seenFields.append(field)
       try findMistake(in: json, value, inField: field, at: prefix + field.name)
     }
   }
@@ -117,9 +117,9 @@ extension APISchema {
   }
 
   /// The next step after an unknown name.
-  static func hint(for name: String, among known: [String]) -> String {
-    if let near = nearest(to: name, among: known) { return "did you mean \(near.quoted)?" }
-    return known.isEmpty ? "leave it out" : "use one of \(known.joined(separator: ", "))"
+  static func hint(for name: String, among candidates: [String]) -> String {
+    if let suggestion = nearest(to: name, among: candidates) { return "did you mean \(suggestion.quoted)?" }
+    return candidates.isEmpty ? "leave it out" : "use one of \(candidates.joined(separator: ", "))"
   }
 }
 

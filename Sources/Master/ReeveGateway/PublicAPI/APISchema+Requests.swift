@@ -44,10 +44,10 @@ extension APISchema {
   /// Doesn't count below `depthMax`, where the decoder fails.
   private func nestedCount(in bytes: ArraySlice<UInt8>, of type: MessageSchema, depth: Int = 0) -> Int {
     guard depth <= Self.depthMax else { return 0 }
-    return WireFields(rest: bytes).reduce(0) { count, found in
-      guard let field = type.fields.first(where: { $0.number == found.number }), field.hasFields, !field.isMap
+    return WireFields(rest: bytes).reduce(0) { count, wireField in
+      guard let field = type.fields.first(where: { $0.number == wireField.number }), field.hasFields, !field.isMap
       else { return count }
-      return count + 1 + nestedCount(in: found.payload, of: message(field.typeName), depth: depth + 1)
+      return count + 1 + nestedCount(in: wireField.payload, of: message(field.typeName), depth: depth + 1)
     }
   }
 
@@ -55,12 +55,12 @@ extension APISchema {
   private func check(_ bytes: ArraySlice<UInt8>, as type: MessageSchema) throws(Refusal) {
     var oneofs: [Int: Int] = [:]
     var reader = WireFields(rest: bytes)
-    while let found = reader.next() {
-      guard let index = type.fields.firstIndex(where: { $0.number == found.number }) else {
+    while let wireField = reader.next() {
+      guard let index = type.fields.firstIndex(where: { $0.number == wireField.number }) else {
         throw Refusal(
           .unknownKey,
-          field: "\(found.number)",
-          "unknown field number \(found.number) in \(type.shortName)",
+          field: "\(wireField.number)",
+          "unknown field number \(wireField.number) in \(type.shortName)",
           hint: "if your client is newer than the master, leave the field unset or upgrade the master"
         )
       }
@@ -68,9 +68,9 @@ extension APISchema {
       if let oneof = field.oneof, let other = oneofs.updateValue(index, forKey: oneof), other != index {
         throw field.refusal(togetherWith: type.fields[other])
       }
-      do { try check(found, as: field) } catch {
+      do { try check(wireField, as: field) } catch {
         var error = error
-        let step = self.step(to: found, as: field, in: bytes)
+        let step = self.step(to: wireField, as: field, in: bytes)
         // The path ends at a map's entry, because its field `value` isn't visible to users.
         if field.isMap, error.field.hasPrefix("value") {
           error.field = step + error.field.dropFirst("value".count)
@@ -82,8 +82,8 @@ extension APISchema {
     }
   }
 
-  private func check(_ found: WireField, as field: FieldSchema) throws(Refusal) {
-    guard found.wireType == field.wireType || field.isRepeated && found.wireType == WireField.delimited else {
+  private func check(_ wireField: WireField, as field: FieldSchema) throws(Refusal) {
+    guard wireField.wireType == field.wireType || field.isRepeated && wireField.wireType == WireField.delimited else {
       throw Refusal(
         .syntax,
         "the value has the wrong type",
@@ -91,15 +91,15 @@ extension APISchema {
       )
     }
     if field.type == .enum, let type = enums[field.typeName] {
-      var reader = WireFields(rest: found.payload)
+      var reader = WireFields(rest: wireField.payload)
       while let number = reader.varint().map({ Int32(truncatingIfNeeded: $0) }) {
         guard type.values.contains(where: { $0.number == number }) else {
           throw Refusal(.invalid, "unknown enum value \(number)", hint: type.hint)
         }
       }
     } else if field.type == .message {
-      try check(found.payload, as: message(field.typeName))
-      if !field.hasFields { try checkRange(found.payload, of: field.typeName) }
+      try check(wireField.payload, as: message(field.typeName))
+      if !field.hasFields { try checkRange(wireField.payload, of: field.typeName) }
     }
   }
 
@@ -122,14 +122,14 @@ extension APISchema {
   }
 
   /// Names a field in a path, with the index of a repeated message or the key of a map's entry.
-  private func step(to found: WireField, as field: FieldSchema, in bytes: ArraySlice<UInt8>) -> String {
+  private func step(to wireField: WireField, as field: FieldSchema, in bytes: ArraySlice<UInt8>) -> String {
     if field.isMap {
-      let key = WireFields(rest: found.payload).first { $0.number == 1 }?.payload ?? []
+      let key = WireFields(rest: wireField.payload).first { $0.number == 1 }?.payload ?? []
       return "\(field.name)[\(String(decoding: key, as: UTF8.self).quoted)]"
     }
     guard field.isRepeated, field.type == .message else { return field.name }
     let index = WireFields(rest: bytes).count {
-      $0.number == found.number && $0.payload.startIndex < found.payload.startIndex
+      $0.number == wireField.number && $0.payload.startIndex < wireField.payload.startIndex
     }
     return "\(field.name)[\(index)]"
   }

@@ -90,8 +90,8 @@ struct PublicRoutes: RouterMiddleware {
     }
     // Otherwise `nightly:cancel` would also count as the ID of a job.
     if matches.contains(where: { !$0.route.verb.isEmpty }) { matches.removeAll { $0.route.verb.isEmpty } }
-    let allowed = matches.filter { $0.route.method == request.method }
-    if let match = allowed.min(by: { $0.values.count < $1.values.count }) { return match }
+    let methodMatches = matches.filter { $0.route.method == request.method }
+    if let match = methodMatches.min(by: { $0.values.count < $1.values.count }) { return match }
     let methods = path == Self.descriptionPath ? ["GET"] : Set(matches.map(\.route.method.rawValue)).sorted()
     guard !methods.isEmpty else { throw .unknownPath(of: request) }
     let list = methods.joined(separator: ", ")
@@ -112,10 +112,10 @@ struct PublicRoutes: RouterMiddleware {
       throw Refusal(.invalid, "\(match.method.name) takes no body", hint: "use query parameters")
     }
     try Self.checkType(of: request, hint: binding.formatHint)
-    let most = match.handler.action == .submit ? messageBytesMax : Self.smallBodyMax
-    let pass = min(length, most) > Self.smallBodyMax ? await cluster.admitLargeJob() : nil
+    let bodyLimit = match.handler.action == .submit ? messageBytesMax : Self.smallBodyMax
+    let pass = min(length, bodyLimit) > Self.smallBodyMax ? await cluster.admitLargeJob() : nil
     defer { pass?.release() }
-    let body = try await readBody(of: request, upTo: most, within: Self.bodyTime)
+    let body = try await readBody(of: request, upTo: bodyLimit, within: Self.bodyTime)
     // A large body takes seconds, and the pool for Swift tasks has few threads.
     return try await onThread {
       Result { () throws(Refusal) in try binding.bind(path: path, query: query, body: body) }

@@ -77,8 +77,8 @@ struct RequestBinding: Sendable {
     var request: [UInt8] = []
     let json = body.isEmpty ? nil : try parse(body)
     if json != nil {
-      let whole = route.body == "*" ? body : Array("{\"\(route.body)\":".utf8) + body + Array("}".utf8)
-      request = try schema.transcode(whole, as: type)
+      let messageJSON = route.body == "*" ? body : Array("{\"\(route.body)\":".utf8) + body + Array("}".utf8)
+      request = try schema.transcode(messageJSON, as: type)
     }
     for (variable, encoded) in zip(route.variables, path) {
       guard let value = encoded.removingPercentEncoding else {
@@ -98,8 +98,8 @@ struct RequestBinding: Sendable {
 
   private func bind(_ query: [(name: String, value: String)]) throws(Refusal) -> [UInt8] {
     guard !query.isEmpty else { return [] }
-    let known = queryFields
-    var (request, seen) = ([UInt8](), Set<[String]>())
+    let validFields = queryFields
+    var (request, seenPaths) = ([UInt8](), Set<[String]>())
     for (name, value) in query {
       // The entry of a map is written as `labels[team]=blue`.
       let base = name.prefix { $0 != "[" }
@@ -107,17 +107,17 @@ struct RequestBinding: Sendable {
         base.count < name.count && name.hasSuffix("]")
         ? String(name.dropFirst(base.count + 1).dropLast()) : nil
       let steps = (key == nil ? name[...] : base).split(separator: ".", omittingEmptySubsequences: false)
-      let found = known.first { $0.path.elementsEqual(steps) { $0.jsonName == $1 || $0.name == $1 } }
-      guard let found, found.field.isMap == (key != nil) else {
-        let names = known.map { $0.field.isMap ? "\($0.name)[KEY]" : $0.name }
+      let queryField = validFields.first { $0.path.elementsEqual(steps) { $0.jsonName == $1 || $0.name == $1 } }
+      guard let queryField, queryField.field.isMap == (key != nil) else {
+        let names = validFields.map { $0.field.isMap ? "\($0.name)[KEY]" : $0.name }
         let hint =
           route.body == "*" ? "send fields in the JSON body" : APISchema.hint(for: name, among: names)
         throw Refusal(.unknownKey, field: name, "unknown parameter \(name.quoted)", hint: hint)
       }
-      guard seen.insert([found.name, key ?? ""]).inserted || found.field.isRepeated && key == nil else {
+      guard seenPaths.insert([queryField.name, key ?? ""]).inserted || queryField.field.isRepeated && key == nil else {
         throw Refusal(.duplicate, field: name, "parameter \(name.quoted) is repeated", hint: "give it once")
       }
-      request += try encode(value, at: found.path, key: key)
+      request += try encode(value, at: queryField.path, key: key)
     }
     return request
   }

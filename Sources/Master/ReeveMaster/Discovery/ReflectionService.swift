@@ -55,8 +55,8 @@ struct ReflectionService: RegistrableRPCService {
       return .services(.with { $0.services = index.services.map { name in .with { $0.name = name } } })
     case .fileByFilename(let name): return files(name, for: "file \(name.quoted)")
     case .fileContainingSymbol(let name): return files(index.symbols[name], for: "symbol \(name.quoted)")
-    case .fileContainingExtension(let wanted):
-      let (type, number) = (wanted.containingType, wanted.extensionNumber)
+    case .fileContainingExtension(let extensionRequest):
+      let (type, number) = (extensionRequest.containingType, extensionRequest.extensionNumber)
       return files(index.extensions[type]?[number], for: "extension \(number) of \(type.quoted)")
     case .allExtensionNumbersOfType(let type):
       guard index.symbols[type] != nil else { return failure(.notFound, "type \(type.quoted) not found") }

@@ -38,11 +38,11 @@ final class CommitTimes: Sendable {
       let task = views[i].number.rawValue
       state.withLock { state in
         views[i].details?.durable = state.jobs.last { $0.tasks.contains(task) }?.at ?? .none
-        for k in views[i].details?.attempts.indices ?? 0..<0 {
-          guard let attempt = views[i].details?.attempts[k].attempt, attempt != .none,
+        for attemptIndex in views[i].details?.attempts.indices ?? 0..<0 {
+          guard let attempt = views[i].details?.attempts[attemptIndex].attempt, attempt != .none,
             let oldest = state.assignments.first, oldest.first <= attempt
           else { continue }
-          views[i].details?.attempts[k].assigned = state.assignments.last { $0.first <= attempt }?.at ?? .none
+          views[i].details?.attempts[attemptIndex].assigned = state.assignments.last { $0.first <= attempt }?.at ?? .none
         }
       }
     }

@@ -89,17 +89,17 @@ final class Compactor: Sendable {
     let (position, bytes) = account.withLock { ($0.position, $0.bytes) }
     let start = ContinuousClock.now
     do {
-      let made = try compaction.run(through: position) { [log] in
+      let newSnapshot = try compaction.run(through: position) { [log] in
         log.warning("snapshot problem", metadata: ["reason": "\($0)"])
       }
       log.info(
         "snapshot written",
         metadata: [
-          "position": "\(position)", "bytes": "\(made.unpackedBytes)",
+          "position": "\(position)", "bytes": "\(newSnapshot.unpackedBytes)",
           "took": "\(ContinuousClock.now - start)",
         ]
       )
-      account.withLock { $0.limit = Self.limit(minimum, snapshotBytes: made.unpackedBytes) }
+      account.withLock { $0.limit = Self.limit(minimum, snapshotBytes: newSnapshot.unpackedBytes) }
     } catch {
       // The journal still has all entries. The next try follows when it has grown by the limit again.
       log.error("snapshot failed", metadata: ["reason": "\(error)"])
@@ -166,7 +166,7 @@ struct Compaction: Sendable {
     try setAside(restored.damaged, warn: warn)
     // Entries before the snapshot aren't replayed. Their results must therefore be in the history.
     try history.sync()
-    let made = try snapshots.write(position: position) { add in
+    let newSnapshot = try snapshots.write(position: position) { add in
       try restored.state.forEachPart(at: restored.wall) { try add(encodeSnapshotPart($0)) }
     }
     try terms.reached(position)
@@ -174,9 +174,9 @@ struct Compaction: Sendable {
     if base < position {
       try snapshots.removeOlder(than: base)
       try journal.trim(through: base)
-      try replica?.keep(made, of: snapshots, needless: base, digest: Self.ends)
+      try replica?.keep(newSnapshot, of: snapshots, needless: base, digest: Self.ends)
     }
-    return made
+    return newSnapshot
   }
 
   /// Extracts the results of tasks from journal entries, because snapshots don't contain them.
@@ -184,7 +184,7 @@ struct Compaction: Sendable {
     var (ends, last) = ([TaskEnd](), WallTime.none)
     for payload in payloads {
       let group = try decodeGroup(payload)
-      for case .ended(let some) in group.entries { ends += some }
+      for case .ended(let groupEnds) in group.entries { ends += groupEnds }
       last = max(last, group.at)
     }
     return ends.isEmpty ? nil : try encodeGroup([.ended(ends)], at: last)

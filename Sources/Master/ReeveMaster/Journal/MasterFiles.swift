@@ -22,14 +22,14 @@ package struct MasterFiles {
   /// Opens the files, and creates missing ones.
   /// - Parameters:
   ///   - lease: The lease on the master's directory.
-  ///   - followed: The state that a standby has already read. `nil`: read it from the files.
+  ///   - followedState: The state that a standby has already read. `nil`: read it from the files.
   ///   - replica: The journal in etcd, to which each entry is written first. `nil`: there is none.
   ///   - isCopy: Whether the journal in etcd is the valid one. The one in the files may then end earlier.
   ///   - warn: Called with a sentence for each problem that was repaired or ignored.
   /// - Throws: `JournalError` or `Refusal`.
   package init(
     under lease: FileLease,
-    after followed: RestoredState? = nil,
+    after followedState: RestoredState? = nil,
     replica: EtcdJournal? = nil,
     isCopy: Bool = false,
     warn: (String) -> Void
@@ -39,7 +39,7 @@ package struct MasterFiles {
     cluster = try ClusterID.readOrCreate(in: directory)
     terms = try TermFile(under: lease, of: cluster)
     let snapshots = try FileSnapshots(of: cluster, in: directory)
-    restored = try followed ?? RestoredState(from: snapshots, isUrgent: true, warn: warn)
+    restored = try followedState ?? RestoredState(from: snapshots, isUrgent: true, warn: warn)
     journal = try FileJournal(
       under: lease,
       warn: warn,
@@ -61,13 +61,13 @@ package struct MasterFiles {
       directory: directory,
       snapshots: snapshots,
       history: history,
-      inherited: followed == nil ? 0 : journal.nextPosition - 1,
+      inherited: followedState == nil ? 0 : journal.nextPosition - 1,
       replica: replica,
       terms: terms
     )
     // Damaged snapshots are renamed only after the journal was found to continue from the older one. The
     // previous leader has done that for a standby.
-    if followed == nil { try compaction.setAside(restored.damaged, warn: warn) }
+    if followedState == nil { try compaction.setAside(restored.damaged, warn: warn) }
     try snapshots.removeUnfinished()
   }
 
@@ -75,10 +75,10 @@ package struct MasterFiles {
   package func takeState() -> ClusterState { state.take() ?? ClusterState() }
 
   /// Completes the state of a standby that opens these files again as the leader.
-  package func handOver(_ followed: RestoredState) -> RestoredState {
-    var followed = followed
-    followed.unwrittenEnds = history.unwritten
-    return followed
+  package func handOver(_ followedState: RestoredState) -> RestoredState {
+    var followedState = followedState
+    followedState.unwrittenEnds = history.unwritten
+    return followedState
   }
 
   /// The last position of the journal.
@@ -119,14 +119,14 @@ package struct MasterFiles {
   /// The term of the next leader. It is higher than all earlier ones, even if the journal was lost.
   /// - Parameters:
   ///   - last: The last term in the journal.
-  ///   - given: The highest term of masters on other machines.
+  ///   - knownTerm: The highest term of masters on other machines.
   /// - Returns: A term that no master has used.
   /// - Throws: `JournalError` if the journal lacks a term that has begun.
-  package func nextTerm(after last: Term, _ given: Term = Term(0)) throws -> Term {
+  package func nextTerm(after last: Term, _ knownTerm: Term = Term(0)) throws -> Term {
     if let record = terms.record, replica == nil, last.rawValue < record.term {
       throw JournalError.behind(position, record, in: compaction.directory)
     }
-    return Term(max(last.rawValue, given.rawValue, terms.record?.highest ?? 0) + 1)
+    return Term(max(last.rawValue, knownTerm.rawValue, terms.record?.highest ?? 0) + 1)
   }
 
   /// The reason why the journal has no space for new jobs. `nil`: it has enough.
@@ -144,12 +144,12 @@ package struct MasterFiles {
       history.note(turn.entries, isReplay: true)
       try body(turn.position, turn.entries, turn.wall, turn.bytes)
     }
-    var ahead = OrderedParallelMap<RecordedTurn>()
+    var decodingQueue = OrderedParallelMap<RecordedTurn>()
     do {
       try journal.replay { position, payload in
-        try ahead.add(bytes: payload.count, { try RecordedTurn(position, payload) }, take: take)
+        try decodingQueue.add(bytes: payload.count, { try RecordedTurn(position, payload) }, take: take)
       }
-      try ahead.finish(take: take)
+      try decodingQueue.finish(take: take)
     } catch let entry as UnreadableEntry {
       throw JournalFiles(directory: compaction.directory).unreadable(entry.position, because: entry.reason)
     }
@@ -208,8 +208,8 @@ extension TermFile {
     try self.init(in: lease.directory, of: cluster.value)
     guard record == nil else { return }
     // A new cluster gets the file at once, because a master may end before its first entry.
-    let known = lease.hadLeader ? Self.lost : Self.none
-    try accept(known.term, at: known.position)
+    let leaderlessRefusal = lease.hadLeader ? Self.lost : Self.none
+    try accept(leaderlessRefusal.term, at: leaderlessRefusal.position)
   }
 
   private static let none = Record(highest: 0, term: 0, position: 0)
@@ -227,7 +227,7 @@ extension TermFile {
 extension ClusterID {
   /// Reads the ID of the cluster. The first call creates a random one.
   fileprivate static func readOrCreate(in directory: String) throws -> ClusterID {
-    if let known = try read(in: directory) { return known }
+    if let storedID = try read(in: directory) { return storedID }
     let id = ClusterID(value: UInt128.random(in: 1 ... .max))
     try writeWhole("\(id)\n", to: directory + "/cluster")
     return id
@@ -236,14 +236,14 @@ extension ClusterID {
   /// Records that a master's files belong to this cluster.
   /// - Throws: `Refusal` if they belong to another one.
   func adopt(in directory: String) throws {
-    guard let known = try Self.read(in: directory) else {
+    guard let storedID = try Self.read(in: directory) else {
       return try writeWhole("\(self)\n", to: directory + "/cluster")
     }
-    guard known == self else {
+    guard storedID == self else {
       throw Refusal(
         .conflict,
         field: "store",
-        "the store belongs to cluster \(self), but the files in \(directory.quoted) belong to \(known)",
+        "the store belongs to cluster \(self), but the files in \(directory.quoted) belong to \(storedID)",
         hint: "use another prefix in the store's address, or another --data directory"
       )
     }

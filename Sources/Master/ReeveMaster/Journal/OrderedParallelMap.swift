@@ -9,15 +9,15 @@ struct OrderedParallelMap<Piece: Sendable>: ~Copyable {
     private let isDone = MonotonicSemaphore()
 
     func work(_ body: () throws -> Piece) {
-      let done = Result { try body() }
-      result.withLock { $0 = done }
+      let outcome = Result { try body() }
+      result.withLock { $0 = outcome }
       isDone.signal()
     }
 
     func wait() throws -> Piece {
       isDone.wait()
-      guard let done = result.withLock({ $0.take() }) else { preconditionFailure("a piece is taken twice") }
-      return try done.get()
+      guard let outcome = result.withLock({ $0.take() }) else { preconditionFailure("a piece is taken twice") }
+      return try outcome.get()
     }
   }
 

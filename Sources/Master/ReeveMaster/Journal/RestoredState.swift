@@ -78,15 +78,15 @@ package struct RestoredState: Sendable {
   ) throws -> (ClusterState, WallTime) {
     var restoration = Restoration()
     if isUrgent {
-      var ahead = OrderedParallelMap<SnapshotPart>()
+      var decodingQueue = OrderedParallelMap<SnapshotPart>()
       try snapshots.read(manifest) { part in
-        try ahead.add(bytes: part.count) {
+        try decodingQueue.add(bytes: part.count) {
           try decodeSnapshotPart(part)
         } take: {
           try restoration.take($0)
         }
       }
-      try ahead.finish { try restoration.take($0) }
+      try decodingQueue.finish { try restoration.take($0) }
     } else {
       try snapshots.read(manifest) { try restoration.take(decodeSnapshotPart($0)) }
     }

@@ -49,9 +49,9 @@ package struct StoreCheck: Sendable {
     self.cluster = cluster
     var parts: [[UInt8]] = []
     var state = RestoredState()
-    if let at = try await journal.readSnapshot(content: snapshotContentVersion, { parts.append($0) }) {
-      state = try RestoredState(from: parts, at: at)
-      snapshots = [at]
+    if let snapshotPosition = try await journal.readSnapshot(content: snapshotContentVersion, { parts.append($0) }) {
+      state = try RestoredState(from: parts, at: snapshotPosition)
+      snapshots = [snapshotPosition]
     }
     try await journal.readDigests { _ = try decodeGroup($0) }
     let first = try await journal.firstPosition()
@@ -88,7 +88,7 @@ package struct StoreCheck: Sendable {
     }
     self.cluster = cluster
     // The terms are read before the journal, because a running master may append to it.
-    let known = try TermFile.known(in: directory, of: cluster)
+    let termRecord = try TermFile.known(in: directory, of: cluster)
     let files = try FileSnapshots(of: cluster, in: directory)
     let journal = JournalFiles(directory: directory)
     var state: RestoredState?
@@ -96,12 +96,12 @@ package struct StoreCheck: Sendable {
       do {
         let snapshot = try RestoredState(manifest, of: files)
         snapshots.insert(manifest.position, at: 0)
-        guard var older = state else {
+        guard var olderState = state else {
           state = snapshot
           continue
         }
-        try older.advance(through: manifest.position, of: journal)
-        if older.state != snapshot.state {
+        try olderState.advance(through: manifest.position, of: journal)
+        if olderState.state != snapshot.state {
           warn(
             "the snapshot at position \(manifest.position) doesn't match the journal and the "
               + "previous snapshot"
@@ -113,7 +113,7 @@ package struct StoreCheck: Sendable {
       }
     }
     var newest = state ?? RestoredState()
-    let expected = JournalExpectation(cluster: cluster.value, after: newest.position, known: known)
+    let expected = JournalExpectation(cluster: cluster.value, after: newest.position, known: termRecord)
     position = try journal.check(expecting: expected, warn: warn)
     try newest.advance(through: position, of: journal)
     jobs = newest.state.jobs.jobs.count

@@ -78,17 +78,17 @@ package struct StoreReset: Sendable {
   package func replace() async throws -> String {
     try confirmLeases()
     if let store, try await !store.clear() { throw Self.isInUse("the store") }
-    let kept = try makeAside(loss.cluster?.description ?? "nodes")
+    let backupPath = try makeAside(loss.cluster?.description ?? "nodes")
     // The masters' files come last. Without them the next master creates a new cluster, which nodes with old
     // files can't join. Only leased directories are moved, because a master may use the others.
     for name in ["agent", "checkpoints", store == nil ? "master" : "masters"] {
-      let (path, target) = ("\(data)/\(name)", "\(kept)/\(name)")
+      let (path, target) = ("\(data)/\(name)", "\(backupPath)/\(name)")
       guard FileManager.default.fileExists(atPath: path) else { continue }
       // The target may exist from an earlier try, or from an earlier cluster that only had nodes.
       try? FileManager.default.removeItem(atPath: target)
       try Self.move(path, to: target)
     }
-    return kept
+    return backupPath
   }
 
   /// Renews the leases and checks that they are still held. On a network file system they expire, and the
@@ -133,9 +133,9 @@ package struct StoreReset: Sendable {
     try await store.passOver(max(highest, try await store.highestTerm()) + Self.skippedTerms)
     // The copies get a unique name. They may have the only copy of the latest entries, so a later reset must
     // not replace them.
-    let kept = try makeAside("\(cluster)/kept-\(UUID().uuidString)")
+    let backupPath = try makeAside("\(cluster)/kept-\(UUID().uuidString)")
     for lease in leases {
-      try Self.move(lease.directory, to: "\(kept)/\(URL(filePath: lease.directory).lastPathComponent)")
+      try Self.move(lease.directory, to: "\(backupPath)/\(URL(filePath: lease.directory).lastPathComponent)")
     }
     return end
   }
@@ -176,8 +176,8 @@ package struct StoreReset: Sendable {
     let limit = ContinuousClock.now + .seconds(6)
     while true {
       let masters = try await store.masters()
-      guard let one = masters.leader ?? masters.others.first else { return }
-      guard ContinuousClock.now < limit else { throw isInUse("the store", one) }
+      guard let anyMaster = masters.leader ?? masters.others.first else { return }
+      guard ContinuousClock.now < limit else { throw isInUse("the store", anyMaster) }
       try await Task.sleep(for: .milliseconds(200))
     }
   }

@@ -20,13 +20,13 @@ package func readWholeJournal(in directory: String, _ body: ([JournalEntry]) thr
   }
   let files = JournalFiles(directory: directory)
   let end = try files.check(expecting: JournalExpectation(cluster: cluster.value)) { _ in }
-  var ahead = OrderedParallelMap<[JournalEntry]>()
+  var decodingQueue = OrderedParallelMap<[JournalEntry]>()
   try files.read(after: 0, through: end) { position, payload in
-    try ahead.add(
+    try decodingQueue.add(
       bytes: payload.count,
       { try UnreadableEntry.name(position) { try decodeGroup(payload).entries } },
       take: body
     )
   }
-  try ahead.finish(take: body)
+  try decodingQueue.finish(take: body)
 }

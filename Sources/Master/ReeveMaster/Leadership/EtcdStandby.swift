@@ -48,28 +48,28 @@ final class EtcdStandby: Sendable {
     try checkAddress()
     let leader = LatestValue<MasterRecord>()
     let proxies = try await LeaderProxies(options) { leader.value }
-    let own = "\(proxies.address)"
+    let ownAddress = "\(proxies.address)"
     // Each master has its own directory, and the lease in etcd decides.
-    let files = try FileLease(taking: "\(options.data)/masters/\(own)", on: nil)
+    let files = try FileLease(taking: "\(options.data)/masters/\(ownAddress)", on: nil)
     // A new master starts with the snapshot in etcd, because the whole journal may be long.
     var beginsAnew = try ClusterID.read(in: files.directory) == nil
     let cluster = try await cluster(of: files.directory)
-    log.info("running as standby", metadata: ["address": "\(own)", "cluster": "\(cluster)"])
+    log.info("running as standby", metadata: ["address": "\(ownAddress)", "cluster": "\(cluster)"])
     let journal = EtcdLog(store, cluster: cluster.value) { [log] in
       log.error("etcd request failed", metadata: ["reason": "\($0)"])
     }
-    var (copy, known): (JournalCopy?, EtcdLease?) = (nil, nil)
+    var (copy, lastLease): (JournalCopy?, EtcdLease?) = (nil, nil)
     var (keptAlive, leaderSeen) = (ContinuousClock.now, ContinuousClock.now)
     while isEnding.value != true {
       do {
-        if known?.isHeld != true { known = try await stand(proxies, files) }
-        guard let lease = known else { continue }
+        if lastLease?.isHeld != true { lastLease = try await stand(proxies, files) }
+        guard let lease = lastLease else { continue }
         if ContinuousClock.now - keptAlive > Self.keepAliveEvery {
           try await lease.keepAlive()
           keptAlive = .now
         }
         let masters = try await store.masters()
-        leader.value = masters.leader.flatMap { $0.address == own ? nil : $0 }
+        leader.value = masters.leader.flatMap { $0.address == ownAddress ? nil : $0 }
         if let first = leader.value { tellClients(proxies.address, first) }
         if masters.leader != nil { leaderSeen = .now }
         if copy == nil {
@@ -81,7 +81,7 @@ final class EtcdStandby: Sendable {
         if try await copy?.keepUp(with: journal) ?? true { continue }
         // The lease may have expired while a snapshot was read or written.
         guard lease.isHeld else { continue }
-        if masters.mayLead(own, isLate: .now - leaderSeen > Self.deference), try await lease.lead() {
+        if masters.mayLead(ownAddress, isLate: .now - leaderSeen > Self.deference), try await lease.lead() {
           // No other master writes now. Few entries can be left.
           while try await copy?.keepUp(with: journal) ?? false {}
           try await lease.keepAlive()
@@ -103,7 +103,7 @@ final class EtcdStandby: Sendable {
         try await Task.sleep(for: Self.outagePause)
       }
     }
-    await known?.end()
+    await lastLease?.end()
     return nil
   }
 
@@ -146,9 +146,9 @@ final class EtcdStandby: Sendable {
   /// Logs an error when it first occurs, and repeats the line every 30 s while it persists. Only the codes are
   /// compared, because the texts name another member of etcd each time.
   private func tell(_ error: JournalError) {
-    let isNews = told.withLock { told in
-      if let told, told.code == error.code, .now - told.at < Self.reminder { return false }
-      told = (error.code, .now)
+    let isNews = told.withLock { lastReported in
+      if let lastReported, lastReported.code == error.code, .now - lastReported.at < Self.reminder { return false }
+      lastReported = (error.code, .now)
       return true
     }
     if isNews { log.error("standby failed, retrying", metadata: ["reason": "\(error)"]) }
@@ -178,11 +178,11 @@ final class EtcdStandby: Sendable {
 
   /// Writes the masters' addresses for clients on this machine if there is no such file yet. The leader may
   /// run on another machine.
-  private func tellClients(_ own: Address, _ leader: MasterRecord) {
+  private func tellClients(_ ownAddress: Address, _ leader: MasterRecord) {
     guard !FileManager.default.fileExists(atPath: options.data + "/address"),
       let leader = try? Address(parsing: leader.address)
     else { return }
-    publish([own, leader], in: options.data) {
+    publish([ownAddress, leader], in: options.data) {
       log.warning("address file not written", metadata: ["reason": "\($0)"])
     }
   }
@@ -199,13 +199,13 @@ final class EtcdStandby: Sendable {
   /// Returns the ID of the cluster in the store, or adds this cluster's to an empty store. Waits while etcd
   /// doesn't answer.
   private func cluster(of directory: String) async throws -> ClusterID {
-    let known = try ClusterID.read(in: directory)
+    let storedID = try ClusterID.read(in: directory)
     while true {
       do {
         // A store that has lost the data of this cluster doesn't get its ID again. Otherwise terms would
         // start again, and the nodes would ignore the masters.
-        if let known, try await store.cluster() == nil { throw emptied(known, directory) }
-        let id = try await store.cluster(orElse: known?.value ?? .random(in: 1 ... .max), token: token.digest)
+        if let storedID, try await store.cluster() == nil { throw emptied(storedID, directory) }
+        let id = try await store.cluster(orElse: storedID?.value ?? .random(in: 1 ... .max), token: token.digest)
         try ClusterID(value: id).adopt(in: directory)
         return ClusterID(value: id)
       } catch let error as JournalError
@@ -251,11 +251,11 @@ private struct JournalCopy {
       try await noteEnds(through: position, of: journal, registry, lease)
     }
     for name in ["snapshots", "journal"] {
-      let (path, gone) = ("\(lease.directory)/\(name)", "\(lease.directory)/\(name).gone")
+      let (path, removedPath) = ("\(lease.directory)/\(name)", "\(lease.directory)/\(name).gone")
       // Files are renamed before they are deleted. Otherwise an incomplete deletion would look like damage.
-      try? FileManager.default.removeItem(atPath: gone)
-      try? FileManager.default.moveItem(atPath: path, toPath: gone)
-      try? FileManager.default.removeItem(atPath: gone)
+      try? FileManager.default.removeItem(atPath: removedPath)
+      try? FileManager.default.moveItem(atPath: path, toPath: removedPath)
+      try? FileManager.default.removeItem(atPath: removedPath)
     }
     guard let position else { return }
     let snapshots = try FileSnapshots(of: cluster, in: lease.directory)
@@ -296,11 +296,11 @@ private struct JournalCopy {
   /// backup and other masters have continued from there.
   private func checkOrigin(_ journal: EtcdLog) async throws {
     let last = restored.position
-    var own: [UInt8]?
-    if last > 0 { try? JournalFiles(directory: directory).read(after: last - 1, through: last) { own = $1 } }
-    guard let own, try await journal.firstPosition() <= last else { return }
+    var ownOrigin: [UInt8]?
+    if last > 0 { try? JournalFiles(directory: directory).read(after: last - 1, through: last) { ownOrigin = $1 } }
+    guard let ownOrigin, try await journal.firstPosition() <= last else { return }
     _ = try await journal.read(after: last - 1) { position, payload in
-      guard position == last, payload != own else { return }
+      guard position == last, payload != ownOrigin else { return }
       throw JournalError(
         .otherCluster,
         "position \(last) of the journal differs between etcd and this master: etcd was restored to "
@@ -323,8 +323,8 @@ private struct JournalCopy {
       try files.noteTerms(in: entries)
     }
     if restored.journalBytes > Compactor.limit(snapshotBytes, snapshotBytes: restored.bytes) {
-      let made = try files.compact { log.warning("snapshot problem", metadata: ["reason": "\($0)"]) }
-      restored.noteSnapshot(bytes: made.unpackedBytes)
+      let newSnapshot = try files.compact { log.warning("snapshot problem", metadata: ["reason": "\($0)"]) }
+      restored.noteSnapshot(bytes: newSnapshot.unpackedBytes)
     }
     return hasMore
   }

@@ -11,8 +11,8 @@ struct LeaderAPI: ClusterAPI {
 
   func answer(_ query: Query) async -> Answer { await runtime.answer(query) }
 
-  func copies(_ wanted: JobCopy.Wanted) async -> [JobCopy] {
-    await runtime.look(runtime.copies) { .copiesWanted($0, wanted) }.value
+  func copies(_ selection: JobCopy.Wanted) async -> [JobCopy] {
+    await runtime.look(runtime.copies) { .copiesWanted($0, selection) }.value
   }
 
   func jobs(_ numbers: [JobNumber]) async -> [JobProgress] {
@@ -35,17 +35,17 @@ struct LeaderAPI: ClusterAPI {
     return Dictionary(jobs.map { ($0.id, $0.user) }) { first, _ in first }
   }
 
-  func order(_ command: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int
+  func order(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String) async throws(Refusal) -> Int
   {
     try command.checkRecord()
     if case .pools(.set(let pools)) = command {
-      let known: [PoolView] = if case .pools(let view) = await answer(.pools) { view.pools } else { [] }
+      let existingPools: [PoolView] = if case .pools(let view) = await answer(.pools) { view.pools } else { [] }
       for (i, pool) in pools.enumerated() {
-        try await pool.checkProvider(replacing: known.first { $0.pool.name == pool.name }, at: "pools[\(i)].")
+        try await pool.checkProvider(replacing: existingPools.first { $0.pool.name == pool.name }, at: "pools[\(i)].")
       }
     }
-    let count = try await runtime.ask(runtime.commands) { .ordered($0, command, what, by: user) }.value.get()
-    if command == .deleteFiles { try await runtime.deleteFiles(of: what.map { JobID($0.job) }) }
+    let count = try await runtime.ask(runtime.commands) { .ordered($0, command, selectors, by: user) }.value.get()
+    if command == .deleteFiles { try await runtime.deleteFiles(of: selectors.map { JobID($0.job) }) }
     return count
   }
 

@@ -40,12 +40,12 @@ final class LeaderProxy: Sendable {
         return client.eventLoop.makeSucceededVoidFuture()
       }
       .bind(host: address.host, port: address.port).get()
-    let own = Address(host: address.host, port: listener.localAddress?.port ?? address.port)
+    let ownAddress = Address(host: address.host, port: listener.localAddress?.port ?? address.port)
     looks = listener.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.lookEvery) { _ in
-      let found = findLeader()
-      if case .leader(own)? = found { leader.value = nil } else { leader.value = found }
+      let currentLeader = findLeader()
+      if case .leader(ownAddress)? = currentLeader { leader.value = nil } else { leader.value = currentLeader }
     }
-    (self.address, self.connections) = (own, connections)
+    (self.address, self.connections) = (ownAddress, connections)
   }
 
   /// Ends all connections, and frees the port.
@@ -69,14 +69,14 @@ struct LeaderProxies: Sendable {
     calls = try await LeaderProxy(at: options.address) {
       findLeader().flatMap { try? .leader(Address(parsing: $0.address)) }
     }
-    let own = calls.address
-    web = try await firstFree(of: options.httpAddresses(beside: own)) { address in
-      try await LeaderProxy(at: address) { findLeader().flatMap { Self.page(of: $0, from: own, options) } }
+    let ownAddress = calls.address
+    web = try await firstFree(of: options.httpAddresses(beside: ownAddress)) { address in
+      try await LeaderProxy(at: address) { findLeader().flatMap { Self.page(of: $0, from: ownAddress, options) } }
     }
   }
 
   /// Finds the leader's web page. A loopback address of another machine would lead to a wrong local port.
-  private static func page(of leader: MasterRecord, from own: Address, _ options: MasterOptions)
+  private static func page(of leader: MasterRecord, from ownAddress: Address, _ options: MasterOptions)
     -> LeaderProxy.Upstream?
   {
     guard let http = try? Address(parsing: leader.http), let calls = try? Address(parsing: leader.address)
@@ -84,7 +84,7 @@ struct LeaderProxies: Sendable {
       return nil
     }
     // Masters without a store share their machine.
-    let isLocal = options.store == nil || calls.isLoopback || calls.host == own.host
+    let isLocal = options.store == nil || calls.isLoopback || calls.host == ownAddress.host
     if isLocal || !http.isLoopback { return .leader(http) }
     return .unreachable(
       "This master is a standby. The leader on \(calls.host) serves the web page only at \(http) of its own "
@@ -108,7 +108,7 @@ func firstFree<R: Sendable>(
   of addresses: [Address],
   _ body: (Address) async throws -> R
 ) async throws -> R {
-  for address in addresses.dropLast() { if let found = try? await body(address) { return found } }
+  for address in addresses.dropLast() { if let result = try? await body(address) { return result } }
   return try await body(addresses[addresses.count - 1])
 }
 

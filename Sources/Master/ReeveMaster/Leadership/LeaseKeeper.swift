@@ -64,28 +64,28 @@ final class LeaseKeeper: Sendable {
         exit(1)
       }
       Thread.sleep(forTimeInterval: Self.interval)
-      if let own = own.value, !tells.exchange(true, ordering: .relaxed) {
+      if let ownAddress = own.value, !tells.exchange(true, ordering: .relaxed) {
         queue.async { [self] in
-          tell(own.address, own.http)
+          tell(ownAddress.address, ownAddress.http)
           tells.store(false, ordering: .relaxed)
         }
       }
     }
   }
 
-  private func tell(_ own: Address, _ http: Address) {
-    let all = lease.masters()
+  private func tell(_ ownAddress: Address, _ http: Address) {
+    let masterRecords = lease.masters()
     // No answer came from the lease's store.
-    guard !all.isEmpty else { return }
+    guard !masterRecords.isEmpty else { return }
     // The leader's record may be missing or outdated. It is written again.
-    if all[0].address != "\(own)" { lease.listens(at: "\(own)", http: "\(http)") }
-    let others = all.compactMap { try? Address(parsing: $0.address) }.filter { $0 != own }
-    let isNews = told.withLock { told in
-      defer { told = [own] + others }
-      return told != [own] + others
+    if masterRecords[0].address != "\(ownAddress)" { lease.listens(at: "\(ownAddress)", http: "\(http)") }
+    let otherAddresses = masterRecords.compactMap { try? Address(parsing: $0.address) }.filter { $0 != ownAddress }
+    let isNews = told.withLock { lastReported in
+      defer { lastReported = [ownAddress] + otherAddresses }
+      return lastReported != [ownAddress] + otherAddresses
     }
     guard isNews else { return }
-    publish([own] + others, in: data) {
+    publish([ownAddress] + otherAddresses, in: data) {
       log.warning("address file not written", metadata: ["reason": "\($0)"])
     }
   }

@@ -28,10 +28,10 @@ package struct MasterGroup: Sendable {
   /// The leader, followed by the standbys. Empty: the lease's store doesn't answer, or the task is cancelled.
   private func records() async -> [MasterRecord] {
     while own.value == nil, !Task.isCancelled { try? await Task.sleep(for: .milliseconds(5)) }
-    let stored = await onThread(lease.masters)
-    guard let own = own.value, !stored.isEmpty else { return [] }
+    let storedMasters = await onThread(lease.masters)
+    guard let ownAddress = own.value, !storedMasters.isEmpty else { return [] }
     // The store gets the leader's addresses later. Until then, its address there is empty.
-    return [own] + stored.filter { !$0.address.isEmpty && $0.address != own.address }
+    return [ownAddress] + storedMasters.filter { !$0.address.isEmpty && $0.address != ownAddress.address }
   }
 
   /// All masters, the leader first.
@@ -52,37 +52,37 @@ package struct MasterGroup: Sendable {
 
   /// The addresses at which other machines reach the masters, the leader first.
   func reachableAddresses() async throws(Refusal) -> [Address] {
-    let known = await masters.compactMap { try? Address(parsing: $0.address) }.filter { $0.port != 0 }
-    guard !known.isEmpty else {
+    let masterAddresses = await masters.compactMap { try? Address(parsing: $0.address) }.filter { $0.port != 0 }
+    guard !masterAddresses.isEmpty else {
       throw Refusal(.unavailable, "the master can't read the addresses of the masters", hint: "try again")
     }
-    return known.map(\.reachable)
+    return masterAddresses.map(\.reachable)
   }
 
   /// Transfers the leadership to a standby. An empty address: to the one that is least behind.
   /// - Returns: The address of the next leader.
   func promote(_ address: String) async throws(Refusal) -> String {
-    let all = await records()
-    let others = all.dropFirst()
-    guard address.isEmpty || address != all.first?.address else { return address }
-    let wanted = address.isEmpty ? others.max { $0.count < $1.count } : others.first { $0.address == address }
-    guard let wanted else {
-      let known = others.map(\.address).joined(separator: ", ")
+    let masterRecords = await records()
+    let standbys = masterRecords.dropFirst()
+    guard address.isEmpty || address != masterRecords.first?.address else { return address }
+    let successor = address.isEmpty ? standbys.max { $0.count < $1.count } : standbys.first { $0.address == address }
+    guard let successor else {
+      let standbyList = standbys.map(\.address).joined(separator: ", ")
       throw Refusal(
         .notFound,
         field: "address",
-        others.isEmpty
+        standbys.isEmpty
           ? "no standby master found"
           : "no standby master found at \(address.quoted)",
-        hint: others.isEmpty
-          ? "start one with `reeve master` on the same data directory" : "use one of: \(known)"
+        hint: standbys.isEmpty
+          ? "start one with `reeve master` on the same data directory" : "use one of: \(standbyList)"
       )
     }
     // The master ends as if by SIGTERM, which keeps all decisions. The delay lets the answer leave first.
     DispatchQueue.global().asyncAfter(deadline: .now() + Self.answerTime) {
-      lease.leave(to: wanted.address)
+      lease.leave(to: successor.address)
       kill(getpid(), SIGTERM)
     }
-    return wanted.address
+    return successor.address
   }
 }

@@ -58,8 +58,8 @@ struct Standby: Sendable {
   }
 
   private func wait(with proxies: LeaderProxies) throws -> Succession? {
-    let own = "\(proxies.address)"
-    let record = try StandbyRecord(in: directory, at: own, http: "\(proxies.http)")
+    let ownAddress = "\(proxies.address)"
+    let record = try StandbyRecord(in: directory, at: ownAddress, http: "\(proxies.http)")
     var follower: Follower?
     var watch = Self.newWatch
     var last = ContinuousClock.now
@@ -70,7 +70,7 @@ struct Standby: Sendable {
     while isEnding.value != true {
       let now = ContinuousClock.now
       let holder = FileLease.holder(of: directory)
-      if deferredFor < Self.deference, Self.isForAnother(holder, than: own, in: directory) {
+      if deferredFor < Self.deference, Self.isForAnother(holder, than: ownAddress, in: directory) {
         deferredFor = holder?.process.isAlive == true ? .zero : deferredFor + (now - last)
       } else if let lease = try FileLease.take(directory, on: nil) {
         // Reads the last entries. If that fails, the new leader starts with a snapshot.
@@ -106,8 +106,8 @@ struct Standby: Sendable {
   private static var newWatch: LivenessCheck { LivenessCheck(lease: lease, longestLook: pause * 2) }
 
   /// Whether the current or last leader chose another standby as its successor.
-  static func isForAnother(_ holder: MasterRecord?, than own: String, in directory: String) -> Bool {
-    guard let successor = holder?.successor, !successor.isEmpty, successor != own else { return false }
+  static func isForAnother(_ holder: MasterRecord?, than ownAddress: String, in directory: String) -> Bool {
+    guard let successor = holder?.successor, !successor.isEmpty, successor != ownAddress else { return false }
     return StandbyRecord.all(in: directory).contains { $0.address == successor }
   }
 

@@ -14,13 +14,13 @@ extension MachinePool {
 
   /// Rejects settings that the provider can't use.
   /// - Parameters:
-  ///   - old: The pool that this one replaces. `nil`: it is new.
+  ///   - existingPool: The pool that this one replaces. `nil`: it is new.
   ///   - path: The start of the names of fields in errors, such as `pools[0].`.
   /// - Throws: A refusal for the first such setting.
-  func checkProvider(replacing old: PoolView?, at path: String) async throws(Refusal) {
+  func checkProvider(replacing existingPool: PoolView?, at path: String) async throws(Refusal) {
     try checkPackageScheme(at: path)
     switch provider {
-    case "aws": try AWSOptions(of: self, at: path).checkAccount(replacing: old, at: path)
+    case "aws": try AWSOptions(of: self, at: path).checkAccount(replacing: existingPool, at: path)
     case "slurm":
       let slurm = try SlurmProvider(self, tag: "check", at: path)
       // A pool that Slurm rejects by now can still be paused.

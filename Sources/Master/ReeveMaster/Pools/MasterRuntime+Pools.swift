@@ -43,8 +43,8 @@ extension MasterRuntime {
       } catch {
         // All users see the message, and a script may quote its input. The message may be cut within the secret.
         let start = "\(CredentialRecord.text(ofID: invitation.id))/"
-        guard let found = error.message.firstRange(of: start) else { throw error }
-        throw ProviderFailure(error.cause, error.message[..<found.upperBound] + "…")
+        guard let markerRange = error.message.firstRange(of: start) else { throw error }
+        throw ProviderFailure(error.cause, error.message[..<markerRange.upperBound] + "…")
       }
     case .stop(let ids):
       log.notice(
@@ -73,7 +73,7 @@ extension MasterRuntime {
   /// Waits up to 30 s for the addresses of the masters. A new leader can order machines before it listens.
   private func publishedAddresses() async throws(Refusal) -> [Address] {
     for _ in 0..<300 {
-      if let all = try? await entrance.value?.group.reachableAddresses() { return all }
+      if let masterAddresses = try? await entrance.value?.group.reachableAddresses() { return masterAddresses }
       await MonotonicTimer.shared.sleep(for: .milliseconds(100))
     }
     throw Refusal(.unavailable, "the master hasn't published its address yet")

@@ -67,9 +67,9 @@ struct ProviderOptions {
     return pairs
   }
 
-  /// The error for an option. Its hint is "use" and `right`.
-  func invalid(_ key: String, _ message: String, use right: String) -> Refusal {
-    Refusal(.invalid, field: field(key), message, hint: "use \(right)")
+  /// The error for an option. Its hint is "use" and `validForm`.
+  func invalid(_ key: String, _ message: String, use validForm: String) -> Refusal {
+    Refusal(.invalid, field: field(key), message, hint: "use \(validForm)")
   }
 
   private func text(_ node: Int, of key: String) throws(Refusal) -> String {
@@ -79,7 +79,7 @@ struct ProviderOptions {
     return document.string(node)
   }
 
-  private func wrong(_ node: Int, of key: String, use right: String) -> Refusal {
-    invalid(key, "invalid value \(document.written(node).quoted) for the option \(key)", use: right)
+  private func wrong(_ node: Int, of key: String, use validForm: String) -> Refusal {
+    invalid(key, "invalid value \(document.written(node).quoted) for the option \(key)", use: validForm)
   }
 }

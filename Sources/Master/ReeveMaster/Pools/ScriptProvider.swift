@@ -49,12 +49,12 @@ package struct ScriptProvider: MachineProvider {
   }
 
   private static func problem(ofScript path: String) -> (String, hint: String)? {
-    var found = stat()
-    guard stat(path, &found) == 0 else {
+    var fileStatus = stat()
+    guard stat(path, &fileStatus) == 0 else {
       let reason = String(cString: strerror(errno))
       return ("the master can't find \"\(path)\": \(reason)", "put the script on the machine of each master")
     }
-    guard found.st_mode & S_IFMT == S_IFREG, access(path, X_OK) == 0 else {
+    guard fileStatus.st_mode & S_IFMT == S_IFREG, access(path, X_OK) == 0 else {
       return ("the master can't execute \"\(path)\"", "name a script, and run `chmod +x \(path.shellWord)`")
     }
     do { try FileTrust.check(program: path, field: "") } catch { return (error.message, error.hint) }

@@ -85,8 +85,8 @@ struct LogRelay: Sendable {
       guard let last = messages.last else { continue }
       switch last {
       case .refused(let refusal): throw refusal
-      case .changed(let known, let address):
-        let source = try await source(runtime.complete(known), address)
+      case .changed(let changedLeader, let address):
+        let source = try await source(runtime.complete(changedLeader), address)
         if try await bring(source, &relayed) { return }
         guard source.hasStarted, !relayed.isWhole else { continue }
         // This also fails if the client has disconnected.
@@ -110,10 +110,10 @@ struct LogRelay: Sendable {
       node: task.node,
       address: address
     )
-    if let past = try pastAttempt(of: task) {
-      (source.attempt, source.node, source.address) = (past.attempt, past.node, "")
-      source.hasStarted = past.started != .none
-      source.couldNotStart = past.reason.precedesStart
+    if let earlierAttempt = try pastAttempt(of: task) {
+      (source.attempt, source.node, source.address) = (earlierAttempt.attempt, earlierAttempt.node, "")
+      source.hasStarted = earlierAttempt.started != .none
+      source.couldNotStart = earlierAttempt.reason.precedesStart
       source.isOver = source.isOver || wanted.attempt != .none
     }
     if source.couldNotStart { source.hasStarted = false }
@@ -135,7 +135,7 @@ struct LogRelay: Sendable {
       return follows && last.reason == .nodeLost ? nil : last
     }
     guard wanted.attempt != task.attempt else { return nil }
-    if let past = attempts.first(where: { $0.attempt == wanted.attempt }) { return past }
+    if let earlierAttempt = attempts.first(where: { $0.attempt == wanted.attempt }) { return earlierAttempt }
     throw Refusal(
       .notFound,
       field: "attempt",
@@ -296,8 +296,8 @@ extension Reeve_V1_ReadLogRequest {
     file = task.outputFile(isStderr: isStderr, of: attempt, on: node) ?? ""
     if attempt == task.attempt {
       (endedMicros, failed) = (task.ended.microseconds, task.state != .succeeded)
-    } else if let past = task.details?.attempts.first(where: { $0.attempt == attempt }) {
-      (endedMicros, failed) = (past.ended.microseconds, past.reason != .none)
+    } else if let earlierAttempt = task.details?.attempts.first(where: { $0.attempt == attempt }) {
+      (endedMicros, failed) = (earlierAttempt.ended.microseconds, earlierAttempt.reason != .none)
     }
   }
 }

@@ -35,9 +35,9 @@ final class NodeChannels: Sendable {
       async throws -> R
   ) async throws -> R {
     let address = try Address(parsing: address)
-    let shared = try channel(to: address)
-    defer { withExtendedLifetime(shared) {} }
-    let node = Reeve_V1_NodeFiles.Client(wrapping: shared.opened.channel)
+    let sharedChannel = try channel(to: address)
+    defer { withExtendedLifetime(sharedChannel) {} }
+    let node = Reeve_V1_NodeFiles.Client(wrapping: sharedChannel.opened.channel)
     do {
       return try await withThrowingTaskGroup(of: R?.self) { group in
         group.addTask { try await body(node) }
@@ -53,18 +53,18 @@ final class NodeChannels: Sendable {
         throw CancellationError()
       }
     } catch {
-      channels.withLock { if $0[address] === shared { $0[address] = nil } }
+      channels.withLock { if $0[address] === sharedChannel { $0[address] = nil } }
       throw error
     }
   }
 
   private func channel(to address: Address) throws -> SharedChannel {
     try channels.withLock { channels in
-      if let known = channels[address] { return known }
+      if let openChannel = channels[address] { return openChannel }
       let opened = try openChannel(to: address, .node, credentials: credentials, noticesSilence: true)
-      let shared = SharedChannel(opened)
-      channels[address] = shared
-      return shared
+      let sharedChannel = SharedChannel(opened)
+      channels[address] = sharedChannel
+      return sharedChannel
     }
   }
 }

@@ -93,16 +93,16 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
 
 extension MasterRuntime.RackMessage {
   fileprivate func wire(_ cluster: ClusterID) throws -> Reeve_V1_RackDown {
-    var down = Reeve_V1_RackDown()
+    var downMessage = Reeve_V1_RackDown()
     switch self {
     case .assignment(let assignment):
-      down.assignment = Reeve_V1_RackAssignment(assignment)
-      down.assignment.cluster = .init(cluster.bytes)
-    case .orders(let orders): down.orders = Reeve_V1_RackOrders(orders)
-    case .heartbeat: down.heartbeat = Reeve_V1_Heartbeat()
+      downMessage.assignment = Reeve_V1_RackAssignment(assignment)
+      downMessage.assignment.cluster = .init(cluster.bytes)
+    case .orders(let commands): downMessage.orders = Reeve_V1_RackOrders(commands)
+    case .heartbeat: downMessage.heartbeat = Reeve_V1_Heartbeat()
     case .refused(let reason): throw RPCError(code: .aborted, message: reason)
     }
-    return down
+    return downMessage
   }
 }
 
@@ -150,15 +150,15 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
     // Tasks of other clusters can have the same numbers.
     try check(request.cluster, of: request.node)
     let task = TaskNumber(request.task)
-    let found = await runtime.ask(runtime.holders) { .holdersSought($0, task, node: request.node) }.value
+    let checkpointHolders = await runtime.ask(runtime.holders) { .holdersSought($0, task, node: request.node) }.value
     var answer = Reeve_V1_FindHoldersReply()
-    answer.holders = found.holders.map { holder in
+    answer.holders = checkpointHolders.holders.map { holder in
       var wire = Reeve_V1_CheckpointHolder()
       (wire.node, wire.address) = (holder.node, holder.address)
       return wire
     }
-    if let keptFor = found.keptFor { answer.keepSeconds = UInt32(clamping: Int(keptFor.seconds)) }
-    answer.tried = found.mayHaveSome
+    if let keptFor = checkpointHolders.keptFor { answer.keepSeconds = UInt32(clamping: Int(keptFor.seconds)) }
+    answer.tried = checkpointHolders.mayHaveSome
     return answer
   }
 

@@ -20,26 +20,26 @@ extension MasterRuntime {
   private static let jobsMax = 5_000
 
   /// Starts the call, and posts exactly one answer later.
-  func saveFiles(_ wanted: FileSaveRequest) {
+  func saveFiles(_ saveRequest: FileSaveRequest) {
     var request = Reeve_V1_SaveFilesRequest()
-    (request.address, request.keeper) = (wanted.address, wanted.keeper ?? "")
+    (request.address, request.keeper) = (saveRequest.address, saveRequest.keeper ?? "")
     var options = callOptions
     if let storage { (request.storage, options.timeout) = (storage.location.description, Self.saveTimeout) }
     Task.detached { [self, request, options] in
       var problem: String?
       do {
-        let reply = try await nodes.call(wanted.address, answerTime: Self.saveTimeout) {
+        let reply = try await nodes.call(saveRequest.address, answerTime: Self.saveTimeout) {
           try await $0.saveFiles(request, options: options)
         }
         if !reply.problem.isEmpty { problem = reply.problem }
       } catch { problem = (error as? RPCError)?.message ?? "\(error)" }
       if let problem {
-        storage?.nodeProblems.insert(problem, for: wanted.name)
+        storage?.nodeProblems.insert(problem, for: saveRequest.name)
       } else {
-        storage?.nodeProblems.remove(wanted.name)
-        log.info("files of idle node copied", metadata: ["node": "\(wanted.name)"])
+        storage?.nodeProblems.remove(saveRequest.name)
+        log.info("files of idle node copied", metadata: ["node": "\(saveRequest.name)"])
       }
-      post(.filesSaved(wanted, problem: problem))
+      post(.filesSaved(saveRequest, problem: problem))
     }
   }
 
@@ -80,11 +80,11 @@ extension MasterRuntime {
   private func removeExpired(_ jobs: [JobID], from storage: ClusterStorage) async throws {
     // Each job is checked again, because users may retry it while others are deleted.
     for job in await unneeded(among: jobs).jobs {
-      let (jobs, unknown) = await unneeded(among: [job])
+      let (jobs, unknownJobs) = await unneeded(among: [job])
       guard !jobs.isEmpty else { continue }
-      if unknown.contains(job) {
-        guard let stored = try await storage.files.lastChange(of: job),
-          WallTime.machine.microseconds - stored.microseconds > Self.uploadStay.microseconds
+      if unknownJobs.contains(job) {
+        guard let storedAt = try await storage.files.lastChange(of: job),
+          WallTime.machine.microseconds - storedAt.microseconds > Self.uploadStay.microseconds
         else { continue }
       }
       try await storage.delete(job)
@@ -97,7 +97,7 @@ extension MasterRuntime {
     guard case .fileNeeds(let needs) = await answer(.fileNeeds(jobs, withInputs: true)) else {
       return ([], [])
     }
-    let needed = Set(needs.unfinished + needs.recent + needs.inputs)
-    return (jobs.filter { !needed.contains($0) }, needs.unknown)
+    let neededJobs = Set(needs.unfinished + needs.recent + needs.inputs)
+    return (jobs.filter { !neededJobs.contains($0) }, needs.unknown)
   }
 }

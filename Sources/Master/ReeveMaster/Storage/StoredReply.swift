@@ -31,8 +31,8 @@ struct StoredReply {
     let files = Dictionary(reader.attempt.files.map { ($0.file.path, $0) }) { first, _ in first }
     for path in request.files.paths {
       var reply = Reeve_V1_FilesReply()
-      if let found = files[path], found.file.kind == .file, found.content.problem.isEmpty {
-        try await sendFile(found.content)
+      if let storedFile = files[path], storedFile.file.kind == .file, storedFile.content.problem.isEmpty {
+        try await sendFile(storedFile.content)
       } else {
         let problem = files[path]?.content.problem ?? "\(path.quoted) not found"
         reply.problem = problem.isEmpty ? "\(path.quoted) isn't a regular file" : problem
@@ -49,11 +49,11 @@ struct StoredReply {
     guard request.file != "/dev/null" else { return Reeve_V1_StoredContent() }
     let path = request.file.split(separator: "/").filter { $0 != "." }.joined(separator: "/")
     guard !request.file.hasPrefix("/"),
-      let found = reader.attempt.files.first(where: { $0.file.path == path })
+      let storedFile = reader.attempt.files.first(where: { $0.file.path == path })
     else {
       throw missing("it was written to \(request.file), and the object storage only has files of the sandbox")
     }
-    return found.content
+    return storedFile.content
   }
 
   private mutating func sendOutput(_ content: Reeve_V1_StoredContent) async throws {
@@ -78,9 +78,9 @@ struct StoredReply {
   private func list() async throws {
     var files = request.files.paths.isEmpty ? reader.attempt.files.map(\.file)[...] : []
     for path in request.files.paths {
-      let found = reader.files(at: path)
-      guard !found.isEmpty else { throw missing("\(path.quoted) not found") }
-      files += found
+      let listedFiles = reader.files(at: path)
+      guard !listedFiles.isEmpty else { throw missing("\(path.quoted) not found") }
+      files += listedFiles
     }
     repeat {
       var reply = Reeve_V1_FilesReply()

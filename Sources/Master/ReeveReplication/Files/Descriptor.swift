@@ -33,11 +33,11 @@ struct Descriptor: ~Copyable {
   /// Reads the whole file.
   func contents() throws -> [UInt8] { try read(try size(), at: 0) }
 
-  /// Reads up to `most` bytes from `offset` on. The result is shorter at the end of the file.
-  func read(_ most: Int, at offset: Int) throws -> [UInt8] {
-    try [UInt8](unsafeUninitializedCapacity: most) { target, count in
-      while count < most {
-        let read = pread(number, target.baseAddress.map { $0 + count }, most - count, offset + count)
+  /// Reads up to `bytesMax` bytes from `offset` on. The result is shorter at the end of the file.
+  func read(_ bytesMax: Int, at offset: Int) throws -> [UInt8] {
+    try [UInt8](unsafeUninitializedCapacity: bytesMax) { target, count in
+      while count < bytesMax {
+        let read = pread(number, target.baseAddress.map { $0 + count }, bytesMax - count, offset + count)
         if read < 0 && errno == EINTR { continue }
         guard read >= 0 else { throw JournalError.system(errno, "read", path) }
         guard read > 0 else { return }
@@ -48,12 +48,12 @@ struct Descriptor: ~Copyable {
 
   /// Writes all of `bytes` at `offset`; not durable until synced.
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(JournalError) {
-    var done = 0
-    while done < bytes.count {
-      let written = pwrite(number, bytes.baseAddress.map { $0 + done }, bytes.count - done, offset + done)
+    var writtenBytes = 0
+    while writtenBytes < bytes.count {
+      let written = pwrite(number, bytes.baseAddress.map { $0 + writtenBytes }, bytes.count - writtenBytes, offset + writtenBytes)
       if written < 0 && errno == EINTR { continue }
       guard written > 0 else { throw .system(written < 0 ? errno : ENOSPC, "write", path) }
-      done += written
+      writtenBytes += written
     }
   }
 

@@ -50,8 +50,8 @@ package final class FileHistory: Sendable {
       for entry in entries {
         switch entry {
         // Results without details are written without a check, because they take no additional space.
-        case .ended(let all):
-          let ends = Self.withoutLocality(all)
+        case .ended(let taskEnds):
+          let ends = Self.withoutLocality(taskEnds)
           write(isReplay ? ends.filter { $0.detail == nil || !hasKept($0) } : ends, &state)
         case .nodePlaced(let node, let rack): state.place(node, rack)
         case .rackGranted(let grant): state.name(grant.rack, grant.name)
@@ -206,8 +206,8 @@ package final class FileHistory: Sendable {
 
   /// Whether the history has this result with its details, or a later one of the task.
   private func hasKept(_ end: TaskEnd) -> Bool {
-    guard let (kept, _) = try? readFiles(end.task, withDetail: end.detail != nil) else { return false }
-    return kept.attempt > end.attempt || kept == end
+    guard let (storedEnd, _) = try? readFiles(end.task, withDetail: end.detail != nil) else { return false }
+    return storedEnd.attempt > end.attempt || storedEnd == end
   }
 
   private func readFiles(_ task: TaskNumber, withDetail: Bool) throws -> (TaskEnd, RackNumber)? {

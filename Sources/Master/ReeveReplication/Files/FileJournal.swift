@@ -141,20 +141,20 @@ package final class FileJournal: Journal {
   /// The mark shows if the new segment is lost later. It is written last, because a crash in between would
   /// otherwise look like such a loss.
   private func continueInNextSegment() throws {
-    let full = last
+    let fullSegment = last
     let next = try preparer.segment(
-      cluster: full.header.cluster,
+      cluster: fullSegment.header.cluster,
       firstPosition: nextPosition,
       atLeast: Segment.capacity(for: writer.count),
       otherwise: nextCapacity
     )
     // An empty segment that is too small for its first frame gets no mark. The new segment has the same name
     // and has replaced it.
-    if full.end > SegmentHeader.blockBytes {
+    if fullSegment.end > SegmentHeader.blockBytes {
       var mark = FrameWriter(compressor: compressor)
       mark.loadContinuation()
-      mark.stamp(position: nextPosition, seed: full.seed)
-      try mark.write(to: file, at: full.end)
+      mark.stamp(position: nextPosition, seed: fullSegment.seed)
+      try mark.write(to: file, at: fullSegment.end)
     }
     file = try Descriptor(opening: next.path, flags: O_RDWR)
     last = next

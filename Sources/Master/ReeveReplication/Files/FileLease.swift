@@ -47,12 +47,12 @@ package final class FileLease: Lease {
     try claim?.awaitOthers(in: directory)
     self.file = file
     self.directory = directory
-    var own = MasterRecord()
-    if claim != nil { (own.machine, own.host) = (ThisMachine.id, ThisMachine.name) }
-    record = Mutex(own)
+    var ownRecord = MasterRecord()
+    if claim != nil { (ownRecord.machine, ownRecord.host) = (ThisMachine.id, ThisMachine.name) }
+    record = Mutex(ownRecord)
     change { _ in }
     // A master on another machine may have written its record at the same moment. The later record wins.
-    guard let claim, former?.machine != own.machine else { return }
+    guard let claim, former?.machine != ownRecord.machine else { return }
     claim.settle()
     renew()
     if !claim.isHeld { throw .isShared(directory, on: claim.fileSystem, by: Self.holder(of: directory)) }
@@ -94,9 +94,9 @@ package final class FileLease: Lease {
     guard claim.isDue else { return }
     let start = ContinuousClock.now
     // If the file server doesn't answer, the claim expires.
-    guard let found = Self.holder(of: directory) else { return }
-    let own = record.withLock { $0 }
-    let isOwn = found.process == own.process && found.machine == own.machine
+    guard let currentHolder = Self.holder(of: directory) else { return }
+    let ownRecord = record.withLock { $0 }
+    let isOwn = currentHolder.process == ownRecord.process && currentHolder.machine == ownRecord.machine
     if isOwn { change { $0.count += 1 } }
     claim.renewed(at: start, isOwn: isOwn)
   }
@@ -158,14 +158,14 @@ package struct LivenessCheck: Sendable {
   /// Checks the leader's record.
   /// - Parameters:
   ///   - record: The current record of the leader.
-  ///   - passed: The time since the last check.
+  ///   - elapsed: The time since the last check.
   /// - Returns: Whether the leader hangs.
-  package mutating func look(_ record: MasterRecord?, after passed: Duration) -> Bool {
+  package mutating func look(_ record: MasterRecord?, after elapsed: Duration) -> Bool {
     guard let record, record == last else {
       (last, stillFor) = (record, .zero)
       return false
     }
-    stillFor += min(passed, longestLook)
+    stillFor += min(elapsed, longestLook)
     return stillFor >= lease
   }
 }

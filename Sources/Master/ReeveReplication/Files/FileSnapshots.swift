@@ -83,17 +83,17 @@ package struct FileSnapshots: Snapshots, Sendable {
     parts: (_ add: (_ part: [UInt8]) throws -> Void) throws -> Void
   ) throws -> SnapshotManifest {
     try removeUnfinished()
-    let new = directory + "/new"
-    try Directory.make(new)
+    let stagingPath = directory + "/new"
+    try Directory.make(stagingPath)
     var written: [SnapshotManifest.Part] = []
     let compressor = ChunkCompressor()
     do {
       try parts { part in
-        written.append(try Self.write(part, to: new, as: "part-\(written.count)", compressor))
+        written.append(try Self.write(part, to: stagingPath, as: "part-\(written.count)", compressor))
       }
     } catch {
       // An incomplete snapshot is useless, and takes space on a full disk.
-      try? Directory.remove(new)
+      try? Directory.remove(stagingPath)
       throw error
     }
     let manifest = SnapshotManifest(
@@ -103,15 +103,15 @@ package struct FileSnapshots: Snapshots, Sendable {
       position: position,
       parts: written
     )
-    try publish(manifest, from: new)
+    try publish(manifest, from: stagingPath)
     return manifest
   }
 
   package func removeOlder(than position: UInt64) throws {
-    for older in try positions() where older < position {
+    for olderPosition in try positions() where olderPosition < position {
       // The manifest is deleted first, so that an incomplete snapshot doesn't count.
-      unlink("\(path(of: older))/\(ManifestFile.name)")
-      try Directory.remove(path(of: older))
+      unlink("\(path(of: olderPosition))/\(ManifestFile.name)")
+      try Directory.remove(path(of: olderPosition))
     }
   }
 
@@ -119,15 +119,15 @@ package struct FileSnapshots: Snapshots, Sendable {
   /// kept.
   /// - Returns: Its new path.
   package func setAside(_ snapshot: SnapshotManifest) throws -> String {
-    let aside = path(of: snapshot.position) + Self.aside
-    try Directory.remove(aside)
-    guard rename(path(of: snapshot.position), aside) == 0 else {
+    let damagedPath = path(of: snapshot.position) + Self.aside
+    try Directory.remove(damagedPath)
+    guard rename(path(of: snapshot.position), damagedPath) == 0 else {
       throw JournalError.system(errno, "rename", path(of: snapshot.position))
     }
     try Directory.sync(directory)
-    let all = try Directory.names(in: directory).filter { $0.hasSuffix(Self.aside) }.sorted(by: >)
-    for name in all.dropFirst(Self.asideMax) { try Directory.remove("\(directory)/\(name)") }
-    return aside
+    let damagedNames = try Directory.names(in: directory).filter { $0.hasSuffix(Self.aside) }.sorted(by: >)
+    for name in damagedNames.dropFirst(Self.asideMax) { try Directory.remove("\(directory)/\(name)") }
+    return damagedPath
   }
 
   /// Deletes directories without a manifest.
@@ -171,11 +171,11 @@ package struct FileSnapshots: Snapshots, Sendable {
     )
   }
 
-  private func publish(_ manifest: SnapshotManifest, from new: String) throws {
+  private func publish(_ manifest: SnapshotManifest, from stagingPath: String) throws {
     let path = path(of: manifest.position)
-    try Directory.sync(new)
+    try Directory.sync(stagingPath)
     try Directory.remove(path)
-    guard rename(new, path) == 0 else { throw JournalError.system(errno, "rename", new) }
+    guard rename(stagingPath, path) == 0 else { throw JournalError.system(errno, "rename", stagingPath) }
     try Directory.sync(directory)
     let temporary = "\(path)/\(ManifestFile.name).new"
     do {

@@ -161,8 +161,8 @@ struct FrameWriter: ~Copyable {
   }
 
   private mutating func pad() {
-    let missing = Frame.aligned(bytes.count) - bytes.count
-    bytes.append(contentsOf: repeatElement(0, count: missing))
+    let paddingBytes = Frame.aligned(bytes.count) - bytes.count
+    bytes.append(contentsOf: repeatElement(0, count: paddingBytes))
   }
 
   private mutating func set(_ value: some FixedWidthInteger, at offset: Int) {

@@ -79,8 +79,8 @@ enum HistoryDetail {
   private static func addImages(_ text: [UInt8], to detail: inout TaskEnd.Detail) {
     let lines = String(decoding: text, as: UTF8.self).split(separator: "\n", omittingEmptySubsequences: false)
     for (i, line) in lines.prefix(detail.past.count + 1).enumerated() where !line.isEmpty {
-      let use = ImageUse(driver: String(line), digest: String(line.drop { $0 != " " }.dropFirst()))
-      if i == 0 { detail.image = use } else { detail.past[i - 1].image = use }
+      let imageUse = ImageUse(driver: String(line), digest: String(line.drop { $0 != " " }.dropFirst()))
+      if i == 0 { detail.image = imageUse } else { detail.past[i - 1].image = imageUse }
     }
   }
 
@@ -100,17 +100,17 @@ enum HistoryDetail {
   /// The sizes of the fields: attempt, started, ended; node, rack, status; choices, lead; cause, reason.
   private static let attemptBytes = 3 * 8 + 3 * 4 + 2 * 2 + 2
 
-  private static func append(_ past: PastAttempt, to bytes: inout [UInt8]) {
-    append(past.attempt.rawValue, to: &bytes)
-    append(past.started.microseconds, to: &bytes)
-    append(past.ended.microseconds, to: &bytes)
-    append(past.node.rawValue, to: &bytes)
-    append(past.rack.rawValue, to: &bytes)
-    append(past.status, to: &bytes)
-    append(past.placement.choices, to: &bytes)
-    append(past.placement.lead, to: &bytes)
-    append(past.placement.cause.rawValue, to: &bytes)
-    append(past.reason.rawValue, to: &bytes)
+  private static func append(_ earlierAttempt: PastAttempt, to bytes: inout [UInt8]) {
+    append(earlierAttempt.attempt.rawValue, to: &bytes)
+    append(earlierAttempt.started.microseconds, to: &bytes)
+    append(earlierAttempt.ended.microseconds, to: &bytes)
+    append(earlierAttempt.node.rawValue, to: &bytes)
+    append(earlierAttempt.rack.rawValue, to: &bytes)
+    append(earlierAttempt.status, to: &bytes)
+    append(earlierAttempt.placement.choices, to: &bytes)
+    append(earlierAttempt.placement.lead, to: &bytes)
+    append(earlierAttempt.placement.cause.rawValue, to: &bytes)
+    append(earlierAttempt.reason.rawValue, to: &bytes)
   }
 
   /// Decodes the earlier attempts. Old files contain none.

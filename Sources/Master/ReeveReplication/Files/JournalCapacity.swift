@@ -30,11 +30,11 @@ package final class JournalCapacity: Sendable {
   /// - Returns: Whether there is enough. If so, call `release` when the payload is written or won't come.
   package func promise(_ bytes: Int) -> Bool {
     state.withLock { state in
-      let wanted = state.promised + bytes
-      guard wanted <= state.spare || wanted <= preparer.readyBytes / 2 || fitsOnDisk(wanted) else {
+      let byteCount = state.promised + bytes
+      guard byteCount <= state.spare || byteCount <= preparer.readyBytes / 2 || fitsOnDisk(byteCount) else {
         return false
       }
-      state.promised = wanted
+      state.promised = byteCount
       return true
     }
   }

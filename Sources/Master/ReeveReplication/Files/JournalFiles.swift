@@ -17,21 +17,21 @@ package struct JournalFiles: Sendable {
     _ body: (_ position: UInt64, _ payload: [UInt8]) throws -> Void
   ) throws {
     let compressor = ChunkCompressor()
-    let firsts = try firstPositions()
+    let segmentStarts = try firstPositions()
     guard start < end else { return }
-    guard let first = firsts.lastIndex(where: { $0 <= start + 1 }) else {
-      let oldest = firsts.first ?? end + 1
+    guard let first = segmentStarts.lastIndex(where: { $0 <= start + 1 }) else {
+      let oldest = segmentStarts.first ?? end + 1
       throw JournalError.missing(path(of: start + 1), before: oldest, after: start, in: directory)
     }
-    for (i, first) in firsts.enumerated().dropFirst(first) where first <= end {
+    for (i, first) in segmentStarts.enumerated().dropFirst(first) where first <= end {
       let image = try JournalRecovery.image(of: path(of: first))
-      let last = i + 1 < firsts.count ? min(end, firsts[i + 1] - 1) : end
+      let last = i + 1 < segmentStarts.count ? min(end, segmentStarts[i + 1] - 1) : end
       var (offset, position) = (SegmentHeader.blockBytes, first)
       while position <= last {
         guard
-          let (found, frame) = image.frame(at: offset, position: position, steppingOverThrough: start + 1)
+          let (frameOffset, frame) = image.frame(at: offset, position: position, steppingOverThrough: start + 1)
         else { throw JournalError.unreadable(path(of: first), offset: offset, position: position) }
-        (offset, position) = (found, frame.position)
+        (offset, position) = (frameOffset, frame.position)
         if position > start {
           guard let payload = image.payload(of: frame, compressor: compressor) else {
             throw JournalError.unreadable(path(of: first), offset: offset, position: position)
@@ -59,9 +59,9 @@ package struct JournalFiles: Sendable {
     else { return .unknownEntry(directory, offset: 0, position: position, because: reason) }
     var (offset, next) = (SegmentHeader.blockBytes, first)
     while next < position,
-      let (found, frame) = image.frame(at: offset, position: next, steppingOverThrough: position)
+      let (frameOffset, frame) = image.frame(at: offset, position: next, steppingOverThrough: position)
     {
-      (offset, next) = (max(found, frame.end), frame.position + 1)
+      (offset, next) = (max(frameOffset, frame.end), frame.position + 1)
     }
     return .unknownEntry(path(of: first), offset: offset, position: position, because: reason)
   }
@@ -70,9 +70,9 @@ package struct JournalFiles: Sendable {
   ///
   /// The oldest comes first, so that a crash leaves no gap.
   package func trim(through position: UInt64) throws {
-    let firsts = try firstPositions()
+    let segmentStarts = try firstPositions()
     var isChanged = false
-    for (first, next) in zip(firsts, firsts.dropFirst()) where next <= position + 1 {
+    for (first, next) in zip(segmentStarts, segmentStarts.dropFirst()) where next <= position + 1 {
       guard unlink(path(of: first)) == 0 else { throw JournalError.system(errno, "remove", path(of: first)) }
       isChanged = true
     }

@@ -32,22 +32,22 @@ struct JournalRecovery {
   /// - Throws: `JournalError`. Nothing has been changed then.
   mutating func readSegments(warn: (String) -> Void) throws {
     if !isDry { try Directory.sync(files.directory) }
-    let all = try files.firstPositions()
-    guard let oldest = all.first else {
+    let segmentStarts = try files.firstPositions()
+    guard let oldest = segmentStarts.first else {
       guard after == expected.reaches else { throw endsEarly }
       // The last segment is never deleted, even if a snapshot contains it.
-      if let known = expected.known, known.position > 0 {
-        throw JournalError.behind(after, known, in: root, hasJournal: false)
+      if let termRecord = expected.known, termRecord.position > 0 {
+        throw JournalError.behind(after, termRecord, in: root, hasJournal: false)
       }
       if after > 0 { warn(Self.emptiness(files.directory, after: after)) }
       return
     }
-    guard let start = all.lastIndex(where: { $0 <= after + 1 }) else {
+    guard let start = segmentStarts.lastIndex(where: { $0 <= after + 1 }) else {
       let path = files.path(of: after + 1)
       throw JournalError.missing(path, before: oldest, after: after, in: files.directory)
     }
-    let positions = all[start...]
-    nextPosition = all[start]
+    let positions = segmentStarts[start...]
+    nextPosition = segmentStarts[start]
     for (first, successor) in zip(positions, positions.dropFirst()) {
       try read(path(of: first), first: first, successor: successor, warn: warn)
     }
@@ -124,12 +124,12 @@ struct JournalRecovery {
         in: path
       )
     }
-    if let later = image.frame(behind: walk.end, after: walk.position) {
+    if let laterFrame = image.frame(behind: walk.end, after: walk.position) {
       throw JournalError.damaged(
         path,
         offset: walk.end,
         position: walk.position,
-        because: "position \(later.frame.position) follows intact at byte \(later.offset)",
+        because: "position \(laterFrame.frame.position) follows intact at byte \(laterFrame.offset)",
         laterSegments: false
       )
     }
@@ -137,8 +137,8 @@ struct JournalRecovery {
     // damaged, not incomplete.
     nextPosition = walk.position
     guard walk.position > expected.reaches else { throw endsEarly }
-    if let known = expected.known, walk.position <= known.position {
-      throw JournalError.behind(walk.position - 1, known, in: root)
+    if let termRecord = expected.known, walk.position <= termRecord.position {
+      throw JournalError.behind(walk.position - 1, termRecord, in: root)
     }
     keep(image, path, walk, warn: warn)
     let torn = image.lastWritten(from: walk.end)

@@ -53,9 +53,9 @@ package final class JournalTail {
   private func openNext() throws -> OpenSegment? {
     if let segment { return segment }
     guard access(files.directory, F_OK) == 0 else { return nil }
-    let firsts = try files.firstPositions()
-    guard let first = firsts.last(where: { $0 <= position + 1 }) else {
-      guard let oldest = firsts.first else { return nil }
+    let segmentStarts = try files.firstPositions()
+    guard let first = segmentStarts.last(where: { $0 <= position + 1 }) else {
+      guard let oldest = segmentStarts.first else { return nil }
       throw JournalError.missing(
         files.path(of: position + 1),
         before: oldest,
@@ -82,9 +82,9 @@ package final class JournalTail {
   private func isFollowed(_ segment: OpenSegment, reading body: (UInt64, [UInt8]) throws -> Void) throws
     -> Bool
   {
-    var wanted = Self.lookBytes
+    var byteCount = Self.lookBytes
     while true {
-      let window = try segment.file.read(wanted, at: segment.offset)
+      let window = try segment.file.read(byteCount, at: segment.offset)
       var offset = 0
       while let frame = window.withUnsafeBytes({
         Frame(in: $0, at: offset, positions: segment.next...segment.next, seed: segment.seed)
@@ -109,12 +109,12 @@ package final class JournalTail {
       }
       segment.offset += offset
       if offset > 0 {
-        wanted = Self.windowBytes
+        byteCount = Self.windowBytes
       } else {
         // The next frame is incomplete, or longer than the bytes that were read.
         let length = window.withUnsafeBytes { Frame.length(in: $0, position: segment.next) }
-        guard let length, length > wanted else { break }
-        wanted = length
+        guard let length, length > byteCount else { break }
+        byteCount = length
       }
     }
     // An empty segment may be replaced by another one with the same name.

@@ -22,13 +22,13 @@ package struct MachineWatch: Sendable {
   /// Checks the record in the directory.
   /// - Parameters:
   ///   - record: The current record.
-  ///   - own: The ID of this machine.
-  ///   - passed: The time since the last check.
+  ///   - ownAddress: The ID of this machine.
+  ///   - elapsed: The time since the last check.
   /// - Returns: Whether this machine may use the directory.
-  package mutating func look(_ record: MasterRecord?, from own: String, after passed: Duration) -> Verdict {
+  package mutating func look(_ record: MasterRecord?, from ownAddress: String, after elapsed: Duration) -> Verdict {
     // On one machine the lock is sufficient. A master that ends removes its address and its machine from the
     // record.
-    guard let record, record.machine != own, !record.machine.isEmpty || !record.address.isEmpty else {
+    guard let record, record.machine != ownAddress, !record.machine.isEmpty || !record.address.isEmpty else {
       return .isFree
     }
     guard let last else {
@@ -36,7 +36,7 @@ package struct MachineWatch: Sendable {
       return .isUnclear
     }
     guard record == last else { return .isTaken }
-    stillFor += passed
+    stillFor += elapsed
     return stillFor >= silence ? .isFree : .isUnclear
   }
 }

@@ -36,14 +36,14 @@ package enum NetworkFileSystem {
   /// Replaces escapes. The kernel writes a space as `\040`.
   private static func unescaped(_ field: Substring) -> String {
     var result: [UInt8] = []
-    var rest = Array(field.utf8)[...]
-    while let byte = rest.popFirst() {
-      let digits = rest.prefix(3)
+    var unparsed = Array(field.utf8)[...]
+    while let byte = unparsed.popFirst() {
+      let digits = unparsed.prefix(3)
       if byte == UInt8(ascii: "\\"), digits.count == 3,
         let code = UInt8(String(decoding: digits, as: UTF8.self), radix: 8)
       {
         result.append(code)
-        rest = rest.dropFirst(3)
+        unparsed = unparsed.dropFirst(3)
       } else {
         result.append(byte)
       }

@@ -91,7 +91,7 @@ struct Segment {
 
   /// The capacity that a segment needs for one frame of `bytes`.
   static func capacity(for bytes: Int) -> Int {
-    let needed = SegmentHeader.blockBytes + bytes + Frame.headerBytes
-    return (needed + SegmentHeader.blockBytes - 1) / SegmentHeader.blockBytes * SegmentHeader.blockBytes
+    let neededBytes = SegmentHeader.blockBytes + bytes + Frame.headerBytes
+    return (neededBytes + SegmentHeader.blockBytes - 1) / SegmentHeader.blockBytes * SegmentHeader.blockBytes
   }
 }

@@ -69,15 +69,15 @@ final class SegmentPreparer: Sendable {
 
   /// Turns the prepared file into a segment. If none is large enough, it prepares one now.
   ///
-  /// On a full disk, the segment can be shorter than usual, but never shorter than `needed`. The header is
+  /// On a full disk, the segment can be shorter than usual, but never shorter than `neededBytes`. The header is
   /// durable before the file gets its name. A segment with an invalid header is therefore damaged.
   func segment(
     cluster: UInt128,
     firstPosition: UInt64,
-    atLeast needed: Int,
+    atLeast neededBytes: Int,
     otherwise capacity: Int
   ) throws(JournalError) -> Segment {
-    let capacity = try take(atLeast: needed, otherwise: capacity)
+    let capacity = try take(atLeast: neededBytes, otherwise: capacity)
     let header = SegmentHeader(cluster: cluster, firstPosition: firstPosition, capacity: capacity)
     let (block, seed) = header.block()
     let file = try Descriptor(opening: path, flags: O_RDWR)
@@ -99,17 +99,17 @@ final class SegmentPreparer: Sendable {
   /// Deletes the prepared file, also that of an earlier process.
   func discard() { unlink(path) }
 
-  private func take(atLeast needed: Int, otherwise capacity: Int) throws(JournalError) -> Int {
+  private func take(atLeast neededBytes: Int, otherwise capacity: Int) throws(JournalError) -> Int {
     // The queue is serial, so the current preparation has ended when this returns.
     queue.sync {}
-    if let ready = takeReady(), ready >= needed { return ready }
-    var capacity = max(needed, capacity)
+    if let ready = takeReady(), ready >= neededBytes { return ready }
+    var capacity = max(neededBytes, capacity)
     queue.sync { finish(capacity) }
     guard let shortage = failure else { return takeReady() ?? capacity }
     // The entries to write have already been decided, so they may use the remaining space.
     while let failure {
-      guard failure.code == .diskFull, capacity > needed else { throw shortage }
-      capacity = max(needed, capacity / 2 / SegmentHeader.blockBytes * SegmentHeader.blockBytes)
+      guard failure.code == .diskFull, capacity > neededBytes else { throw shortage }
+      capacity = max(neededBytes, capacity / 2 / SegmentHeader.blockBytes * SegmentHeader.blockBytes)
       queue.sync { finish(capacity) }
     }
     // The failure remains, because there is still no space for a segment of the usual length.

@@ -10,9 +10,9 @@ package final class StandbyRecord: Sendable {
   package init(in directory: String, at address: String, http: String = "") throws(JournalError) {
     try Directory.make(Self.folder(directory))
     file = try Descriptor(opening: "\(Self.folder(directory))/\(getpid())", flags: O_RDWR | O_CREAT)
-    let own = MasterRecord(address: address, http: http)
-    record = Mutex(own)
-    try file.write(own.encoded[...], at: 0)
+    let ownRecord = MasterRecord(address: address, http: http)
+    record = Mutex(ownRecord)
+    try file.write(ownRecord.encoded[...], at: 0)
   }
 
   deinit { unlink(file.path) }

@@ -42,11 +42,11 @@ package final class TermFile: Sendable {
 
   /// Reads the record, and changes nothing. `nil`: there is none.
   package static func read(in directory: String, of cluster: UInt128) throws -> Record? {
-    let own = try record(at: directory + name, of: cluster)
+    let ownRecord = try record(at: directory + name, of: cluster)
     guard let outerPath = outerPath(directory), let outer = try? record(at: outerPath, of: cluster) else {
-      return own
+      return ownRecord
     }
-    if let own, own.highest > outer.highest { return own }
+    if let ownRecord, ownRecord.highest > outer.highest { return ownRecord }
     return outer
   }
 
@@ -87,7 +87,7 @@ package final class TermFile: Sendable {
   /// Records that the journal reaches a later position.
   package func reached(_ position: UInt64) throws {
     try change { record in
-      guard let known = record, known.position < position else { return }
+      guard let termRecord = record, termRecord.position < position else { return }
       record?.position = position
     }
   }
@@ -106,13 +106,13 @@ package final class TermFile: Sendable {
 
   private func change(_ body: (inout Record?) -> Void) throws {
     try state.withLock { state in
-      var new = state
-      body(&new)
-      guard let new, new != state else { return }
-      let line = "\(Self.format) \(String(cluster, radix: 16)) \(new.highest) \(new.term) \(new.position)"
+      var newState = state
+      body(&newState)
+      guard let newState, newState != state else { return }
+      let line = "\(Self.format) \(String(cluster, radix: 16)) \(newState.highest) \(newState.term) \(newState.position)"
       let padding = String(repeating: " ", count: Self.bytes - 1 - line.utf8.count)
       try write(Array((line + padding + "\n").utf8))
-      state = new
+      state = newState
     }
   }
 
@@ -140,22 +140,22 @@ extension JournalError {
 
   /// The error for a journal that lacks entries of an earlier leader.
   /// - Parameters:
-  ///   - found: The last position of the journal or of the newest snapshot. 0: there is neither.
+  ///   - actualPosition: The last position of the journal or of the newest snapshot. 0: there is neither.
   ///   - record: The record of the term file.
   ///   - directory: The directory of the master's files.
   ///   - hasJournal: Whether there is a journal, and not only a snapshot.
   /// - Returns: The error, with solutions.
   package static func behind(
-    _ found: UInt64,
+    _ actualPosition: UInt64,
     _ record: TermFile.Record,
     in directory: String,
     hasJournal: Bool = true
   ) -> JournalError {
     let end =
-      found == 0
+      actualPosition == 0
       ? "has no journal"
       : hasJournal
-        ? "has a journal up to position \(found)" : "has no journal, only a snapshot at position \(found)"
+        ? "has a journal up to position \(actualPosition)" : "has no journal, only a snapshot at position \(actualPosition)"
     let data = directory.hasSuffix("/master") ? String(directory.dropLast("/master".count)) : directory
     return JournalError(
       .segmentMissing,
@@ -163,7 +163,7 @@ extension JournalError {
         + "files are missing or outdated; nothing was changed",
       hint: "restore the latest files in \(directory); without them, `reeve store reset --data \(data)` "
         + "creates a new cluster"
-        + (found == 0 ? "" : ", or continues with the remaining files if you add --keep")
+        + (actualPosition == 0 ? "" : ", or continues with the remaining files if you add --keep")
     )
   }
 }

@@ -46,9 +46,9 @@ struct CheckpointBucket: CheckpointStore {
   ) throws(DataError) {
     let (object, path) = (try prefix(of: task).appending(checkpoint.fileName), try scratchFile())
     defer { unlink(path) }
-    if let saved = try Self.wait(for: { try await s3.download(object, toFile: path) }).modified {
+    if let savedAt = try Self.wait(for: { try await s3.download(object, toFile: path) }).modified {
       // Users see the age of the state from which a task continues.
-      try? FileManager.default.setAttributes([.modificationDate: saved], ofItemAtPath: path)
+      try? FileManager.default.setAttributes([.modificationDate: savedAt], ofItemAtPath: path)
     }
     try body(path)
   }
@@ -59,7 +59,7 @@ struct CheckpointBucket: CheckpointStore {
 
   private func delete(_ checkpoints: some Sequence<Checkpoint>, of task: String) throws(DataError) {
     let prefix = try prefix(of: task)
-    for one in checkpoints { try Self.wait { try await s3.delete(prefix.appending(one.fileName)) } }
+    for checkpoint in checkpoints { try Self.wait { try await s3.delete(prefix.appending(checkpoint.fileName)) } }
   }
 
   private func prefix(of task: String) throws(DataError) -> S3Location {

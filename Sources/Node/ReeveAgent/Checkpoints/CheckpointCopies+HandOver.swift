@@ -26,8 +26,8 @@ extension CheckpointCopies {
   }
 
   private func handOver(_ task: TaskNumber) async -> Bool {
-    guard let all = try? store.list("\(task)") else { return false }
-    guard let newest = all.max(), handedOver[task] != newest else { return true }
+    guard let localCheckpoints = try? store.list("\(task)") else { return false }
+    guard let newest = localCheckpoints.max(), handedOver[task] != newest else { return true }
     if await isNeeded(task), await send(newest, of: task) != nil { return false }
     handedOver.insert(newest, for: task)
     return true
@@ -36,8 +36,8 @@ extension CheckpointCopies {
   /// False if the task has succeeded, or if the master has removed this node and so needs none of its files.
   private func isNeeded(_ task: TaskNumber) async -> Bool {
     do {
-      let found = try await holders(of: task)
-      return !found.hasKeepSeconds || found.keepSeconds > 0
+      let checkpointHolders = try await holders(of: task)
+      return !checkpointHolders.hasKeepSeconds || checkpointHolders.keepSeconds > 0
     } catch {
       return ![.unauthenticated, .permissionDenied].contains((error as? RPCError)?.code)
     }

@@ -68,9 +68,9 @@ final class CheckpointCopies: Sendable {
     var request = Reeve_V1_FindHoldersRequest()
     (request.node, request.task) = (membership.node, task.rawValue)
     request.cluster = .init(fence.cluster?.bytes ?? [])
-    let asked = request
+    let nodeRequest = request
     let reply = try await membership.masters.withChannel(credentials: membership.credentials) {
-      try await Reeve_V1_Directory.Client(wrapping: $0).findHolders(asked, options: Self.shortCall)
+      try await Reeve_V1_Directory.Client(wrapping: $0).findHolders(nodeRequest, options: Self.shortCall)
     }
     lastHolders.insert(reply.holders, for: task)
     return reply
@@ -98,18 +98,18 @@ final class CheckpointCopies: Sendable {
   /// Asks another node to take a copy, preferably one in another rack.
   /// - Returns: The reason why no node has taken it. `nil`: one has.
   func send(_ checkpoint: Checkpoint, of task: TaskNumber) async -> String? {
-    guard let own = address.value else { return "the agent has just started" }
+    guard let ownAddress = address.value else { return "the agent has just started" }
     var request = Reeve_V1_CopyCheckpointRequest()
     request.checkpoint = Reeve_V1_Checkpoint(checkpoint, of: task)
-    request.address = own.description
+    request.address = ownAddress.description
     var problem = "no other node is available"
     do {
       var options = callOptions
       options.timeout = FetchTimeouts.time(for: try store.reader(of: checkpoint, task: "\(task)").size)
-      let (asked, limits) = (request, options)
+      let (nodeRequest, limits) = (request, options)
       for holder in try await receivers(for: task).filter({ !$0.address.isEmpty }).prefix(Self.tries) {
         do {
-          _ = try await call(holder.address) { try await $0.copy(asked, options: limits) }
+          _ = try await call(holder.address) { try await $0.copy(nodeRequest, options: limits) }
           return nil
         } catch { problem = "node \(holder.node.quoted) didn't accept it: \(Self.words(error))" }
       }
@@ -121,7 +121,7 @@ final class CheckpointCopies: Sendable {
   func drop(_ task: TaskNumber, upTo attempt: AttemptID) async throws {
     var request = Reeve_V1_DropCheckpointsRequest()
     (request.task, request.upTo) = (task.rawValue, attempt.rawValue)
-    let asked = request
+    let nodeRequest = request
     defer { lastHolders.remove(task) }
     let holders = try await holders(of: task).holders
     await withTaskGroup(of: Void.self) { group in
@@ -129,7 +129,7 @@ final class CheckpointCopies: Sendable {
         group.addTask {
           // Unreachable nodes delete their copies later, in `sweep`.
           _ = try? await self.call(holder.address) {
-            try await $0.drop(asked, options: Self.shortCall)
+            try await $0.drop(nodeRequest, options: Self.shortCall)
           }
         }
       }
@@ -145,9 +145,9 @@ final class CheckpointCopies: Sendable {
   func bring(_ task: TaskNumber) async throws -> String? {
     let start = ContinuousClock.now
     while true {
-      let found = try await look(for: task)
+      let locatedCopies = try await look(for: task)
       do {
-        return try await bring(task, found, isLast: ContinuousClock.now - start > Self.transferPatience)
+        return try await bring(task, locatedCopies, isLast: ContinuousClock.now - start > Self.transferPatience)
       } catch is Interrupted { try await Task.sleep(for: Self.pause) }
     }
   }
@@ -156,12 +156,12 @@ final class CheckpointCopies: Sendable {
   private struct Interrupted: Error {}
 
   /// Tries once to fetch the newest checkpoint. In the last try, an older one is accepted.
-  private func bring(_ task: TaskNumber, _ found: Found, isLast: Bool) async throws -> String? {
-    let own = try store.list("\(task)")
-    var problem = found.silent.isEmpty ? nil : "\(found.silent.joined(separator: ", ")) didn't answer"
-    for checkpoint in Set(own).union(found.addresses.keys).sorted(by: >) {
+  private func bring(_ task: TaskNumber, _ locatedCopies: Found, isLast: Bool) async throws -> String? {
+    let localCheckpoints = try store.list("\(task)")
+    var problem = locatedCopies.silent.isEmpty ? nil : "\(locatedCopies.silent.joined(separator: ", ")) didn't answer"
+    for checkpoint in Set(localCheckpoints).union(locatedCopies.addresses.keys).sorted(by: >) {
       var (failure, mayComeYet) = ("", false)
-      if own.contains(checkpoint) {
+      if localCheckpoints.contains(checkpoint) {
         do throws(DataError) {
           try store.read(checkpoint, of: "\(task)") { path throws(DataError) in
             try CheckpointArchive.check(path)
@@ -169,7 +169,7 @@ final class CheckpointCopies: Sendable {
           return problem
         } catch { failure = "\(error)" }
       }
-      for address in found.addresses[checkpoint] ?? [] {
+      for address in locatedCopies.addresses[checkpoint] ?? [] {
         do {
           try await take(checkpoint, of: task, from: address)
           return problem
@@ -205,10 +205,10 @@ final class CheckpointCopies: Sendable {
     let start = ContinuousClock.now
     while true {
       do {
-        let all = try await holders(of: task)
-        guard all.tried else { return Found() }
-        let found = await ask(all.holders, for: task)
-        if found.silent.isEmpty || ContinuousClock.now - start > Self.timeout { return found }
+        let checkpointHolders = try await holders(of: task)
+        guard checkpointHolders.tried else { return Found() }
+        let locatedCopies = await ask(checkpointHolders.holders, for: task)
+        if locatedCopies.silent.isEmpty || ContinuousClock.now - start > Self.timeout { return locatedCopies }
       } catch { log.info("checkpoint locations unavailable", metadata: ["reason": "\(Self.words(error))"]) }
       try await Task.sleep(for: Self.pause)
     }
@@ -217,13 +217,13 @@ final class CheckpointCopies: Sendable {
   private func ask(_ holders: [Reeve_V1_CheckpointHolder], for task: TaskNumber) async -> Found {
     var request = Reeve_V1_ListCheckpointsRequest()
     request.task = task.rawValue
-    let asked = request
+    let nodeRequest = request
     return await withTaskGroup(of: (Reeve_V1_CheckpointHolder, [Checkpoint]?).self) { group in
       for holder in holders {
         group.addTask {
           do {
             let reply = try await self.call(holder.address) {
-              try await $0.list(asked, options: Self.shortCall)
+              try await $0.list(nodeRequest, options: Self.shortCall)
             }
             return (holder, reply.checkpoints.map { Checkpoint($0) })
           } catch {
@@ -231,9 +231,9 @@ final class CheckpointCopies: Sendable {
           }
         }
       }
-      return await group.reduce(into: Found()) { found, answer in
-        guard let checkpoints = answer.1 else { return found.silent.append(answer.0.node) }
-        for one in checkpoints { found.addresses[one, default: []].append(answer.0.address) }
+      return await group.reduce(into: Found()) { locatedCopies, answer in
+        guard let checkpoints = answer.1 else { return locatedCopies.silent.append(answer.0.node) }
+        for checkpoint in checkpoints { locatedCopies.addresses[checkpoint, default: []].append(answer.0.address) }
       }
     }
   }
@@ -271,18 +271,18 @@ final class CheckpointCopies: Sendable {
   ) async throws {
     try await call(address) { node in
       try await node.read(checkpoint, options: callOptions) { answer in
-        try await FetchTimeouts.withoutSilence { heard in
+        try await FetchTimeouts.withoutSilence { onProgress in
           try Data().write(to: URL(filePath: path))
           let file = try FileHandle(forWritingTo: URL(filePath: path))
-          var saved = WallTime.none
+          var savedAt = WallTime.none
           for try await chunk in answer.messages {
-            heard.value = BootClock.boot()
+            onProgress.value = BootClock.boot()
             try file.write(contentsOf: chunk.data)
-            saved = WallTime(microseconds: chunk.savedMicros)
+            savedAt = WallTime(microseconds: chunk.savedMicros)
           }
           try file.close()
           // Users see the age of the state from which a task continues.
-          try FileManager.default.setAttributes([.modificationDate: Date(saved)], ofItemAtPath: path)
+          try FileManager.default.setAttributes([.modificationDate: Date(savedAt)], ofItemAtPath: path)
         }
       }
     }
@@ -303,8 +303,8 @@ final class CheckpointCopies: Sendable {
         for task in lastHolders.all.keys where try store.list("\(task)").isEmpty { lastHolders.remove(task) }
         for (name, age) in try store.ages() where age >= Self.sweepEvery {
           guard let task = UInt64(name).map({ TaskNumber($0) }) else { continue }
-          let found = try await holders(of: task)
-          guard found.hasKeepSeconds, age >= found.keepSeconds else { continue }
+          let checkpointHolders = try await holders(of: task)
+          guard checkpointHolders.hasKeepSeconds, age >= checkpointHolders.keepSeconds else { continue }
           try store.drop(name, upTo: AttemptID(.max))
         }
       } catch {

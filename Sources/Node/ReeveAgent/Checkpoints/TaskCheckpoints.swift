@@ -141,19 +141,19 @@ final class TaskCheckpoints: Sendable {
 
   /// The master has stored these results. Deletes the data about the attempts.
   func forget(_ attempts: [AttemptID]) {
-    let gone = rows.withLock { rows in
+    let removedRows = rows.withLock { rows in
       rows.isEmpty
         ? []
-        : attempts.compactMap { one -> (AttemptID, CheckpointedAttempt)? in
+        : attempts.compactMap { attempt -> (AttemptID, CheckpointedAttempt)? in
           // The last checkpoint may not have a second copy yet.
-          if let row = rows[one], !row.hasSucceeded, row.uncopied != nil, others != nil {
-            rows[one]?.triesLeft = Self.lateTries
+          if let row = rows[attempt], !row.hasSucceeded, row.uncopied != nil, others != nil {
+            rows[attempt]?.triesLeft = Self.lateTries
             return nil
           }
-          return rows.removeValue(forKey: one).map { (one, $0) }
+          return rows.removeValue(forKey: attempt).map { (attempt, $0) }
         }
     }
-    for (attempt, row) in gone where row.hasSucceeded { drop(row, upTo: attempt) }
+    for (attempt, row) in removedRows where row.hasSucceeded { drop(row, upTo: attempt) }
     if others != nil { for attempt in attempts { copy(attempt) } }
   }
 
@@ -185,15 +185,15 @@ final class TaskCheckpoints: Sendable {
     guard let task = rows.withLock({ $0[attempt]?.key }) else { return }
     for checkpoint in try store.list(task) {
       do throws(DataError) {
-        var saved: WallTime?
+        var savedAt: WallTime?
         try store.read(checkpoint, of: task) { path throws(DataError) in
-          saved = Self.modified(path)
+          savedAt = Self.modified(path)
           try archive.unpack(path, into: directory)
         }
         let stamp = DirectoryStamp(of: directory)
         rows.withLock { rows in
           rows[attempt]?.stamp = stamp
-          rows[attempt]?.status.resumedFrom = saved
+          rows[attempt]?.status.resumedFrom = savedAt
         }
         return
       } catch {
@@ -206,8 +206,8 @@ final class TaskCheckpoints: Sendable {
   }
 
   private static func modified(_ path: String) -> WallTime? {
-    let found = try? FileManager.default.attributesOfItem(atPath: path)[.modificationDate] as? Date
-    return found.map { WallTime($0) }
+    let modificationDate = try? FileManager.default.attributesOfItem(atPath: path)[.modificationDate] as? Date
+    return modificationDate.map { WallTime($0) }
   }
 
   /// Saves the directory if it has changed.
@@ -221,8 +221,8 @@ final class TaskCheckpoints: Sendable {
     var stamp = DirectoryStamp(of: directory)
     guard stamp != row.stamp, stamp.entries > 0 else { return "" }
     do throws(DataError) {
-      let before = try store.list(row.key).first { $0.attempt == attempt }?.serial ?? 0
-      let checkpoint = Checkpoint(attempt: attempt, serial: before + 1)
+      let previousSerial = try store.list(row.key).first { $0.attempt == attempt }?.serial ?? 0
+      let checkpoint = Checkpoint(attempt: attempt, serial: previousSerial + 1)
       try store.keep(checkpoint, of: row.key) { path throws(DataError) in
         stamp = try pack(directory, stamp, of: attempt, into: path, with: archive)
       }
@@ -256,7 +256,7 @@ final class TaskCheckpoints: Sendable {
 
   /// Handles the end of a transfer. `problem` says why no node has taken the copy.
   private func copied(_ checkpoint: Checkpoint, of attempt: AttemptID, problem: String?) {
-    let again = rows.withLock { rows -> Duration? in
+    let retryDelay = rows.withLock { rows -> Duration? in
       guard var row = rows[attempt] else { return nil }
       row.copying = nil
       row.lack = problem.map { "the last checkpoint has no second copy: \($0)" } ?? ""
@@ -269,9 +269,9 @@ final class TaskCheckpoints: Sendable {
       // For a running attempt, the next save starts another try.
       return isNewer ? .zero : row.triesLeft != nil ? Self.latePause : nil
     }
-    guard let again else { return }
+    guard let retryDelay else { return }
     Task(name: "checkpoint copy") {
-      try await Task.sleep(for: again)
+      try await Task.sleep(for: retryDelay)
       copy(attempt)
     }
   }
@@ -288,15 +288,15 @@ final class TaskCheckpoints: Sendable {
     var stamp = first
     for _ in 0..<Self.tries {
       let result = Result { () throws(DataError) in try archive.pack(directory, into: path) }
-      let after = DirectoryStamp(of: directory)
-      if after == stamp {
+      let stampAfter = DirectoryStamp(of: directory)
+      if stampAfter == stamp {
         try result.get()
         return stamp
       }
       guard rows.withLock({ $0[attempt]?.isRunning }) == true else {
         throw DataError(.system, "the task's processes ended while the checkpoint was being written")
       }
-      stamp = after
+      stamp = stampAfter
     }
     try archive.makeCopyDirectory("\(attempt)", in: stopped)
     defer { try? CheckpointArchive().remove("\(stopped)/\(attempt)") }

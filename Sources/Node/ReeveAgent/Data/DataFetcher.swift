@@ -87,11 +87,11 @@ struct DataFetcher: Sendable {
   )
     async throws
   {
-    try await FetchTimeouts.withoutSilence { heard in
+    try await FetchTimeouts.withoutSilence { onProgress in
       var file = try IncomingFile(item, in: store, isKept: isKept)
       var isExecutable = false
       for try await chunk in answer.messages {
-        heard.value = BootClock.boot()
+        onProgress.value = BootClock.boot()
         try file.append([UInt8](chunk.data), at: Int64(clamping: chunk.offset))
         isExecutable = chunk.executable
       }

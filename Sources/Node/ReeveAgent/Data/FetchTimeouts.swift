@@ -19,12 +19,12 @@ enum FetchTimeouts {
   @concurrent static func withoutSilence(
     _ body: @escaping @concurrent @Sendable (LatestValue<Instant>) async throws -> Void
   ) async throws {
-    let heard = LatestValue<Instant>()
-    heard.value = BootClock.boot()
+    let lastHeard = LatestValue<Instant>()
+    lastHeard.value = BootClock.boot()
     try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { try await body(heard) }
+      group.addTask { try await body(lastHeard) }
       group.addTask {
-        while let last = heard.value {
+        while let last = lastHeard.value {
           let silence = BootClock.boot() - last
           guard silence < heartbeatTimeout else { throw PeerTimeout(span: heartbeatTimeout) }
           try await Task.sleep(for: .microseconds(heartbeatTimeout.microseconds - silence.microseconds))

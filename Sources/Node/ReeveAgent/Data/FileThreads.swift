@@ -18,12 +18,12 @@ final class FileThreads: TaskExecutor {
   static func wait<Value: Sendable>(for body: @escaping @concurrent @Sendable () async throws -> Value) throws
     -> Value
   {
-    let (result, done) = (LatestValue<Result<Value, any Error>>(), MonotonicSemaphore())
+    let (result, completion) = (LatestValue<Result<Value, any Error>>(), MonotonicSemaphore())
     Task(executorPreference: shared) {
       do { result.value = .success(try await body()) } catch { result.value = .failure(error) }
-      done.signal()
+      completion.signal()
     }
-    done.wait()
+    completion.wait()
     return try (result.value ?? .failure(CancellationError())).get()
   }
 }

@@ -37,9 +37,9 @@ final class PendingOutputs: Sendable {
   }
 
   func forget(_ attempts: [AttemptID]) {
-    let gone = rows.withLock { rows in
+    let removedRows = rows.withLock { rows in
       rows.isEmpty ? [] : attempts.filter { rows.removeValue(forKey: $0) != nil }
     }
-    if !gone.isEmpty { files.remove(gone) }
+    if !removedRows.isEmpty { files.remove(removedRows) }
   }
 }

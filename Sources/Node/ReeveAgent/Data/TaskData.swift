@@ -101,14 +101,14 @@ final class TaskData: Sendable {
     }
     guard publishing, !manifest.outputs.isEmpty else { return nil }
     do throws(DataError) {
-      let stored = try store.publish(
+      let storedData = try store.publish(
         manifest.outputs,
         from: sandbox,
         set: manifest.set,
         origin: attempt,
         limit: limit(of: attempt)
       )
-      try announce(stored)
+      try announce(storedData)
       return nil
     } catch {
       return "The command succeeded, but its output couldn't be published: \(error)."

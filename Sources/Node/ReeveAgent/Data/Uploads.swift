@@ -11,15 +11,15 @@ extension NodeFilesService {
       let archive = try UploadedArchive(wire: request.upload)
       let offset = Int64(clamping: request.offset)
       // Hashing a whole file must not block the few threads that serve streams.
-      let (taken, new) = try await withTaskExecutorPreference(FileThreads.shared) {
+      let (acceptedBytes, newData) = try await withTaskExecutorPreference(FileThreads.shared) {
         let result = try store.upload([UInt8](request.data), at: offset, of: archive.item)
         if result.taken == archive.size { try store.sync([archive.item.name]) }
         return result
       }
-      if taken == archive.size { sandboxes.saver?.add([archive.item.name]) }
-      if let new { post(.stored([new])) }
+      if acceptedBytes == archive.size { sandboxes.saver?.add([archive.item.name]) }
+      if let newData { post(.stored([newData])) }
       var reply = Reeve_V1_WriteInputReply()
-      (reply.taken, reply.stored) = (UInt64(taken), taken == archive.size)
+      (reply.taken, reply.stored) = (UInt64(acceptedBytes), acceptedBytes == archive.size)
       return reply
     } catch let error as DataError {
       let code: Refusal.Code = error.kind == .damaged ? .invalid : .unavailable

@@ -52,9 +52,9 @@ struct ContainerLaunch {
       for: program.usesEngine ? nil : account
     )
     if mayStartInImage(request) { (settings["FIND_DIRECTORY"], request.directory) = ("yes", "") }
-    let common = try drivers.caller.environment(of: program, for: account, pull: container.pull)
+    let driverEnvironment = try drivers.caller.environment(of: program, for: account, pull: container.pull)
     request.environment =
-      common.map { "\($0.key)=\($0.value)" } + settings.map { "REEVE_DRIVER_\($0.key)=\($0.value)" }
+      driverEnvironment.map { "\($0.key)=\($0.value)" } + settings.map { "REEVE_DRIVER_\($0.key)=\($0.value)" }
     request.arguments =
       [drivers.caller.builtIn, "--prepare"] + program.command + ["run", container.image] + request.arguments
     request.directory = container.pathOnNode(of: request.directory)
@@ -101,21 +101,21 @@ struct ContainerLaunch {
   private func variables(from environment: [String], with mounts: [ContainerMount]) throws(Refusal)
     -> [String: String]
   {
-    let own = Set(spawn.template.environment.map(\.name))
+    let explicitNames = Set(spawn.template.environment.map(\.name))
     let inherited = Set(spawn.template.inheritedEnvironment.map { "\($0.name)=\($0.value)" })
     let sockets = drivers.caller.files.sockets
     let replaced = [
       "REEVE_SOCKET": TaskSocket.path(in: sockets), "REEVE_LOGIN_SOCKET": TaskLogins.path(in: sockets),
     ]
     var (settings, names, defaults) = ([String: String](), [String](), [String]())
-    let missing = ["HOME=", "TMPDIR="].filter { start in !environment.contains { $0.hasPrefix(start) } }
-    for variable in environment + missing {
+    let missingVariables = ["HOME=", "TMPDIR="].filter { start in !environment.contains { $0.hasPrefix(start) } }
+    for variable in environment + missingVariables {
       let bytes = variable.utf8.prefix { $0 != UInt8(ascii: "=") }
       let name = String(decoding: bytes, as: UTF8.self)
       // Drivers may be shell scripts, which lose variables with other names.
       let isPlain = name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
       guard isPlain, !name.hasPrefix("REEVE_DRIVER_") else {
-        guard own.contains(name) else { continue }
+        guard explicitNames.contains(name) else { continue }
         throw Refusal(
           .invalid,
           "a container can't get the variable \(name.quoted)",
@@ -123,8 +123,8 @@ struct ContainerLaunch {
         )
       }
       let value = String(decoding: variable.utf8.dropFirst(bytes.count + 1), as: UTF8.self)
-      let directory = own.contains(name) ? nil : privateDirectory(name, onNode: value, with: mounts)
-      if !own.contains(name), Self.defaults.contains(name) || inherited.contains(variable), name != "PWD",
+      let directory = explicitNames.contains(name) ? nil : privateDirectory(name, onNode: value, with: mounts)
+      if !explicitNames.contains(name), Self.defaults.contains(name) || inherited.contains(variable), name != "PWD",
         directory == nil,
         !name.hasPrefix("REEVE_"), !name.hasSuffix("_VISIBLE_DEVICES")
       {
@@ -159,19 +159,19 @@ struct ContainerLaunch {
     }
     let ofTask = ContainerSpec(mounts: added.overridden(by: writable).overridden(by: container.mounts))
     // `reeve-driver --prepare` creates these sources.
-    let usual = [
+    let defaultMounts = [
       ContainerMount(source: "\(temporary)/tmp", target: "/tmp"),
       ContainerMount(source: "\(temporary)/var-tmp", target: "/var/tmp"),
     ]
-    return (ofTask.mounts + usual.filter { ofTask.mount(containing: $0.target) == nil })
+    return (ofTask.mounts + defaultMounts.filter { ofTask.mount(containing: $0.target) == nil })
       .sorted { $0.target.pathParts.lexicographicallyPrecedes($1.target.pathParts) }
   }
 
   private static func lines(of mounts: [ContainerMount]) throws(Refusal) -> String {
-    if let odd = mounts.first(where: { $0.source.utf8.contains { $0 < 0x20 } }) {
+    if let invalidMount = mounts.first(where: { $0.source.utf8.contains { $0 < 0x20 } }) {
       throw Refusal(
         .invalid,
-        "a container can't mount \(odd.source.quoted)",
+        "a container can't mount \(invalidMount.source.quoted)",
         hint: "use a path without control characters"
       )
     }

@@ -38,21 +38,21 @@ final class DriverAttempts: Sendable {
   /// - Throws: An error if the files can't be listed.
   init(_ caller: DriverCaller, _ state: SupervisorState, log: Logger) throws(FileError) {
     let running = Set(state.running.map(\.attempt))
-    let known = running.union(state.ended.map(\.attempt) + state.failed.map(\.attempt))
-    var found: [AttemptID: DriverAttempt] = [:]
+    let knownAttempts = running.union(state.ended.map(\.attempt) + state.failed.map(\.attempt))
+    var recoveredAttempts: [AttemptID: DriverAttempt] = [:]
     for file in try caller.files.attemptFiles() {
       let parts = file.split(separator: ",", maxSplits: 2, omittingEmptySubsequences: false).map(String.init)
       guard parts.count == 3, let attempt = AttemptID(text: parts[0]) else { continue }
-      found[attempt] = DriverAttempt(
+      recoveredAttempts[attempt] = DriverAttempt(
         file: file,
         driver: parts[1],
         user: parts[2],
         needsCleaning: !running.contains(attempt.rawValue),
-        isAcknowledged: !known.contains(attempt.rawValue)
+        isAcknowledged: !knownAttempts.contains(attempt.rawValue)
       )
     }
     (self.caller, self.log) = (caller, log)
-    rows = Mutex(found)
+    rows = Mutex(recoveredAttempts)
   }
 
   /// Notes an attempt before its start.
@@ -75,16 +75,16 @@ final class DriverAttempts: Sendable {
   ///
   /// It doesn't wait for the driver, because an engine that hangs must not delay the limits of other tasks.
   func scratchBytes(of attempt: AttemptID) -> Int64 {
-    var due: DriverAttempt?
+    var attemptToMeasure: DriverAttempt?
     var bytes: Int64 = 0
     change(attempt) { row in
       bytes = row.scratchBytes
       guard let next = row.nextSizeAt, next <= .now, !row.isClean, !row.needsCleaning else { return }
       row.nextSizeAt = nil
-      due = row
+      attemptToMeasure = row
     }
-    if let due, let program = caller.program(due.driver), program.mayWriteOutside {
-      Thread.detachNewThread { [self] in measureScratch(of: attempt, as: due.user, with: program) }
+    if let attemptToMeasure, let program = caller.program(attemptToMeasure.driver), program.mayWriteOutside {
+      Thread.detachNewThread { [self] in measureScratch(of: attempt, as: attemptToMeasure.user, with: program) }
     }
     return bytes
   }
@@ -149,18 +149,18 @@ final class DriverAttempts: Sendable {
 
   /// Cleans up after earlier agents and after failed calls, until a call fails.
   func cleanEnded(of program: DriverProgram) {
-    let ended = rows.withLock { $0.filter { $0.value.needsCleaning && $0.value.driver == program.name }.keys }
+    let endedAttempts = rows.withLock { $0.filter { $0.value.needsCleaning && $0.value.driver == program.name }.keys }
     // The order is random, so that an attempt that always fails doesn't block the others.
-    for attempt in ended.shuffled() where clean(attempt) != nil { return }
+    for attempt in endedAttempts.shuffled() where clean(attempt) != nil { return }
   }
 
   /// Cleans up the attempts that only the driver knows, for example after a power failure.
   func cleanUnknown(of program: DriverProgram) {
-    let listed = caller.call(program, "list", for: nil)
-    guard listed.hasSucceeded else { return }
+    let listReply = caller.call(program, "list", for: nil)
+    guard listReply.hasSucceeded else { return }
     // An attempt is noted before its start. So each one that was listed and still runs is known by now.
-    let known = Set(rows.withLock { $0.keys }.map(caller.name))
-    for name in listed.output.split(whereSeparator: \.isNewline).map(String.init) where !known.contains(name)
+    let knownNames = Set(rows.withLock { $0.keys }.map(caller.name))
+    for name in listReply.output.split(whereSeparator: \.isNewline).map(String.init) where !knownNames.contains(name)
     {
       guard name.first != "-", name.allSatisfy({ $0.isLetter || $0.isNumber || "-.".contains($0) }) else {
         continue
@@ -178,13 +178,13 @@ final class DriverAttempts: Sendable {
 
   /// Changes a row, and deletes it if nothing is left to do.
   private func change(_ attempt: AttemptID, _ body: (inout DriverAttempt) -> Void) {
-    let done: DriverAttempt? = rows.withLock { rows in
+    let finishedAttempt: DriverAttempt? = rows.withLock { rows in
       guard var row = rows[attempt] else { return nil }
       body(&row)
       let isDone = row.isClean && row.isAcknowledged
       rows[attempt] = isDone ? nil : row
       return isDone ? row : nil
     }
-    if let done { caller.files.removeAttemptFile(done.file, of: "\(attempt)") }
+    if let finishedAttempt { caller.files.removeAttemptFile(finishedAttempt.file, of: "\(attempt)") }
   }
 }

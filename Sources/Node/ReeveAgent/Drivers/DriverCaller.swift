@@ -64,12 +64,12 @@ struct DriverCaller: Sendable {
       asTaskUser: false,
       .total(.microseconds(timeout.microseconds))
     )
-    var missing: [String: String] = [:]
+    var missingByDriver: [String: String] = [:]
     for line in call.run().output.split(separator: "\n") {
       let words = line.split(separator: " ", maxSplits: 1).map(String.init)
-      if words.count == 2 { missing[words[0]] = words[1] }
+      if words.count == 2 { missingByDriver[words[0]] = words[1] }
     }
-    return missing
+    return missingByDriver
   }
 
   func prepare(
@@ -77,14 +77,14 @@ struct DriverCaller: Sendable {
     _ arguments: [String],
     for account: Account?,
     pull: PullPolicy = .missing,
-    _ patience: DriverCall.Patience
+    _ timeout: DriverCall.Patience
   ) throws(FileError) -> DriverCall {
     DriverCall(
       program.command + arguments,
       below: builtIn,
       environment: try environment(of: program, for: account, pull: pull),
       asTaskUser: account != nil && !program.usesEngine,
-      patience
+      timeout
     )
   }
 
@@ -94,7 +94,7 @@ struct DriverCaller: Sendable {
   {
     let runner = program.usesEngine ? nil : account
     let ownPrefix = "REEVE_\(String(program.name.uppercased().map { $0 == "-" || $0 == "." ? "_" : $0 }))_"
-    var all = variables.filter { name, _ in
+    var keptVariables = variables.filter { name, _ in
       if ["PATH", "LANG", "TZ"].contains(name) { return true }
       if ["HOME", "USER", "XDG_RUNTIME_DIR"].contains(name) { return runner == nil }
       // Users can read the variables of programs that run as them.
@@ -104,8 +104,8 @@ struct DriverCaller: Sendable {
       return name.uppercased().hasSuffix("_PROXY")
         || (Self.toolPrefixes + [ownPrefix]).contains(where: name.hasPrefix)
     }
-    all["PATH"] = all["PATH"] ?? Self.defaultPath
-    if let runner { (all["HOME"], all["USER"]) = (runner.home, runner.name) }
+    keptVariables["PATH"] = keptVariables["PATH"] ?? Self.defaultPath
+    if let runner { (keptVariables["HOME"], keptVariables["USER"]) = (runner.home, runner.name) }
     let groups = account?.groups ?? Self.ownGroups
     let settings = [
       "NODE": node, "CACHE": try files.cache(of: program.name, for: runner), "PULL": pull.word,
@@ -113,9 +113,9 @@ struct DriverCaller: Sendable {
       "GROUPS": groups.map(String.init).joined(separator: ","),
       "HOME": account?.home ?? variables["HOME"] ?? NSHomeDirectory(),
     ]
-    for (name, value) in settings { all["REEVE_DRIVER_\(name)"] = value }
-    if program.isBuiltIn, program.usesEngine { all["REEVE_DRIVER_NODES"] = files.nodes }
-    return all
+    for (name, value) in settings { keptVariables["REEVE_DRIVER_\(name)"] = value }
+    if program.isBuiltIn, program.usesEngine { keptVariables["REEVE_DRIVER_NODES"] = files.nodes }
+    return keptVariables
   }
 
   /// The groups of this process, the primary one first.

@@ -75,9 +75,9 @@ final class DriverMonitor: Sendable {
   private func awaitTools() {
     var absent = caller.programs.filter(\.isBuiltIn)
     while !absent.isEmpty, !isStopped {
-      let missing = caller.missingTools()
+      let missingByDriver = caller.missingTools()
       for program in absent {
-        guard let tool = missing[program.name] else {
+        guard let tool = missingByDriver[program.name] else {
           startThread { $0.watch(program) }
           continue
         }
@@ -87,7 +87,7 @@ final class DriverMonitor: Sendable {
           metadata: ["driver": "\(program.name)", "reason": "\(tool) not found"]
         )
       }
-      absent.removeAll { missing[$0.name] == nil }
+      absent.removeAll { missingByDriver[$0.name] == nil }
       _ = MonotonicSemaphore().wait(for: max(interval, Self.absentInterval))
     }
   }

@@ -50,8 +50,8 @@ final class ImageFetcher: Sendable {
     }
     do {
       let account = try caller.accounts.account(of: user)
-      let patience = DriverCall.Patience.silence(.microseconds(timeout.microseconds))
-      let call = try caller.prepare(program, ["fetch", key.name], for: account, pull: pull, patience)
+      let silenceTimeout = DriverCall.Patience.silence(.microseconds(timeout.microseconds))
+      let call = try caller.prepare(program, ["fetch", key.name], for: account, pull: pull, silenceTimeout)
       running.insert(call, for: key)
       Thread.detachNewThread { [self] in
         let reply = call.run()
@@ -84,8 +84,8 @@ final class ImageFetcher: Sendable {
     do {
       let account = program.usesEngine ? nil : try caller.accounts.account(of: key.owner)
       // Deleting the files of a large image takes as long as unpacking them.
-      let patience = DriverCall.Patience.silence(.microseconds(timeout.microseconds))
-      let reply = try caller.prepare(program, ["remove", key.name], for: account, patience).run()
+      let silenceTimeout = DriverCall.Patience.silence(.microseconds(timeout.microseconds))
+      let reply = try caller.prepare(program, ["remove", key.name], for: account, silenceTimeout).run()
       if reply.hasSucceeded { log.info("image removed", metadata: metadata) }
       if reply.hasSucceeded || reply.isUnsupported { return .removed(key) }
       metadata["reason"] = "\(reply.problem(limit: timeout))"

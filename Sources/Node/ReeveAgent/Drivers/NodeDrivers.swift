@@ -16,7 +16,7 @@ struct NodeDrivers: Sendable {
   /// - Parameters:
   ///   - options: The agent's options.
   ///   - accounts: The accounts of tasks.
-  ///   - found: The attempts that the supervisor knows.
+  ///   - supervisorState: The attempts that the supervisor knows.
   ///   - incarnation: The random ID of the node's directory.
   ///   - log: The agent's log.
   ///   - post: Posts an event to the core.
@@ -24,7 +24,7 @@ struct NodeDrivers: Sendable {
   init(
     _ options: AgentOptions,
     _ accounts: TaskAccounts,
-    _ found: SupervisorState,
+    _ supervisorState: SupervisorState,
     incarnation: UInt64,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
@@ -38,7 +38,7 @@ struct NodeDrivers: Sendable {
       node: options.membership.node,
       incarnation: incarnation
     )
-    attempts = try DriverAttempts(caller, found, log: log)
+    attempts = try DriverAttempts(caller, supervisorState, log: log)
     monitor = DriverMonitor(caller, attempts, interval: options.health.interval, log: log, post: post)
     images = ImageFetcher(caller, monitor, timeout: options.drivers.fetchTimeout, log: log, post: post)
     settings = DriverSettings(
@@ -60,10 +60,10 @@ struct NodeDrivers: Sendable {
   }
 
   /// The driver's part of the result of an ended attempt, before `clean`.
-  func verdict(on attempt: AttemptID, _ use: ImageUse, lastSample: TaskEnd.Usage?) -> DriverVerdict {
+  func verdict(on attempt: AttemptID, _ imageUse: ImageUse, lastSample: TaskEnd.Usage?) -> DriverVerdict {
     DriverVerdict(
-      use: use,
-      isBuiltIn: caller.program(use.driver)?.isBuiltIn == true,
+      use: imageUse,
+      isBuiltIn: caller.program(imageUse.driver)?.isBuiltIn == true,
       report: attempts.report(of: attempt),
       usage: DriverUsage(of: attempt, in: caller.files),
       lastSample: lastSample ?? TaskEnd.Usage()
@@ -106,8 +106,8 @@ struct DriverVerdict: Sendable {
       return
     }
     let word = report.prefix { $0 != " " }
-    let named = FailureReason(code: String(word)).map { $0 == .nodeLost ? .exitUnknown : $0 }
-    let reason = named.flatMap { Self.reportable.contains($0) ? $0 : nil }
+    let parsedReason = FailureReason(code: String(word)).map { $0 == .nodeLost ? .exitUnknown : $0 }
+    let reason = parsedReason.flatMap { Self.reportable.contains($0) ? $0 : nil }
     let text = reason == nil ? report : String(report.dropFirst(word.count + 1))
     if reason != .exitCode { end.reason = reason ?? .driverFailed }
     guard !text.isEmpty else { return }

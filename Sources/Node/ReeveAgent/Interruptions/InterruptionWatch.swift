@@ -83,13 +83,13 @@ final class InterruptionWatch: Sendable {
   }
 
   /// Starts the interruption, or moves its deadline forward.
-  func note(_ new: InterruptionNotice) {
+  func note(_ newNotice: InterruptionNotice) {
     state.withLock { state in
       // A service repeats its notice, and each conversion of its time differs a little.
-      let earlier = state.notice.flatMap { $0.deadline < new.deadline + 1 ? $0 : nil }
-      var notice = earlier ?? new
-      notice.endsAgent = new.endsAgent || state.notice?.endsAgent == true
-      guard earlier == nil || notice.endsAgent != earlier?.endsAgent else { return }
+      let earlierNotice = state.notice.flatMap { $0.deadline < newNotice.deadline + 1 ? $0 : nil }
+      var notice = earlierNotice ?? newNotice
+      notice.endsAgent = newNotice.endsAgent || state.notice?.endsAgent == true
+      guard earlierNotice == nil || notice.endsAgent != earlierNotice?.endsAgent else { return }
       state.notice = notice
       if notice.endsAgent {
         supervision.leave()
@@ -98,7 +98,7 @@ final class InterruptionWatch: Sendable {
       post(.interrupted(cause: notice.text, within: notice.timeLeft))
       copies?.isInterrupted.value = true
       notices.post(())
-      if earlier == nil { log.warning("node interrupted", metadata: ["reason": "\(notice.text)"]) }
+      if earlierNotice == nil { log.warning("node interrupted", metadata: ["reason": "\(notice.text)"]) }
       do { try notice.write(to: file) } catch {
         log.warning("interruption not recorded", metadata: ["reason": "\(error)"])
       }

@@ -35,8 +35,8 @@ final class NoticeService: Sendable {
   }
 
   /// Limits an announced time to the longest notice of its cloud, in seconds, because clocks can be wrong.
-  private static func deadline(_ announced: Date?, within most: Double) -> Date {
-    Date(timeIntervalSinceNow: min(most, max(timeMin, announced?.timeIntervalSinceNow ?? 0)))
+  private static func deadline(_ announced: Date?, within secondsMax: Double) -> Date {
+    Date(timeIntervalSinceNow: min(secondsMax, max(timeMin, announced?.timeIntervalSinceNow ?? 0)))
   }
 
   private func get(_ url: String, headers: [String: String]) async throws -> String {

@@ -29,15 +29,15 @@ package struct JoinedIdentity: Sendable {
     invitation: Invitation?,
     masters addresses: [Address]?
   ) async throws -> JoinedIdentity? {
-    var stored = try IdentityFile(in: directory)
-    if let invitation, stored?.invitation != invitation.id || stored?.certificate == [] {
-      var file = try prepare(for: invitation, after: stored, in: directory)
+    var storedIdentity = try IdentityFile(in: directory)
+    if let invitation, storedIdentity?.invitation != invitation.id || storedIdentity?.certificate == [] {
+      var file = try prepare(for: invitation, after: storedIdentity, in: directory)
       let masters = MasterEndpoints(addresses ?? invitation.addresses)
       file.certificate = try await join(as: node, key: file.key, with: invitation, at: masters)
       try file.save(in: directory)
-      stored = file
+      storedIdentity = file
     }
-    guard let file = stored, !file.certificate.isEmpty else { return nil }
+    guard let file = storedIdentity, !file.certificate.isEmpty else { return nil }
     let certificate = try ProcessCertificate(
       key: file.key,
       certificate: file.certificate,
@@ -58,19 +58,19 @@ package struct JoinedIdentity: Sendable {
   /// Saves the key before the master sees it, so that the request can be repeated after a lost answer.
   private static func prepare(
     for invitation: Invitation,
-    after stored: IdentityFile?,
+    after storedIdentity: IdentityFile?,
     in directory: String
   ) throws(Refusal) -> IdentityFile {
-    let file = IdentityFile(key: stored?.key ?? ProcessKey(), invitation)
-    guard let stored, !stored.certificate.isEmpty else {
+    let file = IdentityFile(key: storedIdentity?.key ?? ProcessKey(), invitation)
+    guard let storedIdentity, !storedIdentity.certificate.isEmpty else {
       try file.save(in: directory)
       return file
     }
-    guard stored.authority == invitation.authority else {
+    guard storedIdentity.authority == invitation.authority else {
       throw Refusal(
         .conflict,
         field: "join",
-        "the node in \"\(directory)\" has joined cluster \(stored.authority.cluster), but the "
+        "the node in \"\(directory)\" has joined cluster \(storedIdentity.authority.cluster), but the "
           + "invitation is for cluster \(invitation.authority.cluster)",
         hint: "use another --data directory, or delete this one"
       )

@@ -13,11 +13,11 @@ extension DataFetcher {
   private static let namesMax = 1_000
 
   /// Searches the files for which no search is under way, and posts the result.
-  func search(_ wanted: [DataName]) {
-    let names = activity.sought.withLock { sought in
-      let new = Array(Set(wanted).subtracting(sought).prefix(Self.namesMax))
-      sought.formUnion(new)
-      return new
+  func search(_ missingNames: [DataName]) {
+    let names = activity.sought.withLock { soughtNames in
+      let newNames = Array(Set(missingNames).subtracting(soughtNames).prefix(Self.namesMax))
+      soughtNames.formUnion(newNames)
+      return newNames
     }
     guard !names.isEmpty else { return }
     Task(name: "search storage") {

@@ -22,8 +22,8 @@ struct FileCopier: Sendable {
 
   /// Copies a file of the store, unless it is gone.
   @concurrent func save(_ name: DataName) async throws {
-    if name.isUpload, let known = try await storage.versions(of: name).last,
-      WallTime.machine.microseconds - known.stored.microseconds < Self.uploadRenewal.microseconds
+    if name.isUpload, let newestVersion = try await storage.versions(of: name).last,
+      WallTime.machine.microseconds - newestVersion.stored.microseconds < Self.uploadRenewal.microseconds
     {
       return
     }
@@ -44,16 +44,16 @@ struct FileCopier: Sendable {
       guard writer.entries < Self.entriesMax else { break }
       try Task.checkCancellation()
       count += 1
-      guard case .attempt(let attempt, let ended) = item else { continue }
-      var stored = Reeve_V1_StoredAttempt()
-      try await copy(.stdout, of: attempt, into: &stored.stdout, &writer)
-      try await copy(.stderr, of: attempt, into: &stored.stderr, &writer)
-      try await copySandbox(of: attempt, in: job, into: &stored, &writer)
+      guard case .attempt(let attempt, let endedAt) = item else { continue }
+      var storedAttempt = Reeve_V1_StoredAttempt()
+      try await copy(.stdout, of: attempt, into: &storedAttempt.stdout, &writer)
+      try await copy(.stderr, of: attempt, into: &storedAttempt.stderr, &writer)
+      try await copySandbox(of: attempt, in: job, into: &storedAttempt, &writer)
       // The files may have been removed from the node. The storage must not say that there were none.
-      let isEmpty = stored.stdout.size + stored.stderr.size == 0 && stored.files.isEmpty
-      if isEmpty, sandboxes.archive.absence(of: attempt, ended: ended) != nil { continue }
-      stored.attempt = attempt.id.rawValue
-      writer.add(stored)
+      let isEmpty = storedAttempt.stdout.size + storedAttempt.stderr.size == 0 && storedAttempt.files.isEmpty
+      if isEmpty, sandboxes.archive.absence(of: attempt, ended: endedAt) != nil { continue }
+      storedAttempt.attempt = attempt.id.rawValue
+      writer.add(storedAttempt)
     }
     try await writer.finish()
     return count
@@ -71,11 +71,11 @@ struct FileCopier: Sendable {
     let (output, location) = (
       sandboxes.output, OutputLog.Location.kept(task: attempt.task, attempt: attempt.id)
     )
-    let found: UInt64? = try twice {
+    let streamSize: UInt64? = try twice {
       let size = output.size(of: stream, at: location)
       return size > 0 ? size : nil
     }
-    guard let size = found else { return }
+    guard let size = streamSize else { return }
     content.size = Int64(size)
     var offset: UInt64 = 0
     while offset < size {
@@ -100,7 +100,7 @@ struct FileCopier: Sendable {
   private func copySandbox(
     of attempt: ArchivedAttempt,
     in job: JobID,
-    into stored: inout Reeve_V1_StoredAttempt,
+    into storedAttempt: inout Reeve_V1_StoredAttempt,
     _ writer: inout BatchWriter
   ) async throws {
     let sandbox: SandboxReader?
@@ -112,7 +112,7 @@ struct FileCopier: Sendable {
         )
       }
       listing = try sandbox?.list([])
-    } catch { return stored.problem = "\(error)" }
+    } catch { return storedAttempt.problem = "\(error)" }
     guard let sandbox else { return }
     for file in listing?.next(atMost: .max) ?? [] {
       var entry = Reeve_V1_StoredFile()
@@ -123,7 +123,7 @@ struct FileCopier: Sendable {
           try await copy(sandbox.read(file.path), called: name, of: attempt.id, into: &entry.content, &writer)
         }
       } catch let error as DataError { entry.content.problem = "\(error)" }
-      stored.files.append(entry)
+      storedAttempt.files.append(entry)
     }
   }
 

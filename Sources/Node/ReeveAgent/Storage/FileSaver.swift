@@ -95,10 +95,10 @@ final class FileSaver: Sendable {
       repeat { requests.post(true) } while (try? await Task.sleep(for: Self.interval)) != nil
     }
     defer { clock.cancel() }
-    while let asked = await requests.next() {
+    while let request = await requests.next() {
       guard let storage else { continue }
       let copier = FileCopier(node: node, sandboxes: sandboxes, store: store, storage: storage)
-      guard let pass = startPass(withAttempts: asked.contains(true), copier) else { continue }
+      guard let pass = startPass(withAttempts: request.contains(true), copier) else { continue }
       await withTaskCancellationHandler(operation: { await pass.value }, onCancel: { pass.cancel() })
       let hasFailed = state.withLock { state in
         state.pass = nil
@@ -123,10 +123,10 @@ final class FileSaver: Sendable {
   }
 
   @concurrent private func run(_ items: [UnsavedFiles.Numbered], _ copier: FileCopier) async {
-    let saved = SavedSerials()
+    let savedSerials = SavedSerials()
     var problem = ""
-    do { try await copy(items, copier, saved) } catch { problem = Task.isCancelled ? "" : "\(error)" }
-    let serials = saved.all.withLock { $0 }
+    do { try await copy(items, copier, savedSerials) } catch { problem = Task.isCancelled ? "" : "\(error)" }
+    let serials = savedSerials.all.withLock { $0 }
     unsaved.remove { serials.contains($0.serial) }
     let before = state.withLock { state in
       if !problem.isEmpty { state.failures += 1 }
@@ -143,7 +143,7 @@ final class FileSaver: Sendable {
     let all = Mutex<Set<Int>>([])
   }
 
-  @concurrent private func copy(_ items: [UnsavedFiles.Numbered], _ copier: FileCopier, _ saved: SavedSerials)
+  @concurrent private func copy(_ items: [UnsavedFiles.Numbered], _ copier: FileCopier, _ savedSerials: SavedSerials)
     async throws
   {
     if !state.withLock({ $0.hasSeenMarker }) {
@@ -151,9 +151,9 @@ final class FileSaver: Sendable {
       state.withLock { $0.hasSeenMarker = true }
     }
     // A large or failing file must not hold the output back.
-    async let data: Void = copyData(items, copier, saved)
+    async let data: Void = copyData(items, copier, savedSerials)
     var failure: (any Error)?
-    do { try await copyAttempts(items, copier, saved) } catch { failure = error }
+    do { try await copyAttempts(items, copier, savedSerials) } catch { failure = error }
     try await data
     if let failure { throw failure }
   }
@@ -161,26 +161,26 @@ final class FileSaver: Sendable {
   @concurrent private func copyData(
     _ items: [UnsavedFiles.Numbered],
     _ copier: FileCopier,
-    _ saved: SavedSerials
+    _ savedSerials: SavedSerials
   ) async throws {
     try await items.filter { $0.item.data != nil }.concurrentMap(atMost: Self.copiesMax) { entry in
       if let name = entry.item.data { try await copier.save(name) }
-      saved.all.withLock { _ = $0.insert(entry.serial) }
+      savedSerials.all.withLock { _ = $0.insert(entry.serial) }
     }
   }
 
   @concurrent private func copyAttempts(
     _ items: [UnsavedFiles.Numbered],
     _ copier: FileCopier,
-    _ saved: SavedSerials
+    _ savedSerials: SavedSerials
   ) async throws {
     let jobs = Dictionary(grouping: items.filter { $0.item.data == nil }, by: \.item.job)
     try await Array(jobs).concurrentMap(atMost: Self.copiesMax) { job in
-      var rest = job.value[...]
-      while !rest.isEmpty {
-        let count = try await copier.saveBatch(from: rest.lazy.map(\.item), of: job.key)
-        saved.all.withLock { $0.formUnion(rest.prefix(count).map(\.serial)) }
-        rest = rest.dropFirst(count)
+      var remainingAttempts = job.value[...]
+      while !remainingAttempts.isEmpty {
+        let count = try await copier.saveBatch(from: remainingAttempts.lazy.map(\.item), of: job.key)
+        savedSerials.all.withLock { $0.formUnion(remainingAttempts.prefix(count).map(\.serial)) }
+        remainingAttempts = remainingAttempts.dropFirst(count)
       }
     }
   }

@@ -48,11 +48,11 @@ extension NodeFilesService {
     let items = store.originals
     try await withChannel(to: keeper, .node, credentials: fetcher.credentials) { channel in
       for start in stride(from: 0, to: items.count, by: Self.itemsMax) {
-        let some = Array(items[start...].prefix(Self.itemsMax))
+        let batch = Array(items[start...].prefix(Self.itemsMax))
         var request = Reeve_V1_KeepDataRequest()
-        (request.items, request.address) = (Reeve_V1_DataColumns(some), address)
+        (request.items, request.address) = (Reeve_V1_DataColumns(batch), address)
         var options = callOptions
-        options.timeout = FetchTimeouts.time(for: some.reduce(0) { $0 + $1.size }) + .seconds(some.count)
+        options.timeout = FetchTimeouts.time(for: batch.reduce(0) { $0 + $1.size }) + .seconds(batch.count)
         _ = try await Reeve_V1_NodeFiles.Client(wrapping: channel).keepData(request, options: options)
       }
     }

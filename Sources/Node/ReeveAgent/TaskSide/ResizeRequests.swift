@@ -15,8 +15,8 @@ struct ResizeRequests: Sendable {
     let ticket = tickets.next()
     let reply = Promise<Result<Resources, Refusal>>()
     waiting.insert(reply, for: ticket)
-    let used = await memoryUsed(by: attempt, before: change)
-    post(.resizeAsked(ResizeRequest(ticket: ticket, attempt: attempt, change: change, memoryUsed: used)))
+    let usedBytes = await memoryUsed(by: attempt, before: change)
+    post(.resizeAsked(ResizeRequest(ticket: ticket, attempt: attempt, change: change, memoryUsed: usedBytes)))
     let resources = try await reply.value.get()
     // A task may use its new memory at once, so the supervisor must have raised the limit by then.
     await uses.measureNow()
@@ -28,8 +28,8 @@ struct ResizeRequests: Sendable {
     switch change.memory {
     case nil, .by(0...): break
     case .to, .by:
-      if let use = await uses.measureNow()?.first(where: { $0.attempt == attempt.rawValue }) {
-        return Int64(clamping: use.memoryBytes)
+      if let usage = await uses.measureNow()?.first(where: { $0.attempt == attempt.rawValue }) {
+        return Int64(clamping: usage.memoryBytes)
       }
     }
     return uses[attempt]?.live.memory.last ?? 0

@@ -23,15 +23,15 @@ extension RunningTasks {
   func resize(_ attempt: AttemptID, to resources: Resources, limits kind: TaskLimits) -> (
     limits: ProcessLimits, metadata: AttemptMetadata
   )? {
-    guard let old = running[attempt] else { return nil }
+    guard let oldMetadata = running[attempt] else { return nil }
     var limits = kind.limits(of: resources)
     // If the memory stays the same, its limit does, too. Otherwise a task without a limit would get one.
-    let hasNewLimit = resources.memory != old.resources.memory
+    let hasNewLimit = resources.memory != oldMetadata.resources.memory
     if !hasNewLimit { limits.memory = 0 }
-    var processors = old.processors
-    if let pins, resources.cpuMillis != old.resources.cpuMillis {
+    var processors = oldMetadata.processors
+    if let pins, resources.cpuMillis != oldMetadata.resources.cpuMillis {
       processors = pin(attempt, resources)
-      limits.processors = pins.change(from: old.processors, to: processors)
+      limits.processors = pins.change(from: oldMetadata.processors, to: processors)
     }
     // The attempt may have started or ended meanwhile.
     let new = running.change(attempt) { metadata in

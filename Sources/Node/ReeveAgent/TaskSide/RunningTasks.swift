@@ -109,15 +109,15 @@ struct RunningTasks: Sendable {
 
   /// The current usage of an attempt. `nil`: it hasn't been measured yet.
   subscript(attempt: AttemptID) -> AttemptUse? {
-    var use = uses[attempt]
+    var usage = uses[attempt]
     if let image = running[attempt]?.image {
-      use = use ?? AttemptUse(attempt: attempt, total: TaskEnd.Usage(), live: LiveUse())
-      use?.image = image
+      usage = usage ?? AttemptUse(attempt: attempt, total: TaskEnd.Usage(), live: LiveUse())
+      usage?.image = image
     }
-    use?.live.checkpoint = checkpoints[attempt]
-    use?.resources = running[attempt]?.resources
-    use?.live.progress = desk.progress(of: attempt)
-    return use
+    usage?.live.checkpoint = checkpoints[attempt]
+    usage?.resources = running[attempt]?.resources
+    usage?.live.progress = desk.progress(of: attempt)
+    return usage
   }
 }
 
@@ -135,13 +135,13 @@ extension AgentOptions {
       )
     }
     if let checkpoints { return (try CheckpointDirectory(checkpoints), nil) }
-    let own = "\(data)/checkpoints"
+    let localDirectory = "\(data)/checkpoints"
     try FileManager.default.createDirectory(
-      atPath: own,
+      atPath: localDirectory,
       withIntermediateDirectories: true,
       attributes: [.posixPermissions: 0o700]
     )
-    let store = try CheckpointDirectory(own)
+    let store = try CheckpointDirectory(localDirectory)
     return (
       store, CheckpointCopies(store, incoming: incoming, membership: membership, fence: fence, log: log)
     )

@@ -52,8 +52,8 @@ final class TaskCallers: Sendable {
 
   /// The user of a process. `nil`: the process has ended.
   static func user(of pid: Int32) -> UInt32? {
-    var found = stat()
-    return stat("/proc/\(pid)", &found) == 0 ? found.st_uid : nil
+    var fileStatus = stat()
+    return stat("/proc/\(pid)", &fileStatus) == 0 ? fileStatus.st_uid : nil
   }
 
   /// Checks that the caller is a process of the attempt that it names.

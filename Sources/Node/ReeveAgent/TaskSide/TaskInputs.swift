@@ -12,8 +12,8 @@ struct TaskInputs: Sendable {
   private static let pauses = Duration.milliseconds(1)...Duration.milliseconds(50)
 
   /// - Throws: an error if the directory for inputs can't be created.
-  init(_ supervisor: Supervisor, _ found: SupervisorState, in node: String) throws {
-    directory = try InputDirectory(node: node, running: Set(found.running.map(\.attempt)))
+  init(_ supervisor: Supervisor, _ supervisorState: SupervisorState, in node: String) throws {
+    directory = try InputDirectory(node: node, running: Set(supervisorState.running.map(\.attempt)))
     self.supervisor = supervisor
   }
 

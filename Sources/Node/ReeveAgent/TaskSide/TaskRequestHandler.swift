@@ -49,15 +49,15 @@ final class TaskRequestHandler: Sendable {
     do throws(Refusal) {
       let (attempt, tag) = try await callers.verify(caller, names: request.attempt)
       switch request.request {
-      case .progress(let said):
-        let progress = try TaskProgress(fraction: said.fraction, message: said.message)
+      case .progress(let progressMessage):
+        let progress = try TaskProgress(fraction: progressMessage.fraction, message: progressMessage.message)
         rows.withLock { $0[attempt, default: AttemptRequests()].progress = progress }
       case .checkpoint: try await save(attempt, tag)
       case .warning: reply.warning = try await warning(of: attempt)
       case .resize(let wire):
         reply.resources = Reeve_V1_Resources(try await resize(attempt, wire))
-      case .outputs(let said):
-        try data.outputs.set(said.values.map { TaskTemplate.Variable(wire: $0) }, of: attempt)
+      case .outputs(let outputsMessage):
+        try data.outputs.set(outputsMessage.values.map { TaskTemplate.Variable(wire: $0) }, of: attempt)
       case .publish(let files):
         guard let sandbox = sandboxes.openWorkDirectory(of: attempt) else {
           throw Refusal(.unavailable, "the task has ended")

@@ -36,8 +36,8 @@ import ReeveWire
     services: [NoFilesService()],
     check: PeerCheck(ofAgent: log)
   )
-  try await serve(listener, reachedAt: options.reach) { own in
-    loop.start("agent cores", core: options.fleet(at: own, clock.now())) { effects in
+  try await serve(listener, reachedAt: options.reach) { ownAddress in
+    loop.start("agent cores", core: options.fleet(at: ownAddress, clock.now())) { effects in
       for effect in effects {
         switch effect {
         case .agent(let index, let effect): runtimes[index].perform(effect)
@@ -61,11 +61,11 @@ import ReeveWire
 
 extension VirtualAgentsOptions {
   /// Creates the cores of all nodes.
-  fileprivate func fleet(at own: Address, _ now: Now) -> AgentFleet {
+  fileprivate func fleet(at ownAddress: Address, _ now: Now) -> AgentFleet {
     let agents = memberships.map { membership in
       AgentCore(
         name: membership.node,
-        address: own.description,
+        address: ownAddress.description,
         incarnation: .random(in: 1 ... .max),
         total: membership.resources,
         attributes: membership.attributes,

@@ -58,7 +58,7 @@ final class VirtualExecutor: Sendable {
     var events: [AgentFleet.FleetEvent] = []
     events.reserveCapacity(2 * spawns.count)
     let isSooner = tasks.withLock { tasks in
-      let before = tasks.nextDeadline
+      let previousDeadline = tasks.nextDeadline
       // A span avoids copies of the elements.
       let spawns = spawns.span
       for i in spawns.indices {
@@ -71,7 +71,7 @@ final class VirtualExecutor: Sendable {
         }
       }
       post(events)
-      return tasks.nextDeadline.map { after in before.map { after < $0 } ?? true } ?? false
+      return tasks.nextDeadline.map { newDeadline in previousDeadline.map { newDeadline < $0 } ?? true } ?? false
     }
     if isSooner { self.isSooner.signal() }
   }

@@ -30,11 +30,11 @@ struct VirtualNodeSessions: Sendable {
   @concurrent func keep() async {
     var lines = runtimes.map { line(of: $0) }
     while let switches = await switches.next() {
-      for one in switches {
-        if one.isOn {
-          lines[one.index] = line(of: runtimes[one.index], after: lines[one.index])
+      for sessionSwitch in switches {
+        if sessionSwitch.isOn {
+          lines[sessionSwitch.index] = line(of: runtimes[sessionSwitch.index], after: lines[sessionSwitch.index])
         } else {
-          lines[one.index].cancel()
+          lines[sessionSwitch.index].cancel()
         }
       }
     }

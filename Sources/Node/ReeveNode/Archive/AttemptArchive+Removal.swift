@@ -15,10 +15,10 @@ extension AttemptArchive {
 
   /// Removes a closed group, except the files of some jobs.
   /// - Returns: whether the whole group is removed.
-  @discardableResult package func remove(_ group: FileGroup, except kept: Set<JobID> = []) -> Bool {
+  @discardableResult package func remove(_ group: FileGroup, except keptJobs: Set<JobID> = []) -> Bool {
     let path = "\(root)/\(group.directoryName)"
-    guard kept.isEmpty else {
-      for job in jobs(in: group).subtracting(kept) {
+    guard keptJobs.isEmpty else {
+      for job in jobs(in: group).subtracting(keptJobs) {
         state.withLock { state in _ = discard(KeptAttempt.directoryName(job.text), in: path, &state) }
       }
       state.withLock { note(group, in: &$0) }
@@ -42,9 +42,9 @@ extension AttemptArchive {
     return state.withLock { state in
       var wereAny = false
       for group in paths(with: name, in: &state) {
-        let found = discard(name, in: group, &state)
-        guard found != .nothing else { continue }
-        if found == .files { wereAny = true }
+        let wasDiscarded = discard(name, in: group, &state)
+        guard wasDiscarded != .nothing else { continue }
+        if wasDiscarded == .files { wereAny = true }
         mkdir("\(group)/output", 0o755)
         try? Files.makeEmptyFile("\(group)/output/\(name)")
       }
@@ -80,9 +80,9 @@ extension AttemptArchive {
 
   /// - Returns: `nil` unless the pack is empty.
   private func timeOfDeletion(_ pack: String) -> WallTime? {
-    var found = stat()
-    guard lstat(pack, &found) == 0, found.st_size == 0 else { return nil }
-    return WallTime(found.st_mtim)
+    var fileStatus = stat()
+    guard lstat(pack, &fileStatus) == 0, fileStatus.st_size == 0 else { return nil }
+    return WallTime(fileStatus.st_mtim)
   }
 
   /// Deletes removed files from the disk.
@@ -101,7 +101,7 @@ extension AttemptArchive {
 
   /// Deletes a directory of a slot now, which may take minutes.
   package func delete(_ path: String) {
-    if let moved = discard(path) { DirectoryRemoval.remove(moved, in: trash) }
+    if let trashedName = discard(path) { DirectoryRemoval.remove(trashedName, in: trash) }
   }
 
   /// The part of a group that belongs to a job.
@@ -145,8 +145,8 @@ extension AttemptArchive {
     state.removed[group.hasFailed] = group.end
     let path = "\(root)/\(marker.markerName)"
     if let last {
-      let old = FileGroup(start: last, end: last, hasFailed: group.hasFailed)
-      if rename("\(root)/\(old.markerName)", path) == 0 { return }
+      let oldGroup = FileGroup(start: last, end: last, hasFailed: group.hasFailed)
+      if rename("\(root)/\(oldGroup.markerName)", path) == 0 { return }
     }
     try? Files.makeEmptyFile(path)
   }

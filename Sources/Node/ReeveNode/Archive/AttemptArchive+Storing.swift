@@ -62,22 +62,22 @@ extension AttemptArchive {
         group = path
         return path
       }
-      var short: [SlotStream] = []
+      var shortStreams: [SlotStream] = []
       for stream in OutputLog.Stream.allCases where changes.includes(stream) {
-        let left = try SlotStream(stream, in: slot)
-        if left.size > OutputPack.streamBytes {
-          try move(left.path, to: "\(openGroup())/files/\(job)/\(attempt.id).\(stream)")
-          try Files.makeEmptyFile(left.path)
-        } else if left.size > 0 {
-          short.append(left)
+        let slotStream = try SlotStream(stream, in: slot)
+        if slotStream.size > OutputPack.streamBytes {
+          try move(slotStream.path, to: "\(openGroup())/files/\(job)/\(attempt.id).\(stream)")
+          try Files.makeEmptyFile(slotStream.path)
+        } else if slotStream.size > 0 {
+          shortStreams.append(slotStream)
         }
       }
-      if !short.isEmpty {
+      if !shortStreams.isEmpty {
         let streams = OutputLog.Stream.allCases.map { stream in
-          short.first { $0.stream == stream }?.bytes ?? []
+          shortStreams.first { $0.stream == stream }?.bytes ?? []
         }
         try append(OutputPack.record(of: attempt.id, streams), to: "\(openGroup())/output/\(job)", &state)
-        for stream in short { try stream.empty() }
+        for stream in shortStreams { try stream.empty() }
       }
       guard changes.contains(.work) else { return }
       let work = "\(slot)/work"
@@ -178,12 +178,12 @@ private final class SlotStream {
     let path = "\(slot)/\(stream)"
     let file = Files.open(stream.rawValue, in: slot, O_RDWR)
     guard file >= 0 else { throw FileError(action: "open \(path)", errno: errno) }
-    var found = stat()
-    guard fstat(file, &found) == 0, found.st_mode & S_IFMT == S_IFREG else {
+    var fileStatus = stat()
+    guard fstat(file, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG else {
       close(file)
       throw FileError(action: "read \(path), which isn't a regular file", errno: EINVAL)
     }
-    let count = found.st_size > OutputPack.streamBytes ? 0 : Int(found.st_size)
+    let count = fileStatus.st_size > OutputPack.streamBytes ? 0 : Int(fileStatus.st_size)
     bytes =
       count == 0
       ? []
@@ -194,8 +194,8 @@ private final class SlotStream {
       close(file)
       throw FileError(action: "read \(path)", errno: EIO)
     }
-    isShared = count > 0 && (found.st_nlink != 1 || Files.isOpenElsewhere(file))
-    (self.stream, self.path, self.file, size) = (stream, path, file, Int(found.st_size))
+    isShared = count > 0 && (fileStatus.st_nlink != 1 || Files.isOpenElsewhere(file))
+    (self.stream, self.path, self.file, size) = (stream, path, file, Int(fileStatus.st_size))
   }
 
   deinit { close(file) }

@@ -82,9 +82,9 @@ package final class AttemptArchive: Sendable {
 
   /// - Returns: the closed group. The same group if its directory can't be renamed.
   private static func closed(_ group: FileGroup, at now: WallTime, in root: String) -> FileGroup {
-    let closed = FileGroup(start: min(group.start, now), end: now, hasFailed: group.hasFailed)
-    let isClosed = rename("\(root)/\(group.directoryName)", "\(root)/\(closed.directoryName)") == 0
-    return isClosed ? closed : group
+    let closedGroup = FileGroup(start: min(group.start, now), end: now, hasFailed: group.hasFailed)
+    let isClosed = rename("\(root)/\(group.directoryName)", "\(root)/\(closedGroup.directoryName)") == 0
+    return isClosed ? closedGroup : group
   }
 
   /// The path of the open group for new files. It is created if necessary.
@@ -160,17 +160,17 @@ package final class AttemptArchive: Sendable {
 
   /// The paths of all groups that may contain files of a job, the newest first.
   func paths(with job: String, in state: inout AttemptArchiveState) -> [String] {
-    let closed: [FileGroup]
+    let closedGroups: [FileGroup]
     if let last = state.lastJob, last.job == job {
-      closed = last.groups
+      closedGroups = last.groups
     } else {
-      closed = state.groups.filter { group in
+      closedGroups = state.groups.filter { group in
         let path = "\(root)/\(group.directoryName)"
         return !group.isOpen && ["output", "files"].contains { access("\(path)/\($0)/\(job)", F_OK) == 0 }
       }
-      state.lastJob = (job, closed)
+      state.lastJob = (job, closedGroups)
     }
-    return (closed + state.groups.filter(\.isOpen)).reversed().map { "\(root)/\($0.directoryName)" }
+    return (closedGroups + state.groups.filter(\.isOpen)).reversed().map { "\(root)/\($0.directoryName)" }
   }
 
   /// The maximum number of records whose positions are kept in memory, except for the last pack.

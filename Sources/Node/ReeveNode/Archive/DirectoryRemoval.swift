@@ -43,8 +43,8 @@ enum DirectoryRemoval {
       }
       guard file >= 0 else { return }
       // Otherwise its files couldn't be deleted.
-      var found = stat()
-      if fstat(file, &found) == 0, found.st_mode & S_IRWXU != S_IRWXU { fchmod(file, 0o700) }
+      var fileStatus = stat()
+      if fstat(file, &fileStatus) == 0, fileStatus.st_mode & S_IRWXU != S_IRWXU { fchmod(file, 0o700) }
       // If the agent ends, the next one continues.
       Files.visit(file, while: { !Task.isCancelled }) { remove($0, in: file, depth: depth + 1) }
       unlinkat(directory, name, AT_REMOVEDIR)

@@ -35,10 +35,10 @@ enum OutputPack {
 
     /// Adds the records that were appended since the last call.
     mutating func update(from file: Int32) {
-      var found = stat()
-      guard fstat(file, &found) == 0 else { return }
+      var fileStatus = stat()
+      guard fstat(file, &fileStatus) == 0 else { return }
       var window = Window(file: file)
-      while let header = window.header(at: end), end + header.bytes <= UInt64(found.st_size) {
+      while let header = window.header(at: end), end + header.bytes <= UInt64(fileStatus.st_size) {
         // If an agent was killed while it emptied a slot, a second record has only what was left there.
         if offsets[header.attempt] == nil { offsets[header.attempt] = end }
         end += header.bytes
@@ -76,14 +76,14 @@ enum OutputPack {
     /// - Returns: `nil` at the end of the file, or if it isn't a header. A crash may leave zeros there.
     mutating func header(at offset: UInt64) -> Header? {
       if offset < start || offset + UInt64(headerBytes) > start + UInt64(bytes.count) { read(at: offset) }
-      let at = Int(offset - start)
-      guard at + headerBytes <= bytes.count else { return nil }
-      let attempt = number(at: at, 8)
+      let windowOffset = Int(offset - start)
+      guard windowOffset + headerBytes <= bytes.count else { return nil }
+      let attempt = number(at: windowOffset, 8)
       guard attempt != 0 else { return nil }
       return Header(
         attempt: AttemptID(attempt),
-        stdout: Int(number(at: at + 8, 4)),
-        stderr: Int(number(at: at + 12, 4))
+        stdout: Int(number(at: windowOffset + 8, 4)),
+        stderr: Int(number(at: windowOffset + 12, 4))
       )
     }
 

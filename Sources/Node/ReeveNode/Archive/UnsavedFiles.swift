@@ -86,8 +86,8 @@ extension UnsavedFiles.UnsavedItem {
   /// The line break comes first, so that an incomplete line doesn't damage the next one.
   fileprivate var line: String {
     switch self {
-    case .attempt(let attempt, let ended):
-      "\n\(attempt.hasFailed ? "failed" : "completed") \(attempt.id.rawValue) \(ended.microseconds) \(attempt.task)"
+    case .attempt(let attempt, let endedAt):
+      "\n\(attempt.hasFailed ? "failed" : "completed") \(attempt.id.rawValue) \(endedAt.microseconds) \(attempt.task)"
     case .data(let name): "\ndata \(name)"
     }
   }
@@ -99,9 +99,9 @@ extension UnsavedFiles.UnsavedItem {
       return
     }
     let words = line.split(separator: " ", maxSplits: 3)
-    guard words.count == 4, let id = UInt64(words[1]), let ended = Int64(words[2]), words[3].contains("/")
+    guard words.count == 4, let id = UInt64(words[1]), let endedMicros = Int64(words[2]), words[3].contains("/")
     else { return nil }
     let attempt = ArchivedAttempt(AttemptID(id), of: String(words[3]), hasFailed: words[0] == "failed")
-    self = .attempt(attempt, WallTime(microseconds: ended))
+    self = .attempt(attempt, WallTime(microseconds: endedMicros))
   }
 }

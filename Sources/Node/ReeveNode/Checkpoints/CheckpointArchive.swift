@@ -168,10 +168,10 @@ package struct CheckpointArchive: Sendable {
     _ line: String,
     _ environment: [String: String]
   ) throws(DataError) -> (code: Int32, message: String) {
-    let all = environment.merging(["LC_ALL": "C"]) { $1 }
+    let mergedVariables = environment.merging(["LC_ALL": "C"]) { $1 }
     let command = ShellCommand(
       line,
-      environment: all,
+      environment: mergedVariables,
       timeout: timeout,
       from: .output,
       gracePeriod: DriverCall.gracePeriod

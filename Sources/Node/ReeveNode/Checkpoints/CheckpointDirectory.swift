@@ -80,15 +80,15 @@ package struct CheckpointDirectory: CheckpointStore {
     try remove(Self.ending, of: task, after: Checkpoint.keptPerTask) { $0 <= checkpoint }
   }
 
-  /// Removes the matching checkpoints of a task, except the newest `kept` ones.
+  /// Removes the matching checkpoints of a task, except the newest `keptNumber` ones.
   private func remove(
     _ ending: String,
     of task: String,
-    after kept: Int,
+    after keptNumber: Int,
     where isMeant: (Checkpoint) -> Bool
   ) throws(DataError) {
-    for old in try list(task, ending: ending).filter(isMeant).dropFirst(kept) {
-      unlink(path(old, of: task, ending: ending))
+    for oldCheckpoint in try list(task, ending: ending).filter(isMeant).dropFirst(keptNumber) {
+      unlink(path(oldCheckpoint, of: task, ending: ending))
     }
   }
 
@@ -117,9 +117,9 @@ package struct CheckpointDirectory: CheckpointStore {
   package func ages() throws(DataError) -> [String: Int] {
     do throws(FileError) {
       return try Files.list(root).reduce(into: [:]) { ages, name in
-        var found = stat()
-        guard stat("\(root)/\(name)", &found) == 0, found.st_mode & S_IFMT == S_IFDIR else { return }
-        ages[name] = time(nil) - found.st_mtim.tv_sec
+        var fileStatus = stat()
+        guard stat("\(root)/\(name)", &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFDIR else { return }
+        ages[name] = time(nil) - fileStatus.st_mtim.tv_sec
       }
     } catch { throw DataError(.system, "\(error)") }
   }

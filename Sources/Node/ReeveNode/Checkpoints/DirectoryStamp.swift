@@ -11,13 +11,13 @@ package struct DirectoryStamp: Equatable, Sendable {
   private var sum: UInt64 = 0
 
   package init(of path: String) {
-    SandboxUse.visit(path) { found in
+    SandboxUse.visit(path) { fileStatus in
       entries += 1
-      if found.st_mode & S_IFMT == S_IFREG { bytes = bytes.saturatingAdd(Int64(found.st_size)) }
+      if fileStatus.st_mode & S_IFMT == S_IFREG { bytes = bytes.saturatingAdd(Int64(fileStatus.st_size)) }
       // Uses the change time, because programs can set the other times.
       sum &+= Self.mixed([
-        UInt64(found.st_ino), UInt64(bitPattern: Int64(found.st_size)),
-        UInt64(bitPattern: Int64(found.st_ctim.tv_sec)), UInt64(bitPattern: Int64(found.st_ctim.tv_nsec)),
+        UInt64(fileStatus.st_ino), UInt64(bitPattern: Int64(fileStatus.st_size)),
+        UInt64(bitPattern: Int64(fileStatus.st_ctim.tv_sec)), UInt64(bitPattern: Int64(fileStatus.st_ctim.tv_nsec)),
       ])
     }
   }

@@ -28,8 +28,8 @@ extension DataStore {
   /// - Returns: the file that the store has. `nil`: it must be fetched.
   package func keep(_ item: DataItem) throws(DataError) -> HeldData? {
     try uploading.withLock { (_) throws(DataError) in
-      guard let known = row(item.name)?.held.item, known.isSame(as: item) || known.supersedes(item),
-        let row = whole(known)
+      guard let storedItem = row(item.name)?.held.item, storedItem.isSame(as: item) || storedItem.supersedes(item),
+        let row = whole(storedItem)
       else { return nil }
       return row.held.isCopy ? try keepForGood(row) : row.held
     }

@@ -25,9 +25,9 @@ extension DataStore {
     let files = SandboxFiles(root: sandbox)
     var paths: [String] = []
     for pattern in patterns {
-      let found = try files.paths(matching: pattern)
-      guard !found.isEmpty else { throw missing(pattern, in: files) }
-      paths += found.filter { !paths.contains($0) }
+      let matchingPaths = try files.paths(matching: pattern)
+      guard !matchingPaths.isEmpty else { throw missing(pattern, in: files) }
+      paths += matchingPaths.filter { !paths.contains($0) }
     }
     var rows: [StoreRow] = []
     var limit = limit
@@ -61,16 +61,16 @@ extension DataStore {
     }
     let file = try files.openOwn(path)
     defer { close(file) }
-    if let known = row(name), known.isShared(in: directory) {
+    if let storedRow = row(name), storedRow.isShared(in: directory) {
       throw DataError(
         .missing,
-        "\(path.quoted) would become \(name), which this node shares from \(known.path.quoted); give "
+        "\(path.quoted) would become \(name), which this node shares from \(storedRow.path.quoted); give "
           + "the job another ID"
       )
     }
     // Makes the file read-only, because published content must not change. Programs stay executable.
-    var found = stat()
-    let isExecutable = fstat(file, &found) == 0 && found.st_mode & S_IXUSR != 0
+    var fileStatus = stat()
+    let isExecutable = fstat(file, &fileStatus) == 0 && fileStatus.st_mode & S_IXUSR != 0
     _ = fchmod(file, isExecutable ? 0o555 : 0o444)
     // Otherwise the tasks' user could make the file writable again.
     _ = fchown(file, geteuid(), gid_t.max)
@@ -86,7 +86,7 @@ extension DataStore {
       throw DataError(.system, "\(path.quoted) can't be linked: \(String(cString: strerror(errno)))")
     }
     let item = DataItem(name: name, size: size, checksum: try sum.value(), origin: origin)
-    if let known = row(name)?.held.item, known.origin == origin, !known.isSame(as: item) {
+    if let storedItem = row(name)?.held.item, storedItem.origin == origin, !storedItem.isSame(as: item) {
       Glibc.unlink(staged)
       throw DataError(
         .damaged,

@@ -54,18 +54,18 @@ extension DataStore {
     guard row.isShared(in: directory) || FileStamp(path: row.path) == row.stamp else { throw changed(name) }
     let (parent, last) = files.openParent(of: name.path, isMade: true)
     defer { if parent >= 0 { close(parent) } }
-    var found = stat()
+    var fileStatus = stat()
     guard parent >= 0,
       row.isShared(in: directory)
         ? symlinkat(row.path, parent, last) == 0 : linkat(AT_FDCWD, row.path, parent, last, 0) == 0,
-      fstatat(parent, last, &found, AT_SYMLINK_NOFOLLOW) == 0
+      fstatat(parent, last, &fileStatus, AT_SYMLINK_NOFOLLOW) == 0
     else {
       throw DataError(
         .system,
         "can't create \(name.path.quoted) in the sandbox: \(String(cString: strerror(errno)))"
       )
     }
-    return SandboxLink(name: name, stamp: FileStamp(found))
+    return SandboxLink(name: name, stamp: FileStamp(fileStatus))
   }
 
   /// Finds the linked files that were written to, and marks them as damaged.

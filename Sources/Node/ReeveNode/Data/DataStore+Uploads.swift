@@ -33,13 +33,13 @@ extension DataStore {
     let file = open(path, O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o600)
     guard file >= 0 else { throw Self.unwritable(path) }
     defer { close(file) }
-    var taken = FileStamp(file: file)?.size ?? 0
-    let skipped = taken - offset
+    var acceptedBytes = FileStamp(file: file)?.size ?? 0
+    let skipped = acceptedBytes - offset
     if skipped >= 0, skipped < bytes.count {
-      guard Files.write(bytes[Int(skipped)...], to: file, at: taken) else { throw Self.unwritable(path) }
-      taken = offset + Int64(bytes.count)
+      guard Files.write(bytes[Int(skipped)...], to: file, at: acceptedBytes) else { throw Self.unwritable(path) }
+      acceptedBytes = offset + Int64(bytes.count)
     }
-    guard taken >= item.size else { return (taken, nil) }
+    guard acceptedBytes >= item.size else { return (acceptedBytes, nil) }
     // This verifies the checksum. If it is wrong, the next part begins again.
     var incoming = try IncomingFile(item, in: self)
     do throws(DataError) { try incoming.finish(isCopy: false) } catch {
@@ -87,10 +87,10 @@ extension DataStore {
   /// Finds archives that nobody has used for a time.
   package func uploads(unusedFor time: TimeSpan) -> [DataName] {
     rows.filter { row in
-      var found = stat()
-      guard row.held.item.name.isUpload, stat(row.path, &found) == 0 else { return false }
-      let used = max(found.st_atim.tv_sec, found.st_mtim.tv_sec)
-      return Glibc.time(nil) - used > time.microseconds / 1_000_000
+      var fileStatus = stat()
+      guard row.held.item.name.isUpload, stat(row.path, &fileStatus) == 0 else { return false }
+      let lastUsed = max(fileStatus.st_atim.tv_sec, fileStatus.st_mtim.tv_sec)
+      return Glibc.time(nil) - lastUsed > time.microseconds / 1_000_000
     }.map(\.held.item.name)
   }
 }

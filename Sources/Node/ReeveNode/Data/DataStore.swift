@@ -34,9 +34,9 @@ package final class DataStore: Sendable {
   package init(directory: String) throws {
     self.directory = "\(directory)/store"
     for path in ["", "/objects", "/incoming"] { try Files.makeDirectory(self.directory + path) }
-    var (index, kept, isOfThisBoot) = try DataIndex.open(directory: self.directory)
+    var (index, indexedFiles, isOfThisBoot) = try DataIndex.open(directory: self.directory)
     var rows: [DataName: StoreRow] = [:]
-    for row in kept {
+    for row in indexedFiles {
       let path = Self.object(row.held.item.name, in: self.directory)
       guard FileStamp(path: path) == row.stamp, isOfThisBoot || Self.isWhole(path, row.held.item) else {
         continue
@@ -131,9 +131,9 @@ package final class DataStore: Sendable {
   }
 
   /// Adds and removes files of a shared directory. The store's own files take precedence.
-  func share(_ rows: [StoreRow], insteadOf gone: [DataName]) {
+  func share(_ rows: [StoreRow], insteadOf removedNames: [DataName]) {
     state.withLock { state in
-      for name in gone where state.rows[name]?.isShared(in: directory) == true { state.rows[name] = nil }
+      for name in removedNames where state.rows[name]?.isShared(in: directory) == true { state.rows[name] = nil }
       for row in rows where state.rows[row.held.item.name]?.isShared(in: directory) ?? true {
         state.rows[row.held.item.name] = row
       }

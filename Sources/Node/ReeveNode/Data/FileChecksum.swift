@@ -54,26 +54,26 @@ struct FileStamp: Hashable, Sendable {
     self.modifiedNanos = modifiedNanos
   }
 
-  init(_ found: stat) {
-    inode = UInt64(found.st_ino)
-    size = Int64(found.st_size)
+  init(_ fileStatus: stat) {
+    inode = UInt64(fileStatus.st_ino)
+    size = Int64(fileStatus.st_size)
     // Tasks can set any time. From the year 2262 on, the nanoseconds don't fit.
-    modifiedNanos = Int64(found.st_mtim.tv_sec).saturatingMultiply(1_000_000_000).saturatingAdd(
-      Int64(found.st_mtim.tv_nsec)
+    modifiedNanos = Int64(fileStatus.st_mtim.tv_sec).saturatingMultiply(1_000_000_000).saturatingAdd(
+      Int64(fileStatus.st_mtim.tv_nsec)
     )
   }
 
   /// - Returns: `nil` if the path isn't a regular file. Links are not followed.
   init?(path: String) {
-    var found = stat()
-    guard lstat(path, &found) == 0, found.st_mode & S_IFMT == S_IFREG else { return nil }
-    self.init(found)
+    var fileStatus = stat()
+    guard lstat(path, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG else { return nil }
+    self.init(fileStatus)
   }
 
   init?(file: Int32) {
-    var found = stat()
-    guard fstat(file, &found) == 0, found.st_mode & S_IFMT == S_IFREG else { return nil }
-    self.init(found)
+    var fileStatus = stat()
+    guard fstat(file, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG else { return nil }
+    self.init(fileStatus)
   }
 }
 

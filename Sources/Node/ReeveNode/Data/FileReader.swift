@@ -19,9 +19,9 @@ package struct FileReader: ~Copyable, Sendable {
   }
 
   private var status: stat {
-    var found = stat()
-    _ = fstat(file, &found)
-    return found
+    var fileStatus = stat()
+    _ = fstat(file, &fileStatus)
+    return fileStatus
   }
 
   /// Takes ownership of an open file.
@@ -37,16 +37,16 @@ package struct FileReader: ~Copyable, Sendable {
     var failure: Int32?
     let bytes = [UInt8](unsafeUninitializedCapacity: count) { room, filled in
       while filled < count {
-        let more = pread(
+        let readCount = pread(
           file,
           room.baseAddress?.advanced(by: filled),
           count - filled,
           off_t(offset) + filled
         )
-        if more < 0 && errno == EINTR { continue }
-        if more < 0 { failure = errno }
-        if more <= 0 { break }
-        filled += more
+        if readCount < 0 && errno == EINTR { continue }
+        if readCount < 0 { failure = errno }
+        if readCount <= 0 { break }
+        filled += readCount
       }
     }
     if let failure { throw DataError(.system, "can't be read: \(String(cString: strerror(failure)))") }

@@ -67,10 +67,10 @@ package struct IncomingFile: ~Copyable, Sendable {
     guard offset == item.size else {
       throw DataError(.damaged, "the transfer ended after \(offset) of \(item.size) bytes")
     }
-    let found = try sum.value()
-    guard found == item.checksum else {
+    let actualChecksum = try sum.value()
+    guard actualChecksum == item.checksum else {
       try restart()
-      throw DataError(.damaged, "checksum mismatch: found \(found), expected \(item.checksum)")
+      throw DataError(.damaged, "checksum mismatch: found \(actualChecksum), expected \(item.checksum)")
     }
     _ = fchmod(file, isExecutable ? 0o555 : 0o444)
     guard let stamp = FileStamp(file: file) else { throw DataError(.system, "\(path) isn't a regular file") }

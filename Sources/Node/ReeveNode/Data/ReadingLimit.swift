@@ -23,12 +23,12 @@ package struct ReadingLimit {
   mutating func read(_ file: Int32, called path: String, into sum: inout RunningChecksum) throws(DataError)
     -> Int64
   {
-    var found = stat()
-    let onDisk = fstat(file, &found) == 0 ? Int64(found.st_blocks) * 512 : 0
+    var fileStatus = stat()
+    let onDisk = fstat(file, &fileStatus) == 0 ? Int64(fileStatus.st_blocks) * 512 : 0
     deadline += .seconds(Double(onDisk) / Double(Self.slowestRate))
     do { return try sum.add(all: file, called: path) { .now > deadline || isCancelled() } } catch {
       guard .now > deadline else { throw error }
-      let sizes = [Int64(found.st_size), onDisk].map { Quantity.text(bytes: $0) }
+      let sizes = [Int64(fileStatus.st_size), onDisk].map { Quantity.text(bytes: $0) }
       throw DataError(
         .system,
         "reading \(path.quoted) takes too long, because it has \(sizes[0]) with only \(sizes[1]) on disk; pack "

@@ -14,11 +14,11 @@ struct SandboxFiles {
   /// A pattern without `*`, `?` and `[` is a path.
   /// - Throws: `.missing` if a matching name isn't UTF-8, because no job could request it.
   func paths(matching pattern: String) throws(DataError) -> [String] {
-    var found: [String] = []
+    var matchingPaths: [String] = []
     let parts = pattern.pathParts.filter { !$0.isEmpty }
     guard let directory = openRoot().asDescriptor else { return [] }
-    try collect(parts[...], in: directory, below: "", into: &found)
-    return found.sorted()
+    try collect(parts[...], in: directory, below: "", into: &matchingPaths)
+    return matchingPaths.sorted()
   }
 
   /// Closes `directory`.
@@ -26,19 +26,19 @@ struct SandboxFiles {
     _ parts: ArraySlice<String>,
     in directory: Int32,
     below path: String,
-    into found: inout [String]
+    into matchingPaths: inout [String]
   ) throws(DataError) {
     defer { close(directory) }
     guard let part = parts.first else { return }
     for name in try names(matching: part, in: directory) {
-      let here = path.isEmpty ? name : "\(path)/\(name)"
+      let entryPath = path.isEmpty ? name : "\(path)/\(name)"
       if parts.count == 1 {
         var status = stat()
         let isFile =
           fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) == 0 && status.st_mode & S_IFMT == S_IFREG
-        if isFile { found.append(here) }
+        if isFile { matchingPaths.append(entryPath) }
       } else if let next = openat(directory, name, Self.directoryFlags).asDescriptor {
-        try collect(parts.dropFirst(), in: next, below: here, into: &found)
+        try collect(parts.dropFirst(), in: next, below: entryPath, into: &matchingPaths)
       }
     }
   }
@@ -96,10 +96,10 @@ struct SandboxFiles {
   func openOwn(_ path: String) throws(DataError) -> Int32 {
     let file = try open(path)
     guard geteuid() == 0 else { return file }
-    var (sandbox, found) = (stat(), stat())
-    if lstat(root, &sandbox) == 0, fstat(file, &found) == 0 {
-      let isStored = found.st_uid == 0 && found.st_mode & 0o666 == 0o444
-      if sandbox.st_uid == 0 || found.st_uid == sandbox.st_uid || isStored { return file }
+    var (sandbox, fileStatus) = (stat(), stat())
+    if lstat(root, &sandbox) == 0, fstat(file, &fileStatus) == 0 {
+      let isStored = fileStatus.st_uid == 0 && fileStatus.st_mode & 0o666 == 0o444
+      if sandbox.st_uid == 0 || fileStatus.st_uid == sandbox.st_uid || isStored { return file }
     }
     close(file)
     throw DataError(.missing, "\(path.quoted) belongs to another user; let the task copy it")
@@ -145,9 +145,9 @@ struct SandboxFiles {
     defer { close(directory) }
     guard let part = parts.first else { return }
     guard parts.count > 1 else {
-      var found = stat()
+      var fileStatus = stat()
       let isMeant =
-        fstatat(directory, part, &found, AT_SYMLINK_NOFOLLOW) == 0 && UInt64(found.st_ino) == inode
+        fstatat(directory, part, &fileStatus, AT_SYMLINK_NOFOLLOW) == 0 && UInt64(fileStatus.st_ino) == inode
       if isMeant { unlinkat(directory, part, 0) }
       return
     }

@@ -45,15 +45,15 @@ package final class SandboxReader: Sendable {
   /// - Throws: `.missing` if nothing is there.
   package func list(_ paths: [String]) throws(DataError) -> SandboxListing {
     guard !paths.isEmpty else { return SandboxListing(self, try entries(in: "")) }
-    var found: [SandboxEntry] = []
+    var sandboxEntries: [SandboxEntry] = []
     for path in paths {
       try Self.check(path)
       let matches = try files.paths(matching: path)
-      let here = (matches.isEmpty ? [path] : matches).compactMap { entry(at: $0) }
-      guard !here.isEmpty else { throw DataError(.missing, "\(path.quoted) not found") }
-      found += here
+      let matchingEntries = (matches.isEmpty ? [path] : matches).compactMap { entry(at: $0) }
+      guard !matchingEntries.isEmpty else { throw DataError(.missing, "\(path.quoted) not found") }
+      sandboxEntries += matchingEntries
     }
-    return SandboxListing(self, found)
+    return SandboxListing(self, sandboxEntries)
   }
 
   private static func check(_ path: String) throws(DataError) {
@@ -81,32 +81,32 @@ package final class SandboxReader: Sendable {
       throw DataError(.system, reason)
     }
     defer { closedir(stream) }
-    var found: [SandboxEntry] = []
+    var sandboxEntries: [SandboxEntry] = []
     while let next = readdir(stream) {
       let name = withUnsafeBytes(of: &next.pointee.d_name) { ForeignText($0.prefix { $0 != 0 }) }
       guard let text = name.text else {
         // No message can contain such a name.
-        let shown = (path.isEmpty ? "" : "\(path)/") + name.quoted.dropFirst().dropLast()
-        let file = TaskFile(path: shown, kind: .other, problem: "its name isn't UTF-8")
-        found.append(SandboxEntry(file: file, isUploaded: false))
+        let displayPath = (path.isEmpty ? "" : "\(path)/") + name.quoted.dropFirst().dropLast()
+        let file = TaskFile(path: displayPath, kind: .other, problem: "its name isn't UTF-8")
+        sandboxEntries.append(SandboxEntry(file: file, isUploaded: false))
         continue
       }
       if text == "." || text == ".." || path.isEmpty && Slot.isOwnFile(text) { continue }
-      let whole = path.isEmpty ? text : "\(path)/\(text)"
-      if let entry = entry(text, in: directory, path: whole) { found.append(entry) }
+      let fullPath = path.isEmpty ? text : "\(path)/\(text)"
+      if let entry = entry(text, in: directory, path: fullPath) { sandboxEntries.append(entry) }
     }
-    return found.sorted { $0.file.path < $1.file.path }
+    return sandboxEntries.sorted { $0.file.path < $1.file.path }
   }
 
   /// - Returns: `nil` if the file was deleted meanwhile.
   private func entry(_ name: String, in directory: Int32, path: String) -> SandboxEntry? {
-    var found = stat()
-    guard fstatat(directory, name, &found, AT_SYMLINK_NOFOLLOW) == 0 else { return nil }
-    var file = TaskFile(path: path, kind: .other, modified: WallTime(found.st_mtim))
-    switch found.st_mode & S_IFMT {
+    var fileStatus = stat()
+    guard fstatat(directory, name, &fileStatus, AT_SYMLINK_NOFOLLOW) == 0 else { return nil }
+    var file = TaskFile(path: path, kind: .other, modified: WallTime(fileStatus.st_mtim))
+    switch fileStatus.st_mode & S_IFMT {
     case S_IFREG:
-      (file.kind, file.size) = (.file, Int64(found.st_size))
-      file.isExecutable = found.st_mode & S_IXUSR != 0
+      (file.kind, file.size) = (.file, Int64(fileStatus.st_size))
+      file.isExecutable = fileStatus.st_mode & S_IXUSR != 0
     case S_IFDIR: file.kind = .directory
     case S_IFLNK:
       file.kind = .link
@@ -115,7 +115,7 @@ package final class SandboxReader: Sendable {
       if target.text == nil { file.problem = "its target isn't UTF-8" }
     default: break
     }
-    return SandboxEntry(file: file, isUploaded: upload?.isUnchanged(found) ?? false)
+    return SandboxEntry(file: file, isUploaded: upload?.isUnchanged(fileStatus) ?? false)
   }
 
   private static func target(of name: String, in directory: Int32) -> [UInt8] {

@@ -12,8 +12,8 @@ package struct SharedDirectory: Sendable {
   /// - Throws: if the name of the set is invalid or the path isn't an absolute path of a directory.
   package init(set: String, path: String, field: String) throws(Refusal) {
     try DataName.validate(set: set, field: field)
-    var found = stat()
-    guard path.hasPrefix("/"), stat(path, &found) == 0, found.st_mode & S_IFMT == S_IFDIR else {
+    var fileStatus = stat()
+    guard path.hasPrefix("/"), stat(path, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFDIR else {
       throw Refusal(
         .invalid,
         field: field,
@@ -42,44 +42,44 @@ package struct SharedDirectory: Sendable {
   /// Scans the directory and updates the store.
   package mutating func scan(into store: DataStore) -> Scan {
     var scan = Scan()
-    var found: [DataName: DataStore.StoreRow] = [:]
-    var new: [DataStore.StoreRow] = []
+    var scannedRows: [DataName: DataStore.StoreRow] = [:]
+    var newRows: [DataStore.StoreRow] = []
     var bytes: Int64 = 0
     for (relative, stamp) in files(below: "") {
       guard let name = try? DataName(set: set, path: relative) else { continue }
-      if let known = rows[name], known.stamp == stamp {
-        found[name] = known
-      } else if bytes >= Self.batchBytes || new.count >= Self.batchCount {
-        found[name] = rows[name]
+      if let storedRow = rows[name], storedRow.stamp == stamp {
+        scannedRows[name] = storedRow
+      } else if bytes >= Self.batchBytes || newRows.count >= Self.batchCount {
+        scannedRows[name] = rows[name]
         scan.isComplete = false
       } else if let row = read(name, stamp) {
-        found[name] = row
-        new.append(row)
+        scannedRows[name] = row
+        newRows.append(row)
         bytes += stamp.size
       }
     }
-    scan.gone = rows.keys.filter { found[$0] == nil }.sorted()
-    scan.stored = new.map(\.held)
-    rows = found
-    store.share(new, insteadOf: scan.gone)
+    scan.gone = rows.keys.filter { scannedRows[$0] == nil }.sorted()
+    scan.stored = newRows.map(\.held)
+    rows = scannedRows
+    store.share(newRows, insteadOf: scan.gone)
     return scan
   }
 
   /// Returns all regular files. Links are not followed.
   private func files(below prefix: String) -> [(path: String, stamp: FileStamp)] {
     let directory = prefix.isEmpty ? path : "\(path)/\(prefix)"
-    var found: [(path: String, stamp: FileStamp)] = []
+    var stampedFiles: [(path: String, stamp: FileStamp)] = []
     for name in ((try? Files.list(directory)) ?? []).sorted() {
       let relative = prefix.isEmpty ? name : "\(prefix)/\(name)"
       if let stamp = FileStamp(path: "\(path)/\(relative)") {
-        found.append((relative, stamp))
+        stampedFiles.append((relative, stamp))
       } else {
         var status = stat()
         let isDirectory = lstat("\(path)/\(relative)", &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
-        if isDirectory { found += files(below: relative) }
+        if isDirectory { stampedFiles += files(below: relative) }
       }
     }
-    return found
+    return stampedFiles
   }
 
   private func read(_ name: DataName, _ stamp: FileStamp) -> DataStore.StoreRow? {

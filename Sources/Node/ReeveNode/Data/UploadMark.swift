@@ -11,9 +11,9 @@ package struct UploadMark: Sendable {
 
   /// `nil`: the sandbox has no uploaded files.
   init?(of sandbox: String) {
-    var found = stat()
-    guard lstat(Self.path(of: sandbox), &found) == 0 else { return nil }
-    time = found.st_ctim
+    var fileStatus = stat()
+    guard lstat(Self.path(of: sandbox), &fileStatus) == 0 else { return nil }
+    time = fileStatus.st_ctim
   }
 
   /// Marks a sandbox whose uploaded files are complete.
@@ -24,8 +24,8 @@ package struct UploadMark: Sendable {
   }
 
   /// Whether a file is an uploaded one. An unchanged directory can still contain changed files.
-  func isUnchanged(_ found: stat) -> Bool {
-    (found.st_ctim.tv_sec, found.st_ctim.tv_nsec) < (time.tv_sec, time.tv_nsec)
+  func isUnchanged(_ fileStatus: stat) -> Bool {
+    (fileStatus.st_ctim.tv_sec, fileStatus.st_ctim.tv_nsec) < (time.tv_sec, time.tv_nsec)
   }
 
   /// Deletes the unchanged files of an ended task, because each task has a copy of them.
@@ -43,10 +43,10 @@ package struct UploadMark: Sendable {
   /// Closes `directory`.
   private func clean(_ directory: Int32, depth: Int) {
     Files.visit(directory) { name in
-      var found = stat()
-      guard fstatat(directory, name, &found, AT_SYMLINK_NOFOLLOW) == 0 else { return }
-      guard found.st_mode & S_IFMT == S_IFDIR else {
-        if isUnchanged(found) { unlinkat(directory, name, 0) }
+      var fileStatus = stat()
+      guard fstatat(directory, name, &fileStatus, AT_SYMLINK_NOFOLLOW) == 0 else { return }
+      guard fileStatus.st_mode & S_IFMT == S_IFDIR else {
+        if isUnchanged(fileStatus) { unlinkat(directory, name, 0) }
         return
       }
       guard depth < Self.depthMax else { return }
@@ -54,7 +54,7 @@ package struct UploadMark: Sendable {
       guard next >= 0 else { return }
       clean(next, depth: depth + 1)
       // Fails if the directory has other files. An empty one that the task has made stays.
-      if isUnchanged(found) { unlinkat(directory, name, AT_REMOVEDIR) }
+      if isUnchanged(fileStatus) { unlinkat(directory, name, AT_REMOVEDIR) }
     }
   }
 }

@@ -52,9 +52,9 @@ package final class GroupSync: Sendable {
 
   /// - Returns: The error number. 0: the file is durable.
   private func sync(_ file: Int32) -> Int32 {
-    var found = stat()
-    guard fstat(file, &found) == 0 else { return errno }
-    let inode = Inode(device: UInt64(found.st_dev), number: UInt64(found.st_ino))
+    var fileStatus = stat()
+    guard fstat(file, &fileStatus) == 0 else { return errno }
+    let inode = Inode(device: UInt64(fileStatus.st_dev), number: UInt64(fileStatus.st_ino))
     let waiters = rows.withLock { rows in
       let row = rows[inode] ?? (Waiters(), 0)
       rows[inode] = (row.waiters, row.count + 1)

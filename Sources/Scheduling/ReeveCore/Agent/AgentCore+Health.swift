@@ -13,9 +13,9 @@ extension AgentCore {
     for name in queue.takeAll() + unprepareAll() { outbox.refuse(name) }
   }
 
-  mutating func used(_ use: NodeUse) {
-    guard rack.isSynchronized, rack.reportedUse.map({ use.isNews(after: $0) }) ?? true else { return }
-    rack.reportedUse = use
-    outbox.note(use)
+  mutating func used(_ usage: NodeUse) {
+    guard rack.isSynchronized, rack.reportedUse.map({ usage.isNews(after: $0) }) ?? true else { return }
+    rack.reportedUse = usage
+    outbox.note(usage)
   }
 }

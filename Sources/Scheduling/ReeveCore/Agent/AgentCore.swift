@@ -60,11 +60,11 @@ package struct AgentCore: Core {
     attempts = AttemptTable(total: total, units: units)
     outbox = StatusUpdateQueue(ends)
     files = AgentFiles(DataCache(data, cacheBytes: settings.cacheBytes), ImageCache(images))
-    for found in running {
-      attempts.recover(found, at: now)
-      if let use = found.image { files.images.pin(use, for: found.start.attempt) }
-      if let rule = found.checkpoint, found.kill == .none {
-        checkpoints.start(found.start.attempt, rule, at: now.boot)
+    for recovered in running {
+      attempts.recover(recovered, at: now)
+      if let imageUse = recovered.image { files.images.pin(imageUse, for: recovered.start.attempt) }
+      if let rule = recovered.checkpoint, recovered.kill == .none {
+        checkpoints.start(recovered.start.attempt, rule, at: now.boot)
       }
     }
   }
@@ -94,7 +94,7 @@ package struct AgentCore: Core {
       if session == rack.session { rack.close() }
     case .started(let attempt, let wall): started(attempt, wall, at: now.boot)
     case .ended(let end): ended(end, at: now)
-    case .stored(let data): for one in data { stored(one) }
+    case .stored(let data): for heldData in data { stored(heldData) }
     case .fetched(let item): fetched(item)
     case .fetchFailed(let item, let address, let problem, let isBusy):
       files.staging.failed(item.name, at: address, problem, isBusy: isBusy, at: now.boot)
@@ -109,13 +109,13 @@ package struct AgentCore: Core {
     case .usesMemory(let attempt, let bytes): giveMemory(to: attempt, using: bytes, into: &effects)
     case .served(let bytes): files.cache.served(bytes)
     case .checked(let check, let problem): checked(check, problem)
-    case .used(let use): used(use)
+    case .used(let usage): used(usage)
     case .diskMeasured(let sample): measured(sample, at: now)
     case .driver(let event): take(event, at: now)
     case .interrupted(let cause, let time): interrupt(cause, within: time, at: now.boot)
     case .interruptionWithdrawn: withdrawInterruption()
     case .handedOver: handedOver()
-    case .synced(let stored): synced(stored)
+    case .synced(let storedRecord): synced(storedRecord)
     case .leaving:
       rack.close()
       files.writes?.close()
@@ -159,27 +159,27 @@ package struct AgentCore: Core {
 
   /// Describes each inconsistency of this core. Empty: there is none.
   package func violations() -> [String] {
-    var found = attempts.violations() + checkpoints.violations() + files.cache.violations()
-    found += files.staging.violations()
+    var violations = attempts.violations() + checkpoints.violations() + files.cache.violations()
+    violations += files.staging.violations()
     for end in outbox.registration(node: NodeNumber(0)) where attempts[end.attempt] != nil {
-      found.append("attempt \(end.attempt) has ended and still holds resources")
+      violations.append("attempt \(end.attempt) has ended and still holds resources")
     }
     if let need = queue.need, attempts.hasRoom(for: need) {
-      found.append("a launch waits for \(need.template.resources), which is free")
+      violations.append("a launch waits for \(need.template.resources), which is free")
     }
     if !health.isWell, !queue.isEmpty {
-      found.append("\(queue.count) launches wait on a node that is unwell")
+      violations.append("\(queue.count) launches wait on a node that is unwell")
     }
-    return found
+    return violations
   }
 }
 
 // Sessions and commands of the rack scheduler.
 extension AgentCore {
   private mutating func placed(_ number: NodeNumber, at now: Now, into effects: inout [AgentEffect]) {
-    let before = identity.node
+    let previousNode = identity.node
     identity.node = number
-    if let session = rack.session, rack.isSynchronized, before != number {
+    if let session = rack.session, rack.isSynchronized, previousNode != number {
       rack.close()
       return effects.append(
         .disconnect(session, "the node has the new number \(number) and must register again")
@@ -222,9 +222,9 @@ extension AgentCore {
     _ generation: Generation,
     into effects: inout [AgentEffect]
   ) {
-    let before = rack.obeyed
+    let previousGeneration = rack.obeyed
     guard !rack.welcome(generation) else {
-      if generation > before { effects.append(.obey(generation)) }
+      if generation > previousGeneration { effects.append(.obey(generation)) }
       return
     }
     effects.append(
@@ -238,32 +238,32 @@ extension AgentCore {
     if commands.recordedPowerCut != .none { acknowledgePowerCut(commands.recordedPowerCut) }
     for template in commands.launches.newTemplates { rack.add(template) }
     for i in commands.launches.launches.indices { launch(i, of: commands.launches, at: now) }
-    for order in commands.kills { kill(order, at: now) }
+    for killCommand in commands.kills { kill(killCommand, at: now) }
     for attempt in commands.recalled { _ = handBack(attempt, at: now) }
     if !commands.kills.isEmpty || !commands.recalled.isEmpty { stopUnwantedFetches() }
     for attempt in commands.acknowledged where outbox.acknowledge(attempt) { turn.forgotten.append(attempt) }
     turn.messages += commands.messages.all.filter { attempts[$0.attempt] != nil }
   }
 
-  private mutating func launch(_ i: Int, of batch: LaunchBatch, at now: Now) {
-    let launch = batch.launches[i]
+  private mutating func launch(_ launchIndex: Int, of batch: LaunchBatch, at now: Now) {
+    let launch = batch.launches[launchIndex]
     guard attempts[launch.attempt] == nil, !outbox.has(launch.attempt), !queue.has(launch.attempt) else {
       return
     }
-    guard health.isWell, let shared = rack.templates[launch.template], attempts.mayFit(shared) else {
+    guard health.isWell, let sharedTemplate = rack.templates[launch.template], attempts.mayFit(sharedTemplate) else {
       return outbox.refuse(TaskAttempt(attempt: launch.attempt, task: launch.task))
     }
     let spawn = AgentEffect.Spawn(
       attempt: launch.attempt,
       task: launch.task,
-      name: batch.names[i],
-      shared: shared,
-      arguments: batch.arguments[i],
+      name: batch.names[launchIndex],
+      shared: sharedTemplate,
+      arguments: batch.arguments[launchIndex],
       index: launch.index,
-      value: launch.index == nil || batch.values.isEmpty ? nil : batch.values[i],
-      outputs: batch.outputs(of: i)
+      value: launch.index == nil || batch.values.isEmpty ? nil : batch.values[launchIndex],
+      outputs: batch.outputs(of: launchIndex)
     )
-    if queue.isEmpty, attempts.hasRoom(for: shared) {
+    if queue.isEmpty, attempts.hasRoom(for: sharedTemplate) {
       start(spawn, at: now)
     } else {
       queue.append(spawn, until: now.boot + settings.launchesWait)
@@ -278,20 +278,20 @@ extension AgentCore {
   }
 
   private mutating func start(_ spawn: consuming AgentEffect.Spawn, at now: Now) {
-    let shared = spawn.shared
+    let sharedTemplate = spawn.shared
     spawn.units = attempts.hold(
       spawn.attempt,
       AttemptTable.AgentAttempt(
         task: spawn.task,
-        resources: shared.template.resources,
-        memoryMax: shared.template.memoryMax,
-        timeLimit: shared.template.timeLimit,
-        grace: shared.template.grace,
-        warning: shared.template.warning,
-        checkpoint: shared.template.checkpoint,
+        resources: sharedTemplate.template.resources,
+        memoryMax: sharedTemplate.template.memoryMax,
+        timeLimit: sharedTemplate.template.timeLimit,
+        grace: sharedTemplate.template.grace,
+        warning: sharedTemplate.template.warning,
+        checkpoint: sharedTemplate.template.checkpoint,
         started: now.wall
       ),
-      asking: shared.template.placement
+      asking: sharedTemplate.template.placement
     )
     if !spawn.units.isEmpty, let device = attempts.units.sharedGPU(of: spawn.attempt) {
       outbox.note(SharedGPUGrant(attempt: spawn.attempt, device: device))
@@ -315,16 +315,16 @@ extension AgentCore {
 
   /// Sends a report if one is due. If there is too much news about data, it sends several.
   private mutating func report(at now: Instant, into effects: inout [AgentEffect]) {
-    guard let session = rack.session, rack.isSynchronized, let due = reportDue, due <= now else { return }
+    guard let session = rack.session, rack.isSynchronized, let dueAt = reportDue, dueAt <= now else { return }
     var report = outbox.takeReport(at: now)
     report.data = files.takeReport(at: now)
     report.awaitingDriver = files.takeAwaitingDriver(at: now)
     effects.append(.report(session, report))
     searchStorage(for: report.data.wanted, into: &effects)
     while files.cache.hasNews {
-      var more = NodeReport()
-      files.cache.takeNews(into: &more.data)
-      effects.append(.report(session, more))
+      var newReport = NodeReport()
+      files.cache.takeNews(into: &newReport.data)
+      effects.append(.report(session, newReport))
     }
   }
 
@@ -362,8 +362,8 @@ extension AgentCore {
     files.cleanUps.end(end.attempt)
     files.disk.end(end.attempt)
     updateUsableDisk()
-    if end.reason == .imageMissing || end.reason == .driverFailed, let use = end.detail?.image {
-      files.images.distrust(use)
+    if end.reason == .imageMissing || end.reason == .driverFailed, let imageUse = end.detail?.image {
+      files.images.distrust(imageUse)
     }
     var end = end.on(identity.node ?? end.node)
     // The supervisor has ended the attempt for the shutdown, which is part of the interruption.

@@ -18,11 +18,11 @@ struct AgentIdentity: Sendable {
 
   /// The attributes with the remaining time and those of the healthy drivers, as far as the limit allows.
   var announced: [TaskTemplate.Variable] {
-    var all = attributes
+    var allAttributes = attributes
     let changing = (timeLeft.map { [$0.attribute] } ?? []) + drivers.attributes
-    for added in changing where all.count < Limits.attributes && !all.contains(added) {
-      all.append(added)
+    for added in changing where allAttributes.count < Limits.attributes && !allAttributes.contains(added) {
+      allAttributes.append(added)
     }
-    return all.count == attributes.count ? attributes : all.normalisedAttributes
+    return allAttributes.count == attributes.count ? attributes : allAttributes.normalisedAttributes
   }
 }

@@ -19,20 +19,20 @@ struct AttemptDeadlines: Sendable {
   var next: Instant? { heap.min?.due }
   var attempts: Set<AttemptID> { Set(heap.unordered.map(\.attempt)) }
 
-  mutating func insert(_ attempt: AttemptID, at due: Instant) {
-    heap.insert(AttemptDeadline(due: due, attempt: attempt))
+  mutating func insert(_ attempt: AttemptID, at dueAt: Instant) {
+    heap.insert(AttemptDeadline(due: dueAt, attempt: attempt))
   }
 
   /// Removes and returns attempts whose deadline has passed, the earliest first. Outdated entries at the
   /// front are removed, too, so that they cause no turn.
   mutating func takeDue(at now: Instant, where isLive: (AttemptID) -> Bool) -> [AttemptID] {
-    var due: [AttemptID] = []
+    var dueAttempts: [AttemptID] = []
     while let first = heap.min {
       guard isLive(first.attempt) else { heap.removeMin(); continue }
       guard first.due <= now else { break }
-      due.append(heap.removeMin().attempt)
+      dueAttempts.append(heap.removeMin().attempt)
     }
-    return due
+    return dueAttempts
   }
 
   /// Removes outdated entries if they are the majority.

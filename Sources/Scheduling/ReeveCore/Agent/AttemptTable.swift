@@ -97,10 +97,10 @@ package struct AttemptTable: Sendable {
 
   /// Whether an attempt with this template could start now. This takes a reference, because copying the
   /// template for each launch would be slow.
-  package func hasRoom(for shared: SharedTemplate) -> Bool {
-    guard exclusives == 0, shared.template.resources.fits(in: free) else { return false }
-    guard shared.template.placement.claims else { return true }
-    let request = shared.template.placement
+  package func hasRoom(for sharedTemplate: SharedTemplate) -> Bool {
+    guard exclusives == 0, sharedTemplate.template.resources.fits(in: free) else { return false }
+    guard sharedTemplate.template.placement.claims else { return true }
+    let request = sharedTemplate.template.placement
     return units.hasFree(request.units) && (!request.isExclusive || rows.isEmpty)
   }
 
@@ -113,36 +113,36 @@ package struct AttemptTable: Sendable {
     usableDisk = bytes
   }
 
-  package mutating func shortenGrace(of attempt: AttemptID, to most: TimeSpan) {
-    if let grace = rows[attempt]?.grace { rows[attempt]?.grace = min(grace, most) }
+  package mutating func shortenGrace(of attempt: AttemptID, to graceMax: TimeSpan) {
+    if let grace = rows[attempt]?.grace { rows[attempt]?.grace = min(grace, graceMax) }
   }
 
   /// Whether an attempt with this template fits on the empty node.
-  package func mayFit(_ shared: SharedTemplate) -> Bool {
-    shared.template.resources.fits(in: usable) && shared.template.placement.units.fits(in: units.total)
+  package func mayFit(_ sharedTemplate: SharedTemplate) -> Bool {
+    sharedTemplate.template.resources.fits(in: usable) && sharedTemplate.template.placement.units.fits(in: units.total)
   }
 
   /// Adds an attempt that the supervisor still runs.
   ///
   /// Its time limit is counted in wall time. If that clock was set back, the attempt gets at most one more
   /// full limit. Warnings aren't recorded, so that the attempt may get a second one.
-  package mutating func recover(_ found: RecoveredAttempt, at now: Now) {
+  package mutating func recover(_ recovered: RecoveredAttempt, at now: Now) {
     var row = AgentAttempt(
-      task: found.start.task,
-      resources: found.resources,
-      memoryMax: found.memoryMax,
-      timeLimit: found.timeLimit,
-      grace: found.grace,
-      warning: found.warning,
-      started: found.start.started
+      task: recovered.start.task,
+      resources: recovered.resources,
+      memoryMax: recovered.memoryMax,
+      timeLimit: recovered.timeLimit,
+      grace: recovered.grace,
+      warning: recovered.warning,
+      started: recovered.start.started
     )
     row.isStarted = true
-    row.kill = found.kill
-    (row.isExclusive, row.antiAffinity) = (found.isExclusive, found.antiAffinity)
-    hold(found.start.attempt, row)
-    units.recover(found.units, of: found.start.attempt)
-    let passed = max(0, now.wall.microseconds - found.start.started.microseconds)
-    limit(found.start.attempt, row, from: Instant(microseconds: now.boot.microseconds - passed))
+    row.kill = recovered.kill
+    (row.isExclusive, row.antiAffinity) = (recovered.isExclusive, recovered.antiAffinity)
+    hold(recovered.start.attempt, row)
+    units.recover(recovered.units, of: recovered.start.attempt)
+    let elapsed = max(0, now.wall.microseconds - recovered.start.started.microseconds)
+    limit(recovered.start.attempt, row, from: Instant(microseconds: now.boot.microseconds - elapsed))
   }
 
   /// Marks an attempt as started.
@@ -201,7 +201,7 @@ package struct AttemptTable: Sendable {
   /// All attempts for a registration, sorted.
   package func registration(node: NodeNumber) -> [NodeRegistration.HeldAttempt] {
     rows.sorted { $0.key < $1.key }.map { attempt, row in
-      var held = NodeRegistration.HeldAttempt(
+      var reportedAttempt = NodeRegistration.HeldAttempt(
         start: TaskStart(attempt: attempt, task: row.task, node: node, started: row.started),
         resources: row.resources,
         claim: PlacementRequest(
@@ -210,8 +210,8 @@ package struct AttemptTable: Sendable {
           antiAffinity: row.antiAffinity
         )
       )
-      held.sharedGPU = units.sharedGPU(of: attempt)
-      return held
+      reportedAttempt.sharedGPU = units.sharedGPU(of: attempt)
+      return reportedAttempt
     }
   }
 
@@ -219,20 +219,20 @@ package struct AttemptTable: Sendable {
     guard let limit = row.timeLimit else { return }
     limits.insert(attempt, at: start + limit)
     guard let warning = row.warning else { return }
-    let ahead = TimeSpan(microseconds: max(0, limit.microseconds - warning.before.microseconds))
-    warnings.insert(attempt, at: start + ahead)
+    let warningDelay = TimeSpan(microseconds: max(0, limit.microseconds - warning.before.microseconds))
+    warnings.insert(attempt, at: start + warningDelay)
   }
 
   package func violations() -> [String] {
-    var found: [String] = []
-    let held = rows.values.reduce(Resources.zero) { $0 + $1.resources }
-    if free + held != usable { found.append("\(free) free and \(held) held are not \(usable)") }
-    found += units.violations()
+    var violations: [String] = []
+    let usedResources = rows.values.reduce(Resources.zero) { $0 + $1.resources }
+    if free + usedResources != usable { violations.append("\(free) free and \(usedResources) held are not \(usable)") }
+    violations += units.violations()
     let limited = limits.attempts
     for (attempt, row) in rows.sorted(by: { $0.key < $1.key })
     where row.isStarted && row.timeLimit != nil && row.kill == .none && !limited.contains(attempt) {
-      found.append("attempt \(attempt) has a time limit that nobody watches")
+      violations.append("attempt \(attempt) has a time limit that nobody watches")
     }
-    return found
+    return violations
   }
 }

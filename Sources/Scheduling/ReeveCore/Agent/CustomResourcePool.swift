@@ -15,20 +15,20 @@ package struct CustomResourcePool: Sendable {
   package subscript(attempt: AttemptID) -> [CustomResourceAmount] { grants[attempt] ?? [] }
 
   /// Whether all of these amounts are free.
-  package func hasFree(_ wanted: [CustomResourceAmount]) -> Bool {
-    wanted.allSatisfy { stocks[$0.name]?.hasFree($0) ?? false }
+  package func hasFree(_ requestedUnits: [CustomResourceAmount]) -> Bool {
+    requestedUnits.allSatisfy { stocks[$0.name]?.hasFree($0) ?? false }
   }
 
   /// Assigns free custom resources to an attempt.
   ///
   /// A fraction goes to the fullest shared GPU that has room. Other requests get the first unused IDs.
   /// - Returns: the assigned resources.
-  package mutating func grant(_ wanted: [CustomResourceAmount], to attempt: AttemptID)
+  package mutating func grant(_ requestedUnits: [CustomResourceAmount], to attempt: AttemptID)
     -> [CustomResourceAmount]
   {
-    guard !wanted.isEmpty else { return [] }
-    var granted = wanted
-    for i in granted.indices { granted[i].ids = stocks[wanted[i].name]?.chooseIDs(for: wanted[i]) ?? [] }
+    guard !requestedUnits.isEmpty else { return [] }
+    var granted = requestedUnits
+    for i in granted.indices { granted[i].ids = stocks[requestedUnits[i].name]?.chooseIDs(for: requestedUnits[i]) ?? [] }
     recover(granted, of: attempt)
     return granted
   }
@@ -56,12 +56,12 @@ package struct CustomResourcePool: Sendable {
 
   /// Describes each ID of which attempts use more than the whole. Empty: there is none.
   package func violations() -> [String] {
-    total.flatMap { has in
+    total.flatMap { totalUnits in
       var loads: [String: Int64] = [:]
-      for unit in grants.values.compactMap({ $0[has.name] }) {
+      for unit in grants.values.compactMap({ $0[totalUnits.name] }) {
         for id in unit.ids { loads[id, default: 0] += unit.millisPerUnit }
       }
-      return loads.filter { $0.value > 1_000 }.keys.sorted().map { "\(has.name) \($0) is overcommitted" }
+      return loads.filter { $0.value > 1_000 }.keys.sorted().map { "\(totalUnits.name) \($0) is overcommitted" }
     }
   }
 }
@@ -89,22 +89,22 @@ private struct UnitStock: Sendable {
     unusedCount = total.count
   }
 
-  func hasFree(_ wanted: CustomResourceAmount) -> Bool {
-    wanted.count <= unusedCount || fullestShared(for: wanted) != nil
+  func hasFree(_ requestedUnits: CustomResourceAmount) -> Bool {
+    requestedUnits.count <= unusedCount || fullestShared(for: requestedUnits) != nil
   }
 
-  func chooseIDs(for wanted: CustomResourceAmount) -> [String] {
-    if let index = fullestShared(for: wanted) { return [ids[index]] }
-    var chosen: [String] = []
+  func chooseIDs(for requestedUnits: CustomResourceAmount) -> [String] {
+    if let index = fullestShared(for: requestedUnits) { return [ids[index]] }
+    var chosenIDs: [String] = []
     for index in firstUnused..<ids.count where loads[index] == 0 {
-      chosen.append(ids[index])
-      if chosen.count >= wanted.count { break }
+      chosenIDs.append(ids[index])
+      if chosenIDs.count >= requestedUnits.count { break }
     }
-    return chosen
+    return chosenIDs
   }
 
-  private func fullestShared(for wanted: CustomResourceAmount) -> Int? {
-    shared.lazy.filter { loads[$0] + wanted.millisPerUnit <= 1_000 }.min { (loads[$1], $0) < (loads[$0], $1) }
+  private func fullestShared(for requestedUnits: CustomResourceAmount) -> Int? {
+    shared.lazy.filter { loads[$0] + requestedUnits.millisPerUnit <= 1_000 }.min { (loads[$1], $0) < (loads[$0], $1) }
   }
 
   /// Counts a grant. With a `sign` of -1, it is released.

@@ -39,9 +39,9 @@ package struct FileRetention: Sendable {
   /// - Returns: the groups to look at now.
   package mutating func expired(_ groups: [FileGroup], at now: Now) -> [FileGroup] {
     guard let keptFor else { return [] }
-    let passed = looked.map { now.boot - $0 } ?? .zero
+    let elapsed = looked.map { now.boot - $0 } ?? .zero
     looked = now.boot
-    allowance = min(interval, allowance + .microseconds(passed.microseconds * Self.speed))
+    allowance = min(interval, allowance + .microseconds(elapsed.microseconds * Self.speed))
     retained = retained.filter { groups.contains($0.key) }
     var expired: [FileGroup] = []
     for group in groups where !group.isOpen {

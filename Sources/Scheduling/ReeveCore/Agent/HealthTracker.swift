@@ -61,8 +61,8 @@ package struct HealthTracker: Sendable {
       streak.hasEverPassed = true
     }
     streaks[Int(check.rawValue)] = streak
-    let before = health
+    let previousHealth = health
     checked = NodeHealth(problem: streaks.first(where: \.isFailing)?.problem ?? "")
-    return health != before
+    return health != previousHealth
   }
 }

@@ -24,8 +24,8 @@ package struct LaunchQueue: Sendable {
   /// The time at which the first launch returns to the rack.
   package var nextDeadline: Instant? { waiting.first?.due }
 
-  package mutating func append(_ spawn: AgentEffect.Spawn, until due: Instant) {
-    waiting.append(QueuedSpawn(spawn: spawn, due: due))
+  package mutating func append(_ spawn: AgentEffect.Spawn, until dueAt: Instant) {
+    waiting.append(QueuedSpawn(spawn: spawn, due: dueAt))
   }
 
   package mutating func popFirst() -> AgentEffect.Spawn? { waiting.popFirst()?.spawn }

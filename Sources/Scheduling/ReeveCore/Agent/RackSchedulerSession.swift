@@ -26,10 +26,10 @@ package struct RackSchedulerSession: Sendable {
   package mutating func close() { self = RackSchedulerSession(obeyed: obeyed) }
 
   /// Keeps a template for later launches.
-  mutating func add(_ new: NumberedTemplate) {
-    var template = new.template
+  mutating func add(_ newTemplate: NumberedTemplate) {
+    var template = newTemplate.template
     template.shareEnvironment(with: &lastEnvironment)
-    templates[new.number] = SharedTemplate(template, of: new.job, user: new.user)
+    templates[newTemplate.number] = SharedTemplate(template, of: newTemplate.job, user: newTemplate.user)
   }
 
   package mutating func synchronized() { isSynchronized = true }

@@ -49,7 +49,7 @@ package struct StatusUpdateQueue: Sendable {
 
   package mutating func note(_ grant: SharedGPUGrant) { report.sharedGPUs.append(grant) }
   package mutating func note(_ health: NodeHealth) { report.health = health }
-  package mutating func note(_ use: NodeUse) { report.use = use }
+  package mutating func note(_ usage: NodeUse) { report.use = usage }
   package mutating func note(usableDisk: Int64) { report.usableDisk = usableDisk }
   package mutating func note(_ writes: NodeWrites) { report.writes = writes }
   package mutating func note(attributes: [TaskTemplate.Variable]) { report.attributes = attributes }
@@ -71,12 +71,12 @@ package struct StatusUpdateQueue: Sendable {
   /// Removes and returns all news. For a registration, pass `nil` and ignore the result, because a
   /// registration contains all ends and running attempts.
   package mutating func takeReport(at now: Instant?) -> NodeReport {
-    var taken = NodeReport()
-    swap(&taken, &report)
+    var takenReport = NodeReport()
+    swap(&takenReport, &report)
     startedAt = nil
     endedAt = nil
     reportedAt = now
-    return taken
+    return takenReport
   }
 
   /// All unacknowledged results, sorted by attempt.

@@ -17,11 +17,11 @@ struct TimeLeftReporter: Sendable {
   /// Lowers the value by one per cent, but at least by a second and at most by a minute.
   /// - Returns: whether a new value was due.
   mutating func update(at now: Instant) -> Bool {
-    guard let due = nextDeadline, due <= now else { return false }
-    let left = (workEnd - now).microseconds / 1_000_000
-    let step = min(60, max(1, left / 100))
-    attribute = NodeLifetime.attribute(.seconds(max(0, left - step)))
-    nextDeadline = left > step ? now + .seconds(step) : nil
+    guard let dueAt = nextDeadline, dueAt <= now else { return false }
+    let secondsLeft = (workEnd - now).microseconds / 1_000_000
+    let step = min(60, max(1, secondsLeft / 100))
+    attribute = NodeLifetime.attribute(.seconds(max(0, secondsLeft - step)))
+    nextDeadline = secondsLeft > step ? now + .seconds(step) : nil
     return true
   }
 }

@@ -36,26 +36,26 @@ package struct UsageHistory: Sendable {
   package subscript(attempt: AttemptID) -> AttemptUse? { rows[attempt]?.use }
 
   /// Adds samples of all running attempts. Attempts without a sample have ended and are removed.
-  package mutating func note(_ looks: [CounterSample], at now: Instant) {
+  package mutating func note(_ counterSamples: [CounterSample], at now: Instant) {
     var next: [AttemptID: AttemptSamples] = [:]
-    next.reserveCapacity(looks.count)
-    for look in looks {
+    next.reserveCapacity(counterSamples.count)
+    for sample in counterSamples {
       var row =
-        rows[look.attempt]
-        ?? AttemptSamples(seen: now, use: AttemptUse(attempt: look.attempt, total: .init(), live: .init()))
+        rows[sample.attempt]
+        ?? AttemptSamples(seen: now, use: AttemptUse(attempt: sample.attempt, total: .init(), live: .init()))
       // The first sample has no earlier one to compute the CPU use from.
       if row.seen < now {
-        let spent = look.total.cpu.microseconds - row.use.total.cpu.microseconds
+        let cpuMicros = sample.total.cpu.microseconds - row.use.total.cpu.microseconds
         Self.append(
-          max(0, spent * 1000 / (now - row.seen).microseconds),
+          max(0, cpuMicros * 1000 / (now - row.seen).microseconds),
           to: &row.use.live.cpuMillis
         )
       }
-      Self.append(look.memory, to: &row.use.live.memory)
-      row.use.live.processes = look.processes
-      row.use.total = look.total
+      Self.append(sample.memory, to: &row.use.live.memory)
+      row.use.live.processes = sample.processes
+      row.use.total = sample.total
       row.seen = now
-      next[look.attempt] = row
+      next[sample.attempt] = row
     }
     rows = next
   }

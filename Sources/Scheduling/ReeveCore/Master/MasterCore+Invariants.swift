@@ -7,56 +7,56 @@ extension MasterCore {
   /// Call this only after a whole turn, as the simulator does.
   /// - Complexity: O(*n*), where *n* is the size of the whole state.
   package func violations() -> [String] {
-    var found: [String] = []
+    var problems: [String] = []
     var waiting = [Int](repeating: 0, count: cluster.state.registry.racks.count)
     var running = waiting
     var assigned = [Resources](repeating: .zero, count: waiting.count)
-    var used: [UserNumber: ResourceSet] = [:]
+    var usageByUser: [UserNumber: ResourceSet] = [:]
     for (task, attempt) in cluster.state.active {
       let rack = attempt.rack.index - 1
       if attempt.hasStarted { running[rack] += 1 } else { waiting[rack] += 1 }
       assigned[rack] += cluster.state.templates[attempt.template.index].resources
       let user = cluster.state.jobs.user(of: attempt.job)
-      used[user, default: .zero] += cluster.state.templates[attempt.template.index].shape.amounts
+      usageByUser[user, default: .zero] += cluster.state.templates[attempt.template.index].shape.amounts
       let state = cluster.state.state(of: task)
       if state != (attempt.hasStarted ? .running : .assigned) {
-        found.append("task \(task) is \(state.map { "\($0)" } ?? "unknown") with attempt \(attempt.attempt)")
+        problems.append("task \(task) is \(state.map { "\($0)" } ?? "unknown") with attempt \(attempt.attempt)")
       }
     }
     if leadership.isLeading, membership.scaler.table != cluster.state.pools.table {
-      found.append("the scaler's pools differ from the journaled ones")
+      problems.append("the scaler's pools differ from the journaled ones")
     }
     var counts = TaskCounts()
     for job in cluster.state.jobs.jobs {
       counts += job.counts
-      found += violations(of: job)
+      problems += violations(of: job)
     }
     if counts != cluster.state.jobs.counts {
-      found.append("all jobs together count \(cluster.state.jobs.counts), have \(counts)")
+      problems.append("all jobs together count \(cluster.state.jobs.counts), have \(counts)")
     }
-    let open = cluster.state.jobs.jobs.count { $0.head == $0.number && !cluster.state.jobs.isOver($0.head) }
-    if open != cluster.state.jobs.openCount {
-      found.append("\(open) jobs are open, \(cluster.state.jobs.openCount) are counted")
+    let openCount = cluster.state.jobs.jobs.count { $0.head == $0.number && !cluster.state.jobs.isOver($0.head) }
+    if openCount != cluster.state.jobs.openCount {
+      problems.append("\(openCount) jobs are open, \(cluster.state.jobs.openCount) are counted")
     }
     let active = counts[.assigned] + counts[.running]
     if active != cluster.state.active.count {
-      found.append("\(active) tasks are active, \(cluster.state.active.count) are known")
+      problems.append("\(active) tasks are active, \(cluster.state.active.count) are known")
     }
     for (i, rack) in cluster.state.registry.racks.enumerated()
     where rack.waitingCount != waiting[i] || rack.runningCount != running[i] || rack.assigned != assigned[i] {
-      found.append("rack \(rack.name) counts \(rack), has \(waiting[i]) waiting, \(running[i]) running")
+      problems.append("rack \(rack.name) counts \(rack), has \(waiting[i]) waiting, \(running[i]) running")
     }
     for user in cluster.state.jobs.users.all
-    where cluster.state.jobs.users[user].used != used[user] ?? .zero {
-      found.append("user \(user) has \(cluster.state.jobs.users[user]), and tasks of \(used[user] ?? .zero)")
+    where cluster.state.jobs.users[user].used != usageByUser[user] ?? .zero {
+      problems.append("user \(user) has \(cluster.state.jobs.users[user]), and tasks of \(usageByUser[user] ?? .zero)")
     }
     for (task, _) in cluster.state.retryStates where cluster.state.state(of: task)?.isTerminal ?? true {
-      found.append("task \(task) has ended, and its setbacks are kept")
+      problems.append("task \(task) has ended, and its setbacks are kept")
     }
     for (task, _) in cluster.state.outputs where cluster.state.state(of: task) != .succeeded {
-      found.append("task \(task) has not ended well, and what it has set is kept")
+      problems.append("task \(task) has not ended well, and what it has set is kept")
     }
-    return found + sharingViolations() + priorityViolations() + reservationViolations()
+    return problems + sharingViolations() + priorityViolations() + reservationViolations()
   }
 
   /// Checks that each pending reservation of the queue has a ready task. Otherwise tasks that fit would wait
@@ -82,27 +82,27 @@ extension MasterCore {
   /// Compares the incrementally updated inherited priorities with those of the whole graph.
   private func priorityViolations() -> [String] {
     guard leadership.isLeading, cluster.state.policy.looksAtPriorities else { return [] }
-    var fresh = InheritedPriorities()
-    fresh.rebuild(from: cluster.state)
+    var recomputed = InheritedPriorities()
+    recomputed.rebuild(from: cluster.state)
     return cluster.state.jobs.jobs.flatMap { job in
-      (0..<job.count).compactMap { place in
-        let known = queue.factors.priorities.value(at: place, of: job)?.priority
-        guard !job.states[place].isTerminal, known != fresh.value(at: place, of: job)?.priority else {
+      (0..<job.count).compactMap { taskIndex in
+        let inheritedPriority = queue.factors.priorities.value(at: taskIndex, of: job)?.priority
+        guard !job.states[taskIndex].isTerminal, inheritedPriority != recomputed.value(at: taskIndex, of: job)?.priority else {
           return nil
         }
-        return "task \(place) of \(job.spec.id) inherits \(known.map { "\($0)" } ?? "nothing")"
+        return "task \(taskIndex) of \(job.spec.id) inherits \(inheritedPriority.map { "\($0)" } ?? "nothing")"
       }
     }
   }
 
   /// Checks the use and offers of frameworks, and the charges of their slices.
   private func sharingViolations() -> [String] {
-    var used = cluster.state.frameworks.rows.map { _ in ResourceSet.zero }
+    var usageByFramework = cluster.state.frameworks.rows.map { _ in ResourceSet.zero }
     for attempt in cluster.state.active.values {
       let framework = cluster.state.jobs[attempt.job].framework
-      used[framework.index] += cluster.state.templates[attempt.template.index].shape.amounts
+      usageByFramework[framework.index] += cluster.state.templates[attempt.template.index].shape.amounts
     }
-    var offered = used.map { _ in ResourceSet.zero }
+    var offered = usageByFramework.map { _ in ResourceSet.zero }
     var charged: [UInt64: Int] = [:]
     for row in allocator.offers.rows.values {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape) * row.count
@@ -112,54 +112,54 @@ extension MasterCore {
     for row in allocator.reservations.rows.values where !row.isOffered {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape)
     }
-    var found: [String] = []
-    for i in used.indices {
+    var violations: [String] = []
+    for i in usageByFramework.indices {
       let number = FrameworkNumber(UInt32(i))
-      if used[i] != cluster.state.frameworks[number].used { found.append("framework \(i) uses \(used[i])") }
+      if usageByFramework[i] != cluster.state.frameworks[number].used { violations.append("framework \(i) uses \(usageByFramework[i])") }
       if leadership.isLeading, offered[i] != frameworks[number].offered {
-        found.append("framework \(i) is offered \(offered[i])")
+        violations.append("framework \(i) is offered \(offered[i])")
       }
     }
     for charge in cluster.nodes.racks.flatMap(\.charges) {
       if case .slices(let number) = charge.owner { charged[number, default: 0] -= charge.count }
     }
-    if charged.values.contains(where: { $0 != 0 }) { found.append("the charges differ from the open offers") }
-    return found
+    if charged.values.contains(where: { $0 != 0 }) { violations.append("the charges differ from the open offers") }
+    return violations
   }
 
   private func violations(of job: Job) -> [String] {
-    var found: [String] = []
-    var counted = TaskCounts()
-    for place in 0..<job.count {
-      let state = job.states[place]
-      counted[state] += 1
-      if state == .blocked, cluster.state.isReady(place, of: job.number) {
-        found.append("task \(place) of \(job.spec.id) is blocked and waits for nothing")
+    var problems: [String] = []
+    var recounted = TaskCounts()
+    for taskIndex in 0..<job.count {
+      let state = job.states[taskIndex]
+      recounted[state] += 1
+      if state == .blocked, cluster.state.isReady(taskIndex, of: job.number) {
+        problems.append("task \(taskIndex) of \(job.spec.id) is blocked and waits for nothing")
       }
     }
-    if job.counts != counted { found.append("job \(job.spec.id) counts \(job.counts), has \(counted)") }
-    var fresh = job
-    fresh.recountUnmet(externalUnmet: cluster.state.externalUnmet(of: job))
-    if fresh.unmet != job.unmet {
-      found.append("job \(job.spec.id) waits for \(job.unmet), not \(fresh.unmet)")
+    if job.counts != recounted { problems.append("job \(job.spec.id) counts \(job.counts), has \(recounted)") }
+    var recomputed = job
+    recomputed.recountUnmet(externalUnmet: cluster.state.externalUnmet(of: job))
+    if recomputed.unmet != job.unmet {
+      problems.append("job \(job.spec.id) waits for \(job.unmet), not \(recomputed.unmet)")
     }
     if job.counts.total != job.spec.count {
-      found.append("job \(job.spec.id) has lost tasks: \(job.counts)")
+      problems.append("job \(job.spec.id) has lost tasks: \(job.counts)")
     }
     if (job.counts.unfinished == 0) != (job.ended != .none) {
-      found.append("job \(job.spec.id) ended at \(job.ended) with \(job.counts.unfinished) unfinished")
+      problems.append("job \(job.spec.id) ended at \(job.ended) with \(job.counts.unfinished) unfinished")
     }
-    if let open = cluster.state.jobs.open(job.number) { found += violations(of: open, job.spec.id) }
-    return found
+    if let openJob = cluster.state.jobs.open(job.number) { problems += violations(of: openJob, job.spec.id) }
+    return problems
   }
 
-  private func violations(of open: OpenJob, _ id: JobID) -> [String] {
-    var (counted, found) = (TaskCounts(), [String]())
-    for part in open.parts { counted += cluster.state.jobs[part].counts }
-    if counted != open.counts { found.append("open job \(id) counts \(open.counts), has \(counted)") }
-    if open.isOver != (open.ended != .none) {
-      found.append("open job \(id) ended at \(open.ended) with \(counted.unfinished) unfinished")
+  private func violations(of openJob: OpenJob, _ id: JobID) -> [String] {
+    var (recounted, violations) = (TaskCounts(), [String]())
+    for part in openJob.parts { recounted += cluster.state.jobs[part].counts }
+    if recounted != openJob.counts { violations.append("open job \(id) counts \(openJob.counts), has \(recounted)") }
+    if openJob.isOver != (openJob.ended != .none) {
+      violations.append("open job \(id) ended at \(openJob.ended) with \(recounted.unfinished) unfinished")
     }
-    return found
+    return violations
   }
 }

@@ -109,8 +109,8 @@ package struct MasterCore: Core {
       effects.append(.holdersFound(request, holders(of: task, for: node)))
     case .submitted(let request, let spec, let hasRoom):
       submit(spec, for: request, hasRoom: hasRoom, at: now, into: &effects)
-    case .ordered(let request, let order, let what, let user):
-      apply(order, what, by: user, for: request, at: now, into: &effects)
+    case .ordered(let request, let command, let selectors, let user):
+      apply(command, selectors, by: user, for: request, at: now, into: &effects)
     case .forgetRequested(let request, let node, let user):
       forget(node, by: user, for: request, at: now, into: &effects)
     case .accessRequested(let request, let access, let user):
@@ -118,7 +118,7 @@ package struct MasterCore: Core {
     case .asked(let request, let query):
       enqueueReadyTasks(at: now)
       effects.append(.answered(request, answer(query, at: now)))
-    case .copiesWanted(let request, let wanted): effects.append(.copied(request, copies(wanted)))
+    case .copiesWanted(let request, let selection): effects.append(.copied(request, copies(selection)))
     case .jobsWanted(let request, let jobs):
       effects.append(.answered(request, .jobs(jobs.map { progress(of: $0) }, next: 0)))
     case .viewsWanted(let request, let tasks):
@@ -129,7 +129,7 @@ package struct MasterCore: Core {
       effects.append(.answered(request, .jobs(owners(of: attempt), next: 0)))
     case .restricted(let event): handle(restricted: event, at: now, into: &effects)
     case .watchOpened(let request, let jobs): openWatch(jobs, for: request, into: &effects)
-    case .followOpened(let request, let what): openFollow(what, for: request, into: &effects)
+    case .followOpened(let request, let selector): openFollow(selector, for: request, into: &effects)
     case .frameworkSubscribed(let session, let info): subscribe(info, on: session, at: now, into: &effects)
     case .frameworkSaid(let session, let number, let request):
       handle(request, number, on: session, at: now, into: &effects)
@@ -183,11 +183,11 @@ package struct MasterCore: Core {
 
   /// Changes the state and journals the change. This is the only way to change it while leading.
   mutating func commit(_ entry: JournalEntry, into effects: inout [MasterEffect]) {
-    let live = cluster.state.frameworks.live.count
+    let frameworkCount = cluster.state.frameworks.live.count
     usage.note(entry, before: cluster.state)
     cluster.apply(entry, queued: &queue.pending)
     noteUrgency(entry)
-    if entry.changesSharing || cluster.state.frameworks.live.count != live { allocator.sorter = nil }
+    if entry.changesSharing || cluster.state.frameworks.live.count != frameworkCount { allocator.sorter = nil }
     effects.append(.record(entry))
   }
 

@@ -17,12 +17,12 @@ extension [MasterEffect] {
   ///   must be first on its stream.
   package mutating func takeEarly() -> [MasterEffect] {
     let answers = prefix(while: \.isAnswer)
-    var early = Array(answers)
+    var earlyEffects = Array(answers)
     removeFirst(answers.count)
     if contains(where: \.isOffer), !contains(where: \.isWelcome) {
-      early += filter(\.isOffer)
+      earlyEffects += filter(\.isOffer)
       removeAll(where: \.isOffer)
     }
-    return early
+    return earlyEffects
   }
 }

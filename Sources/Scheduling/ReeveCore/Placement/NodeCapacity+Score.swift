@@ -4,13 +4,13 @@ package import ReeveModel
 extension NodeCapacity {
   /// Scores the node for a task that fits on it.
   @inline(__always) package func score(for needs: TaskNeeds, by rule: PlacementRule) -> Double {
-    let used = scale.shares(of: total - free + needs.resources)
+    let usedShares = scale.shares(of: total - free + needs.resources)
     guard rule == .pack else {
-      return used.cpu * used.cpu + used.memory * used.memory + used.disk * used.disk + gpuLoad(with: needs)
+      return usedShares.cpu * usedShares.cpu + usedShares.memory * usedShares.memory + usedShares.disk * usedShares.disk + gpuLoad(with: needs)
     }
     // The volume of the leftover resources is smallest if one node is filled completely. See Panigrahy et al.,
     // "Heuristics for Vector Bin Packing" (2011). It grows with the node, so that large nodes stay free.
-    let volume = (Self.whole - used.cpu) * (Self.whole - used.memory) * (Self.whole - used.disk)
+    let volume = (Self.whole - usedShares.cpu) * (Self.whole - usedShares.memory) * (Self.whole - usedShares.disk)
     let leftover = volume * Double(total.cpuMillis) * Self.leftoverWeight
     return gpuCount == 0 && units.isEmpty ? leftover : (1_000 * customWaste(of: needs)).rounded() + leftover
   }
@@ -45,8 +45,8 @@ extension NodeCapacity {
   private func customWaste(of needs: TaskNeeds) -> Double {
     var waste = strandedGPUs(after: 1, needs) - strandedGPUs(after: 0, needs)
     if needs.sharesGPU {
-      let used = bestSharedGPU(for: needs.gpuMillis).map { claimed.sharedGPUs[$0].usedMillis } ?? 0
-      waste += Self.fragmentWeight * Double(1_000 - used - needs.gpuMillis) * 0.001
+      let usedMillis = bestSharedGPU(for: needs.gpuMillis).map { claimed.sharedGPUs[$0].usedMillis } ?? 0
+      waste += Self.fragmentWeight * Double(1_000 - usedMillis - needs.gpuMillis) * 0.001
     }
     waste += Self.idleWeight * Double(freeGPUMillis - needs.gpuMillis) * 0.001
     for unit in units { waste += Self.idleWeight * Double(idleUnits(of: unit.name)) / Double(unit.count) }
@@ -59,8 +59,8 @@ extension NodeCapacity {
 
   /// The free GPUs that lack CPU or memory after some more tasks have started.
   private func strandedGPUs(after count: Int, _ needs: TaskNeeds) -> Double {
-    let used = scale.shares(of: total - free + needs.resources * count)
-    let usable = Self.usableGPUsPerShare * Double(gpuCount) * (1 - max(used.cpu, used.memory))
+    let usedShares = scale.shares(of: total - free + needs.resources * count)
+    let usable = Self.usableGPUsPerShare * Double(gpuCount) * (1 - max(usedShares.cpu, usedShares.memory))
     return max(0, Double(freeGPUMillis - needs.gpuMillis * Int64(count)) * 0.001 - usable)
   }
 

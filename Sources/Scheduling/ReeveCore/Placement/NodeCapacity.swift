@@ -27,11 +27,11 @@ package struct NodeCapacity: Sendable {
   }
 
   /// Changes the total resources. The used ones stay the same.
-  package mutating func resize(to newTotal: Resources, units all: [CustomResourceAmount]) {
+  package mutating func resize(to newTotal: Resources, units newUnits: [CustomResourceAmount]) {
     free += newTotal - total
     (total, scale) = (newTotal, Shares(inverseOf: newTotal))
-    gpuCount = min(all[CustomResourceAmount.gpuName]?.count ?? 0, Limits.units)
-    units = all.filter { $0.name != CustomResourceAmount.gpuName && $0.count > 0 }
+    gpuCount = min(newUnits[CustomResourceAmount.gpuName]?.count ?? 0, Limits.units)
+    units = newUnits.filter { $0.name != CustomResourceAmount.gpuName && $0.count > 0 }
   }
 
   // MARK: Fitting
@@ -85,9 +85,9 @@ package struct NodeCapacity: Sendable {
 
   /// Whether the end of an occupant would free something that a task lacks.
   func lacks(partOf occupant: TaskNeeds, for needs: TaskNeeds) -> Bool {
-    let (missing, held) = (needs.resources - free, occupant.resources)
-    return missing.cpuMillis > 0 && held.cpuMillis > 0 || missing.memory > 0 && held.memory > 0
-      || missing.disk > 0 && held.disk > 0 || needs.isExclusive || occupant.isExclusive
+    let (shortfall, usedResources) = (needs.resources - free, occupant.resources)
+    return shortfall.cpuMillis > 0 && usedResources.cpuMillis > 0 || shortfall.memory > 0 && usedResources.memory > 0
+      || shortfall.disk > 0 && usedResources.disk > 0 || needs.isExclusive || occupant.isExclusive
       || occupant.gpuMillis > 0 && needs.gpuMillis > largestGPURequest
       || !needs.group.isEmpty && needs.group == occupant.group
       || needs.units.contains { occupant.units[$0.name] != nil && $0.count > idleUnits(of: $0.name) }
@@ -134,15 +134,15 @@ package struct NodeCapacity: Sendable {
       claimed.wholeGPUs += needs.gpuMillis / 1_000
       return nil
     }
-    let chosen =
+    let chosenDevice =
       device ?? bestSharedGPU(for: needs.gpuMillis).map { claimed.sharedGPUs[$0].device }
       ?? claimed.sharedGPUs.reduce(0) { min($0, $1.device) } - 1
-    if let index = claimed.sharedGPUs.firstIndex(where: { $0.device == chosen }) {
+    if let index = claimed.sharedGPUs.firstIndex(where: { $0.device == chosenDevice }) {
       claimed.sharedGPUs[index].usedMillis += needs.gpuMillis
     } else {
-      claimed.sharedGPUs.append(ClaimedResources.SharedGPU(device: chosen, usedMillis: needs.gpuMillis))
+      claimed.sharedGPUs.append(ClaimedResources.SharedGPU(device: chosenDevice, usedMillis: needs.gpuMillis))
     }
-    return chosen
+    return chosenDevice
   }
 
   /// Reverses `claim`. Without a `device`, a fraction is taken from the least used GPUs.
@@ -153,15 +153,15 @@ package struct NodeCapacity: Sendable {
       if needs.isExclusive { claimed.exclusiveCount = max(0, claimed.exclusiveCount - 1) }
     }
     claimed.wholeGPUs = max(0, claimed.wholeGPUs - needs.gpuMillis / 1_000)
-    var left = needs.sharesGPU ? needs.gpuMillis : 0
-    while left > 0,
+    var remainingMillis = needs.sharesGPU ? needs.gpuMillis : 0
+    while remainingMillis > 0,
       let index = claimed.sharedGPUs.firstIndex(where: { $0.device == device })
         ?? claimed.sharedGPUs.enumerated().min(by: { $0.element.usedMillis < $1.element.usedMillis })?.offset
     {
-      let freed = min(left, claimed.sharedGPUs[index].usedMillis)
+      let freed = min(remainingMillis, claimed.sharedGPUs[index].usedMillis)
       claimed.sharedGPUs[index].usedMillis -= freed
       if claimed.sharedGPUs[index].usedMillis == 0 { claimed.sharedGPUs.remove(at: index) }
-      left -= freed
+      remainingMillis -= freed
     }
   }
 

@@ -72,10 +72,10 @@ package struct VictimSelection: Sendable {
     // Without limits, no other order can succeed.
     guard first != nil || !limits.isEmpty else { return nil }
     let low = byPriority.prefix { $0.priority <= first?.cost.priority ?? .max }
-    let missing = needs.resources - room.free
+    let shortfall = needs.resources - room.free
     let others = [
       low.sorted { ($0.work, $1.sequence) < ($1.work, $0.sequence) },
-      low.sorted { ($0.price(for: missing), $1.sequence) < ($1.price(for: missing), $0.sequence) },
+      low.sorted { ($0.price(for: shortfall), $1.sequence) < ($1.price(for: shortfall), $0.sequence) },
     ].map { VictimSelection(greedily: $0, needs, room, limits) }
     guard let best = ([first] + others).compactMap(\.self).min(by: { $0.cost < $1.cost }) else { return nil }
     self = best
@@ -83,23 +83,23 @@ package struct VictimSelection: Sendable {
 
   /// Takes candidates in order until the task fits, then spares those that aren't needed.
   private init?(greedily sorted: [Preemptible], _ needs: TaskNeeds, _ room: NodeCapacity, _ limits: Limits) {
-    var (left, room) = (limits, room)
-    var taken: [Preemptible] = []
+    var (remainingLimits, room) = (limits, room)
+    var chosenVictims: [Preemptible] = []
     for candidate in sorted where !room.fits(needs) && room.lacks(partOf: candidate.needs, for: needs) {
-      if let most = left[candidate.role] {
-        guard candidate.needs.resources.fits(in: most) else { continue }
-        left[candidate.role] = most - candidate.needs.resources
+      if let preemptible = remainingLimits[candidate.role] {
+        guard candidate.needs.resources.fits(in: preemptible) else { continue }
+        remainingLimits[candidate.role] = preemptible - candidate.needs.resources
       }
-      taken.append(candidate)
+      chosenVictims.append(candidate)
       room.remove(candidate.needs, device: candidate.device)
     }
     guard room.fits(needs) else { return nil }
-    for candidate in taken.sorted(by: { ($0.priority, $0.work) > ($1.priority, $1.work) }) {
-      var spared = room
-      spared.add(TaskNeeds(candidate.needs.resources))
-      spared.claim(candidate.needs, device: candidate.device)
-      if spared.fits(needs) {
-        room = spared
+    for candidate in chosenVictims.sorted(by: { ($0.priority, $0.work) > ($1.priority, $1.work) }) {
+      var roomIfSpared = room
+      roomIfSpared.add(TaskNeeds(candidate.needs.resources))
+      roomIfSpared.claim(candidate.needs, device: candidate.device)
+      if roomIfSpared.fits(needs) {
+        room = roomIfSpared
       } else {
         indices.append(candidate.index)
         cost.priority = max(cost.priority, candidate.priority)
@@ -132,11 +132,11 @@ extension [PreemptionSite] {
   func cheapest(for needs: TaskNeeds, within limits: VictimSelection.Limits = [:])
     -> (site: Int, victims: VictimSelection)?
   {
-    let order =
+    let candidateIndices =
       firstIndex { $0.room.fits(needs) }.map { [$0] }
       ?? indices.sorted { self[$0].leastCost < self[$1].leastCost }
     var best: (site: Int, victims: VictimSelection)?
-    for site in order {
+    for site in candidateIndices {
       if let best, best.victims.cost <= self[site].leastCost { break }
       guard
         let victims = VictimSelection(
@@ -155,8 +155,8 @@ extension [PreemptionSite] {
 
 extension VictimSelection.Preemptible {
   /// Lost work per share of the missing resources that the attempt frees.
-  fileprivate func price(for missing: Resources) -> Double {
-    let shares = needs.resources.shares(of: missing)
+  fileprivate func price(for shortfall: Resources) -> Double {
+    let shares = needs.resources.shares(of: shortfall)
     let gain = min(1, shares.cpus) + min(1, shares.memory) + min(1, shares.disk)
     return gain > 0 ? work / gain : .infinity
   }

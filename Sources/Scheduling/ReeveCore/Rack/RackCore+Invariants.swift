@@ -8,28 +8,28 @@ extension RackCore {
 
   /// A node's free resources must be its total less its attempts, strays and granted reservations.
   private func roomDisagreements() -> [String] {
-    var held = nodes.rooms.map { _ in Resources.zero }
+    var usedResources = nodes.rooms.map { _ in Resources.zero }
     var count = nodes.rooms.map { _ in 0 }
     attempts.forEachHeld { row in
-      held[row.node] += row.resources
+      usedResources[row.node] += row.resources
       count[row.node] += 1
     }
     for stray in attempts.strays {
-      held[stray.node] += stray.resources
+      usedResources[stray.node] += stray.resources
       count[stray.node] += 1
     }
     var preemptors = nodes.rooms.map { _ in 0 }
     for row in reservations.rows {
       guard let node = row.node else { continue }
-      if row.isHeld { held[node] += row.resources } else { preemptors[node] += 1 }
+      if row.isHeld { usedResources[node] += row.resources } else { preemptors[node] += 1 }
     }
     return nodes.indices.compactMap { node in
       let room = nodes.rooms[node]
       guard nodes[node].preemptors == preemptors[node] else {
         return "node \(room.number): \(nodes[node].preemptors) preemptors, not \(preemptors[node])"
       }
-      guard room.free + held[node] != room.total || nodes[node].running != count[node] else { return nil }
-      return "node \(room.number): \(room.free) free of \(room.total), \(count[node]) hold \(held[node])"
+      guard room.free + usedResources[node] != room.total || nodes[node].running != count[node] else { return nil }
+      return "node \(room.number): \(room.free) free of \(room.total), \(count[node]) hold \(usedResources[node])"
     }
   }
 
@@ -56,20 +56,20 @@ extension RackCore {
   private func payloadDisagreements() -> [String] {
     let (payloadNeeds, templateUses) = (launches.payloads.needs, launches.templates.uses)
     var loads = payloadNeeds.map { _ in 0 }
-    var uses = templateUses.map { _ in 0 }
-    var reads = locality.catalogue.uses.map { _ in 0 }
+    var useCounts = templateUses.map { _ in 0 }
+    var readerCounts = locality.catalogue.uses.map { _ in 0 }
     var expected: [Int: Int] = [:]
     for (_, row) in attempts.all {
       guard let payload = row.payload else { continue }
       let inputs = locality.catalogue.count(of: payload.inputs)
       if row.phase == .sent, inputs > 0 { expected[row.node, default: 0] += inputs }
       loads[payload.batchIndex] += 1
-      uses[payload.template.index] += 1
-      if let inputs = payload.inputs.index { reads[inputs] += 1 }
+      useCounts[payload.template.index] += 1
+      if let inputs = payload.inputs.index { readerCounts[inputs] += 1 }
     }
     return (loads == payloadNeeds ? [] : ["payloads are needed \(loads), not \(payloadNeeds)"])
-      + (uses == templateUses ? [] : ["templates are used \(uses), not \(templateUses)"])
-      + (reads == locality.catalogue.uses ? [] : ["inputs are read \(reads), not \(locality.catalogue.uses)"])
+      + (useCounts == templateUses ? [] : ["templates are used \(useCounts), not \(templateUses)"])
+      + (readerCounts == locality.catalogue.uses ? [] : ["inputs are read \(readerCounts), not \(locality.catalogue.uses)"])
       + (expected == locality.catalogue.expected
         ? [] : ["nodes expect \(expected) inputs, not \(locality.catalogue.expected)"])
   }

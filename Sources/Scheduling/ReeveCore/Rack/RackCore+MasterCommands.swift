@@ -8,7 +8,7 @@ extension RackCore {
     at now: Instant,
     into effects: inout [RackEffect]
   ) {
-    let before = master.generation
+    let previousGeneration = master.generation
     guard master.open(session, assignment, at: now) else { return }
     dropReservations()
     launches.templates.beginSession()
@@ -18,11 +18,11 @@ extension RackCore {
     for node in nodes.expect(assignment.nodes, at: now) { disown(node) }
     nodes.drain(assignment.drained)
     nodes.rule = assignment.placement
-    if before != assignment.generation { doubtNodes(hadRack: before != nil, at: now, into: &effects) }
+    if previousGeneration != assignment.generation { doubtNodes(hadRack: previousGeneration != nil, at: now, into: &effects) }
     // The rack had another scheduler meanwhile, so this backlog is outdated. The registration omits it, and
     // the master sends the valid launches again.
-    if let before, before != assignment.generation { dropBacklog() }
-    if before != assignment.generation { welcomeAll(into: &effects) }
+    if let previousGeneration, previousGeneration != assignment.generation { dropBacklog() }
+    if previousGeneration != assignment.generation { welcomeAll(into: &effects) }
   }
 
   /// Requires new registrations from nodes, because another scheduler may have sent them commands.
@@ -55,7 +55,7 @@ extension RackCore {
     for node in commands.arrivals { expect(node, at: now, into: &effects) }
     for node in commands.removals { expel(node, into: &effects) }
     for shape in commands.shapes { define(shape) }
-    for known in commands.known { attempts.learn(known) }
+    for facts in commands.known { attempts.learn(facts) }
     for change in commands.services { apply(change) }
     if let rule = commands.placement { nodes.rule = rule }
     if let reserved = commands.reservedNodes {
@@ -70,7 +70,7 @@ extension RackCore {
     master.count(commands.batch)
     for kill in commands.kills { apply(kill) }
     for attempt in commands.acknowledged { acknowledge(attempt) }
-    for cut in commands.recordedPowerCuts { acknowledge(cut) }
+    for powerCut in commands.recordedPowerCuts { acknowledge(powerCut) }
     for suggestion in commands.suggestions { followSuggestion(suggestion, at: now, into: &effects) }
     for recall in commands.recalls { apply(recall) }
     for message in commands.messages.all { pass(message) }
@@ -114,9 +114,9 @@ extension RackCore {
 
   static let removalReason = "the node was removed from the cluster"
 
-  private mutating func define(_ new: NumberedShape) {
-    let constraints = nodes.constraints.number(of: new.shape.constraints, new.shape.placement)
-    master.define(new.number, as: RackShape(new.shape.resources, constraints))
+  private mutating func define(_ newShape: NumberedShape) {
+    let constraints = nodes.constraints.number(of: newShape.shape.constraints, newShape.shape.placement)
+    master.define(newShape.number, as: RackShape(newShape.shape.resources, constraints))
   }
 
   private mutating func accept(_ arrived: LaunchBatch) {
@@ -148,11 +148,11 @@ extension RackCore {
   private mutating func adoptTemplate(_ line: Int, of batch: inout LaunchBatch) -> Bool {
     let launch = batch.launches[line]
     guard attempts.index(of: launch.attempt) == nil else { return false }
-    guard let own = launches.templates.own(launch.template) else {
+    guard let localNumber = launches.templates.own(launch.template) else {
       master.returned(TaskAttempt(attempt: launch.attempt, task: launch.task))
       return false
     }
-    batch.launches[line].template = own
+    batch.launches[line].template = localNumber
     return true
   }
 
@@ -215,9 +215,9 @@ extension RackCore {
   }
 
   /// Forwards the acknowledgement of a power cut. A disconnected node reports it again when it registers.
-  private mutating func acknowledge(_ cut: RecordedPowerCut) {
-    guard let node = nodes.index(of: cut.node), nodes[node].isConnected else { return }
-    outbox.acknowledge(powerCut: cut.epoch, on: node)
+  private mutating func acknowledge(_ powerCut: RecordedPowerCut) {
+    guard let node = nodes.index(of: powerCut.node), nodes[node].isConnected else { return }
+    outbox.acknowledge(powerCut: powerCut.epoch, on: node)
   }
 
   /// Forwards a message to a running attempt. The message is dropped if the node is disconnected.

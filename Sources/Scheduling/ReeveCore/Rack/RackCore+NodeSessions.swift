@@ -11,9 +11,9 @@ extension RackCore {
     guard !master.removedNodes.contains(registration.node) else {
       return effects.append(.refuse(session, registration.node, Self.removalReason))
     }
-    let before = nodes.index(of: registration.node).map { nodes[$0] }
-    if let before, before.isConnected, before.state == .up, before.incarnation != registration.incarnation,
-      before.session.map({ $0 < session }) ?? false
+    let previousNode = nodes.index(of: registration.node).map { nodes[$0] }
+    if let previousNode, previousNode.isConnected, previousNode.state == .up, previousNode.incarnation != registration.incarnation,
+      previousNode.session.map({ $0 < session }) ?? false
     {
       // Rejects a second agent with the same node name. Otherwise two of them would replace each other
       // forever. A restarted agent is accepted when the old stream has ended or the node is suspect.
@@ -21,7 +21,7 @@ extension RackCore {
         .refuse(
           session,
           registration.node,
-          "node \(registration.name.quoted) already exists with an agent at \(before.address); stop "
+          "node \(registration.name.quoted) already exists with an agent at \(previousNode.address); stop "
             + "that agent, or choose another --name"
         )
       )
@@ -29,8 +29,8 @@ extension RackCore {
     guard let node = nodes.connect(session, registration, at: now.boot) else {
       return effects.append(.refuse(session, registration.node, "the registration is outdated"))
     }
-    if let before, before.isConnected, let older = before.session {
-      effects.append(.refuse(older, registration.node, "the node has opened a newer session"))
+    if let previousNode, previousNode.isConnected, let olderSession = previousNode.session {
+      effects.append(.refuse(olderSession, registration.node, "the node has opened a newer session"))
     }
     outbox.reset(node)
     locality.forget(node)
@@ -39,14 +39,14 @@ extension RackCore {
     if !registration.health.isWell { dropReservations(on: node) }
     releaseStrays(of: node)
     let isOfOlder =
-      before.map { $0.welcomed != master.generation.map { nodes.generation(of: node, in: $0) } } ?? false
+      previousNode.map { $0.welcomed != master.generation.map { nodes.generation(of: node, in: $0) } } ?? false
     takeBackMissing(
       in: registration,
       on: node,
-      hasForgotten: before?.hasForgotten(registration) ?? false,
+      hasForgotten: previousNode?.hasForgotten(registration) ?? false,
       isOfOlder
     )
-    for held in registration.running { reconcile(held, on: node, at: now) }
+    for reportedAttempt in registration.running { reconcile(reportedAttempt, on: node, at: now) }
     for end in registration.ends { take(end, from: node, at: now) }
     repeatKills(on: node)
     welcome(node, into: &effects)
@@ -72,7 +72,7 @@ extension RackCore {
     }
     if let awaitingDriver = report.awaitingDriver { nodes.note(awaitingDriver: awaitingDriver, of: node) }
     if let writes = report.writes { nodes.note(writes, of: node) }
-    if let use = report.use { nodes.note(use, of: node) }
+    if let usage = report.use { nodes.note(usage, of: node) }
     if let bytes = report.usableDisk {
       nodes.note(usableDisk: bytes, of: node)
       recheckReservations(on: node)
@@ -168,8 +168,8 @@ extension RackCore {
     hasForgotten: Bool,
     _ isOfOlder: Bool
   ) {
-    let known = Set(registration.running.map(\.start.attempt)).union(registration.ends.map(\.attempt))
-    for index in attempts.held(on: node) where !known.contains(attempts[index].name.attempt) {
+    let knownAttempts = Set(registration.running.map(\.start.attempt)).union(registration.ends.map(\.attempt))
+    for index in attempts.held(on: node) where !knownAttempts.contains(attempts[index].name.attempt) {
       if attempts[index].phase == .sent, !hasForgotten, !isOfOlder {
         takeBack(index)
       } else {
@@ -181,34 +181,34 @@ extension RackCore {
 
   /// Updates an attempt that a node runs. If the attempt is on another node or has ended, this copy is a
   /// stray.
-  private mutating func reconcile(_ held: NodeRegistration.HeldAttempt, on node: Int, at now: Now) {
-    nodes.hold(held.resources, on: node)
+  private mutating func reconcile(_ reportedAttempt: NodeRegistration.HeldAttempt, on node: Int, at now: Now) {
+    nodes.hold(reportedAttempt.resources, on: node)
     // Must run last, because `free` releases the previous claim of the same attempt.
     defer {
       nodes.claim(
-        TaskNeeds(held.resources, held.claim),
-        device: held.sharedGPU,
-        by: .attempt(held.start.attempt, node: node),
+        TaskNeeds(reportedAttempt.resources, reportedAttempt.claim),
+        device: reportedAttempt.sharedGPU,
+        by: .attempt(reportedAttempt.start.attempt, node: node),
         on: node
       )
     }
-    guard let index = attempts.index(of: held.start.attempt) else {
-      attempts.adopt(held, on: node)
-      return master.started(held.start)
+    guard let index = attempts.index(of: reportedAttempt.start.attempt) else {
+      attempts.adopt(reportedAttempt, on: node)
+      return master.started(reportedAttempt.start)
     }
     let row = attempts[index]
     guard row.phase == .waiting || row.holds && row.node == node else {
-      return attempts.addStray(held, on: node)
+      return attempts.addStray(reportedAttempt, on: node)
     }
     if row.phase == .waiting { leaveBacklog(row) }
     if row.holds { free(index) }
     if row.phase != .running {
-      var start = held.start
+      var start = reportedAttempt.start
       start.placement = attempts.placementReason(of: index, started: start.started, at: now)
       master.started(start)
     }
     releasePayload(index)
-    attempts.run(index, on: node, since: held.start.started, holding: held.resources)
+    attempts.run(index, on: node, since: reportedAttempt.start.started, holding: reportedAttempt.resources)
   }
 
   private mutating func releaseStrays(of node: Int) {
@@ -232,8 +232,8 @@ extension RackCore {
   }
 
   mutating func welcome(_ node: Int, into effects: inout [RackEffect]) {
-    guard let own = master.generation, let session = nodes[node].session else { return }
-    let generation = nodes.generation(of: node, in: own)
+    guard let ownGeneration = master.generation, let session = nodes[node].session else { return }
+    let generation = nodes.generation(of: node, in: ownGeneration)
     nodes.welcome(node, under: generation)
     effects.append(.welcome(session, nodes[node].number, generation))
   }

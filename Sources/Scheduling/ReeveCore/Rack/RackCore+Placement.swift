@@ -4,7 +4,7 @@ import ReeveModel
 extension RackCore {
   /// Places waiting launches by priority and arrival. Later shapes may pass a shape that doesn't fit.
   mutating func placeWaiting(at now: Instant, into effects: inout [RackEffect]) {
-    if let due = locality.delayedUntil, due <= now {
+    if let dueAt = locality.delayedUntil, dueAt <= now {
       locality.delayedUntil = nil
       backlog.hasGrown = true
     }
@@ -16,7 +16,7 @@ extension RackCore {
     backlog.beginRound()
     // Constraints of shapes that don't fit yet. Nodes that meet them get no launches in advance, because
     // these would take all resources that become free.
-    var awaited: [ConstraintNumber] = []
+    var awaitedConstraints: [ConstraintNumber] = []
     while let head = backlog.next() {
       if head.inputs != .none {
         switch placeNear(head, at: now, into: &effects) {
@@ -36,7 +36,7 @@ extension RackCore {
         backlog.keep(head)
       } else if let (node, room) = nodes.aheadNode(
         for: head.shape,
-        besides: awaited,
+        besides: awaitedConstraints,
         where: mayGoAhead(head),
         at: now
       ) {
@@ -45,7 +45,7 @@ extension RackCore {
         fill(node, (room + 1) / 2, with: head, because: PlacementReason(.ahead), at: now, into: &effects)
         backlog.keep(head)
       } else if nodes.mayFit(head.shape) {
-        if !awaited.contains(head.shape.constraints) { awaited.append(head.shape.constraints) }
+        if !awaitedConstraints.contains(head.shape.constraints) { awaitedConstraints.append(head.shape.constraints) }
         backlog.block(head, at: now)
       } else if master.isSynchronized {
         // No node of this rack can ever run this shape. The master may know another rack that can.

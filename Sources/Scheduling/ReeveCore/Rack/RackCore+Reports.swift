@@ -53,21 +53,21 @@ extension RackCore {
   /// added to a report that leaves anyway, so that the master learns of an end and the freed resources
   /// together.
   private mutating func addNodes(at now: Instant) {
-    let changed = nodes.indices.filter { nodes[$0].statusChange == .figures }
-    let areFew = changed.count <= Self.fewFigures && master.hasNews
+    let changedNodes = nodes.indices.filter { nodes[$0].statusChange == .figures }
+    let areFew = changedNodes.count <= Self.fewFigures && master.hasNews
     let withFigures = areFew || now >= master.offerReporter.figuresDue(every: settings.figuresInterval)
     for node in nodes.indices
     where nodes[node].statusChange == .state || withFigures && nodes[node].statusChange == .figures {
       master.changed(nodes.takeStatus(node))
     }
-    if withFigures, !changed.isEmpty { master.offerReporter.reportedFigures(at: now) }
+    if withFigures, !changedNodes.isEmpty { master.offerReporter.reportedFigures(at: now) }
   }
 
   private static let fewFigures = 4
 
   private mutating func offerToMake(at now: Instant) -> RackOffer? {
-    guard let due = master.offerReporter.offerDue(versions, every: settings.offerInterval),
-      master.hasNews || due <= now
+    guard let dueAt = master.offerReporter.offerDue(versions, every: settings.offerInterval),
+      master.hasNews || dueAt <= now
     else { return nil }
     let offer = takeOffer(ofAllNodes: false)
     let isNews = master.offerReporter.isNews(offer, countedIn: master.countedIn, as: versions, at: now)

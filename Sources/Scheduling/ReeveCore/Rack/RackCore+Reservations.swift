@@ -13,11 +13,11 @@ extension RackCore {
 
   /// Releases reservations and starts the launches that claim them. If the node is gone or full, the launch
   /// stays in the backlog.
-  mutating func use(_ uses: [ReservationClaim], releasing released: [ReservationID], at now: Instant) {
-    let held = uses.map { use in reservations[use.reservation].flatMap { $0.isHeld ? $0 : nil } }
+  mutating func use(_ claims: [ReservationClaim], releasing released: [ReservationID], at now: Instant) {
+    let grantedRows = claims.map { claim in reservations[claim.reservation].flatMap { $0.isHeld ? $0 : nil } }
     for id in released { release(id) }
-    for (use, row) in zip(uses, held) {
-      guard let row, let node = row.node, let index = attempts.index(of: use.attempt),
+    for (claim, row) in zip(claims, grantedRows) {
+      guard let row, let node = row.node, let index = attempts.index(of: claim.attempt),
         attempts[index].phase == .waiting,
         nodes.takesLaunches(node), nodes.fits(attempts[index].shape, on: node) > 0
       else { continue }
@@ -64,9 +64,9 @@ extension RackCore {
   mutating func settleReservations(at now: Now) {
     guard !reservations.isEmpty, nodes.mayHold || reservations.hasGrown else { return }
     let mayPreempt = reservations.rows.contains { !$0.isHeld && $0.mayTake }
-    let held = mayPreempt ? attempts.held(onEachOf: nodes.rooms.count) : []
+    let attemptsByNode = mayPreempt ? attempts.held(onEachOf: nodes.rooms.count) : []
     var failed: [ReservationID] = []
-    for i in reservations.rows.indices where !reservations.rows[i].isHeld && !settle(i, held, at: now) {
+    for i in reservations.rows.indices where !reservations.rows[i].isHeld && !settle(i, attemptsByNode, at: now) {
       failed.append(reservations.rows[i].id)
     }
     for id in failed { withdraw(id) }
@@ -75,25 +75,25 @@ extension RackCore {
 
   /// Grants a reservation, or preempts attempts for it.
   /// - Returns: `false` if it doesn't fit now and can't free enough resources.
-  private mutating func settle(_ i: Int, _ held: [[Int]], at now: Now) -> Bool {
-    let row = reservations.rows[i]
+  private mutating func settle(_ reservationIndex: Int, _ attemptsByNode: [[Int]], at now: Now) -> Bool {
+    let row = reservations.rows[reservationIndex]
     if row.node == nil, let node = nodes.bestNode(for: row.shape) {
-      grant(i, on: node)
+      grant(reservationIndex, on: node)
       return true
     }
-    guard row.mayTake, preemptAttempts(for: i, among: held, at: now) else { return false }
-    if let node = reservations.rows[i].node, nodes.takesLaunches(node), nodes.fits(row.shape, on: node) > 0 {
+    guard row.mayTake, preemptAttempts(for: reservationIndex, among: attemptsByNode, at: now) else { return false }
+    if let node = reservations.rows[reservationIndex].node, nodes.takesLaunches(node), nodes.fits(row.shape, on: node) > 0 {
       nodes.addPreemptors(-1, on: node)
-      grant(i, on: node)
+      grant(reservationIndex, on: node)
     }
     return true
   }
 
-  private mutating func grant(_ i: Int, on node: Int) {
-    let row = reservations.rows[i]
+  private mutating func grant(_ reservationIndex: Int, on node: Int) {
+    let row = reservations.rows[reservationIndex]
     nodes.setAside(row.resources, on: node)
     nodes.claim(nodes.needs(of: row.shape), by: .hold(row.id, node: node), on: node)
-    reservations.hold(i, on: node)
+    reservations.hold(reservationIndex, on: node)
     master.held(GrantedReservation(id: row.id, node: nodes[node].number))
   }
 }

@@ -76,22 +76,22 @@ struct CapacityPlan {
   /// Plans new machines of a pool for the remaining tasks.
   /// - Parameters:
   ///   - pool: the next pool in order.
-  ///   - most: the number of machines that its limits allow.
+  ///   - countMax: the number of machines that its limits allow.
   ///   - canRun: whether its machines can run a shape.
   /// - Returns: the number of machines to order.
-  mutating func extend(by pool: MachinePool, atMost most: Int, canRun: (Shape) -> Bool) -> Int {
-    let wanted = needs.indices.filter { !needs[$0].isMet && canRun(needs[$0].demand.shape) }
-    guard !wanted.isEmpty else { return 0 }
+  mutating func extend(by pool: MachinePool, atMost countMax: Int, canRun: (Shape) -> Bool) -> Int {
+    let unmetIndices = needs.indices.filter { !needs[$0].isMet && canRun(needs[$0].demand.shape) }
+    guard !unmetIndices.isEmpty else { return 0 }
     let (horizon, first) = (pool.finishWithin, supplies.count)
-    for s in supplies.indices { measure(s, until: horizon) }
-    for n in wanted {
-      for s in (needs[n].hasUsedSupplies ? first : 0)..<supplies.count where !needs[n].isMet {
-        assign(n, to: s, within: horizon)
+    for supplyIndex in supplies.indices { measure(supplyIndex, until: horizon) }
+    for needIndex in unmetIndices {
+      for supplyIndex in (needs[needIndex].hasUsedSupplies ? first : 0)..<supplies.count where !needs[needIndex].isMet {
+        assign(needIndex, to: supplyIndex, within: horizon)
       }
-      needs[n].hasUsedSupplies = true
-      while !needs[n].isMet, supplies.count - first < most {
+      needs[needIndex].hasUsedSupplies = true
+      while !needs[needIndex].isMet, supplies.count - first < countMax {
         add(1, of: pool)
-        assign(n, to: supplies.count - 1, within: horizon)
+        assign(needIndex, to: supplies.count - 1, within: horizon)
       }
     }
     return supplies.count - first
@@ -99,8 +99,8 @@ struct CapacityPlan {
 
   /// Finds how much of a node its running attempts take. Their work after the horizon doesn't count, because
   /// more machines can't shorten it.
-  private mutating func measure(_ s: Int, until horizon: TimeSpan) {
-    var supply = supplies[s]
+  private mutating func measure(_ supplyIndex: Int, until horizon: TimeSpan) {
+    var supply = supplies[supplyIndex]
     (supply.running, supply.lastingRoom) = (0, nil)
     for attempt in supply.attempts {
       let part = min(1, attempt.time.seconds / horizon.seconds)
@@ -110,30 +110,30 @@ struct CapacityPlan {
       Self.take(1, of: attempt.shape, from: &resources, &units)
       supply.lastingRoom = (resources, units)
     }
-    supplies[s] = supply
+    supplies[supplyIndex] = supply
   }
 
   /// Gives a machine the tasks that fit into its free room, and the work that fits into its spare time.
-  private mutating func assign(_ n: Int, to s: Int, within horizon: TimeSpan) {
-    let shape = needs[n].demand.shape
-    var supply = supplies[s]
+  private mutating func assign(_ needIndex: Int, to supplyIndex: Int, within horizon: TimeSpan) {
+    let shape = needs[needIndex].demand.shape
+    var supply = supplies[supplyIndex]
     let (resources, units) = supply.lastingRoom ?? (supply.total, PlannedUnits(supply.units))
     guard Self.count(of: shape, in: resources, units, isEmpty: supply.lastingRoom == nil) > 0,
       shape.constraints.areMet(by: supply.attributes)
     else { return }
     let room = Self.count(of: shape, in: supply.free, supply.unitsFree, isEmpty: supply.isEmpty)
-    let placed = min(needs[n].unplaced, room)
+    let placed = min(needs[needIndex].unplaced, room)
     if placed > 0 {
       Self.take(placed, of: shape, from: &supply.free, &supply.unitsFree)
       supply.isEmpty = false
-      needs[n].unplaced -= placed
+      needs[needIndex].unplaced -= placed
     }
     // The lower bound avoids a division by zero.
-    let work = max(1e-12, Self.share(of: shape, in: supply) * needs[n].demand.time.seconds / horizon.seconds)
-    let taken = min(needs[n].unplanned, max(0, 1 - supply.running - supply.planned) / work)
-    supply.planned += taken * work
-    needs[n].unplanned -= taken
-    supplies[s] = supply
+    let work = max(1e-12, Self.share(of: shape, in: supply) * needs[needIndex].demand.time.seconds / horizon.seconds)
+    let plannedCount = min(needs[needIndex].unplanned, max(0, 1 - supply.running - supply.planned) / work)
+    supply.planned += plannedCount * work
+    needs[needIndex].unplanned -= plannedCount
+    supplies[supplyIndex] = supply
   }
 
   /// Whether only one task of a shape fits on a node.

@@ -10,9 +10,9 @@ struct PlannedUnits: Hashable, Sendable {
 
   /// How many times a request fits. A fraction never spans two GPUs.
   func count(of unit: CustomResourceAmount) -> Int {
-    let whole = max(0, unused[unit.name]?.count ?? 0)
-    guard unit.isFraction else { return Int(whole / max(1, unit.count)) }
-    return Int(remainders.reduce(whole * (1_000 / unit.millis)) { $0 + $1 / unit.millis })
+    let unusedUnits = max(0, unused[unit.name]?.count ?? 0)
+    guard unit.isFraction else { return Int(unusedUnits / max(1, unit.count)) }
+    return Int(remainders.reduce(unusedUnits * (1_000 / unit.millis)) { $0 + $1 / unit.millis })
   }
 
   /// Subtracts a request a number of times. Like an agent, it fills the fullest shared GPUs first.
@@ -22,15 +22,15 @@ struct PlannedUnits: Hashable, Sendable {
       unused[index].count -= unit.count * Int64(count)
       return
     }
-    var (left, device) = (Int64(count), 0)
-    while left > 0 {
+    var (remainingCount, device) = (Int64(count), 0)
+    while remainingCount > 0 {
       if device == remainders.count {
         remainders.append(1_000)
         unused[index].count -= 1
       }
-      let placed = min(left, remainders[device] / unit.millis)
+      let placed = min(remainingCount, remainders[device] / unit.millis)
       remainders[device] -= placed * unit.millis
-      (left, device) = (left - placed, device + 1)
+      (remainingCount, device) = (remainingCount - placed, device + 1)
     }
     remainders.sort()
   }

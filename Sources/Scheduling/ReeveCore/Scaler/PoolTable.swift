@@ -50,13 +50,13 @@ package struct PoolTable: Equatable, Sendable {
   }
 
   /// The machines of an order that are listed and haven't joined yet, sorted by ID.
-  func startingMachines(of order: MachineOrder) -> [PoolMachine] {
-    machines(of: order.pool).filter { $0.phase == .starting && $0.key == order.key }
+  func startingMachines(of machineOrder: MachineOrder) -> [PoolMachine] {
+    machines(of: machineOrder.pool).filter { $0.phase == .starting && $0.key == machineOrder.key }
   }
 
   /// The number of machines of an order that are listed and haven't joined yet.
-  func startingCount(of order: MachineOrder) -> Int {
-    machines[order.pool]?.values.count { $0.phase == .starting && $0.key == order.key } ?? 0
+  func startingCount(of machineOrder: MachineOrder) -> Int {
+    machines[machineOrder.pool]?.values.count { $0.phase == .starting && $0.key == machineOrder.key } ?? 0
   }
 
   /// The number of ordered machines that the provider hasn't listed yet.
@@ -109,12 +109,12 @@ package struct PoolTable: Equatable, Sendable {
       let index = records.firstIndex { $0.pool.name == record.pool.name }
       if let index { records[index] = record } else { records.append(record) }
     case .poolDeleted(let name): records.removeAll { $0.pool.name == name }
-    case .limitSet(let new):
-      if new.since != limit.since { formerTime = .zero }
-      limit = new
-    case .orderSet(let order):
-      let index = orders.firstIndex { $0.key == order.key }
-      if let index { orders[index] = order } else { orders.append(order) }
+    case .limitSet(let newLimit):
+      if newLimit.since != limit.since { formerTime = .zero }
+      limit = newLimit
+    case .orderSet(let machineOrder):
+      let index = orders.firstIndex { $0.key == machineOrder.key }
+      if let index { orders[index] = machineOrder } else { orders.append(machineOrder) }
     case .orderClosed(let key): orders.removeAll { $0.key == key }
     case .machineSet(let machine): machines[machine.pool, default: [:]][machine.id] = machine
     case .machineGone(let pool, let id, let wall): remove(id, of: pool, at: wall)

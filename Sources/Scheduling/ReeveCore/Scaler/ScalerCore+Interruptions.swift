@@ -24,8 +24,8 @@ extension ScalerCore {
   func interruptions(of pool: String) -> [String] {
     let machines = table.machines(of: pool).filter { $0.isInterrupted && $0.hasNode }
     guard let first = machines.first else { return [] }
-    let others = machines.count == 1 ? "is" : "and \(machines.count - 1) more are"
+    let othersText = machines.count == 1 ? "is" : "and \(machines.count - 1) more are"
     let cause = nodes[first.node]?.status.health.problem ?? ""
-    return ["Node \(first.node.quoted) \(others) interrupted\(cause.isEmpty ? "" : ": \(cause)")."]
+    return ["Node \(first.node.quoted) \(othersText) interrupted\(cause.isEmpty ? "" : ": \(cause)")."]
   }
 }

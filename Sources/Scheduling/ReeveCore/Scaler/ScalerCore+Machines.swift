@@ -20,22 +20,22 @@ extension ScalerCore {
       providers[pool]?.fail(failure, at: now)
       if failure.cause == .failed { providers[pool]?.expectLateMachines(from: now) }
     }
-    guard var order = table.order(key), !order.isAccepted else { return }
+    guard var machineOrder = table.order(key), !machineOrder.isAccepted else { return }
     switch result {
-    case .failure: order.expected = 0
-    case .success(let count) where count < order.count:
-      let message = "the provider started \(max(0, count)) of \(Self.words(machines: order.count))"
+    case .failure: machineOrder.expected = 0
+    case .success(let count) where count < machineOrder.count:
+      let message = "the provider started \(max(0, count)) of \(Self.words(machines: machineOrder.count))"
       providers[pool]?.fail(ProviderFailure(.capacity, message), at: now)
-      order.expected -= order.count - max(0, count)
-      order.count = max(0, count)
+      machineOrder.expected -= machineOrder.count - max(0, count)
+      machineOrder.count = max(0, count)
     case .success: providers[pool]?.noteStart(at: now)
     }
-    order.isAccepted = true
-    update(order, into: &effects)
+    machineOrder.isAccepted = true
+    update(machineOrder, into: &effects)
   }
 
-  mutating func update(_ order: MachineOrder, into effects: inout [ScalerEffect]) {
-    record(order.expected > 0 ? .orderSet(order) : .orderClosed(key: order.key), into: &effects)
+  mutating func update(_ machineOrder: MachineOrder, into effects: inout [ScalerEffect]) {
+    record(machineOrder.expected > 0 ? .orderSet(machineOrder) : .orderClosed(key: machineOrder.key), into: &effects)
   }
 
   private mutating func move(
@@ -67,22 +67,22 @@ extension ScalerCore {
   mutating func compareListing(of pool: MachinePool, at now: Now, into effects: inout [ScalerEffect]) {
     guard let health = providers[pool.name], let listing = health.listing else { return }
     providers[pool.name]?.listing = nil
-    let listed = Dictionary(listing.map { ($0.id, $0) }) { first, _ in first }
+    let listedMachines = Dictionary(listing.map { ($0.id, $0) }) { first, _ in first }
     for machine in table.machines(of: pool.name) {
       // Also if it is listed as stopping: a provider may keep a machine whose agent has exited.
       if machine.phase == .stopping, health.mayRepeatStop(at: now.boot) {
         providers[pool.name]?.unstopped.insert(machine.id)
       }
-      guard let entry = listed[machine.id], !entry.isStopping else {
-        end(machine, listedAs: listed[machine.id], at: now, into: &effects)
+      guard let entry = listedMachines[machine.id], !entry.isStopping else {
+        end(machine, listedAs: listedMachines[machine.id], at: now, into: &effects)
         continue
       }
       if machine.phase == .starting {
         // Some providers know the host name only after a while.
-        var changed = machine
-        changed.node = entry.node
-        note(isQueued: entry.state == .queued, of: &changed, at: now)
-        if changed != machine { record(.machineSet(changed), into: &effects) }
+        var updatedMachine = machine
+        updatedMachine.node = entry.node
+        note(isQueued: entry.state == .queued, of: &updatedMachine, at: now)
+        if updatedMachine != machine { record(.machineSet(updatedMachine), into: &effects) }
       }
     }
     for entry in listing where table.machine(entry.id, of: pool.name) == nil {
@@ -113,16 +113,16 @@ extension ScalerCore {
     at now: Instant,
     into effects: inout [ScalerEffect]
   ) {
-    for var order in table.orders(of: pool.name) where order.isAccepted {
-      let (entries, missing) = (
-        listing.filter { $0.key == order.key }, order.expected - table.startingCount(of: order)
+    for var machineOrder in table.orders(of: pool.name) where machineOrder.isAccepted {
+      let (entries, missingCount) = (
+        listing.filter { $0.key == machineOrder.key }, machineOrder.expected - table.startingCount(of: machineOrder)
       )
-      guard missing > 0, entries.count >= order.count, let ended = entries.last(where: \.isStopping) else {
+      guard missingCount > 0, entries.count >= machineOrder.count, let stoppingMachine = entries.last(where: \.isStopping) else {
         continue
       }
-      order.expected -= missing
-      update(order, into: &effects)
-      giveUp(missing, of: pool.name, Self.words(ended: ended.id, because: ended.reason), at: now)
+      machineOrder.expected -= missingCount
+      update(machineOrder, into: &effects)
+      giveUp(missingCount, of: pool.name, Self.words(ended: stoppingMachine.id, because: stoppingMachine.reason), at: now)
     }
   }
 
@@ -174,11 +174,11 @@ extension ScalerCore {
       providers[machine.pool]?.unstopped.remove(machine.id)
       providers[machine.pool]?.dequeued[machine.id] = nil
     }
-    guard machine.phase == .starting, var order = table.order(machine.key),
-      table.startingCount(of: order) < order.expected
+    guard machine.phase == .starting, var machineOrder = table.order(machine.key),
+      table.startingCount(of: machineOrder) < machineOrder.expected
     else { return }
-    order.expected -= 1
-    update(order, into: &effects)
+    machineOrder.expected -= 1
+    update(machineOrder, into: &effects)
     giveUp(1, of: machine.pool, words, at: now.boot)
   }
 
@@ -198,9 +198,9 @@ extension ScalerCore {
       note(isQueued: false, of: &machine, at: now)
       move(machine, to: .running, into: &effects)
       providers[pool.name]?.unheard.insert(machine.id)
-      guard var order = table.order(machine.key) else { continue }
-      order.expected -= 1
-      update(order, into: &effects)
+      guard var machineOrder = table.order(machine.key) else { continue }
+      machineOrder.expected -= 1
+      update(machineOrder, into: &effects)
     }
     noteReports(of: pool.name, at: now.boot)
   }
@@ -221,25 +221,25 @@ extension ScalerCore {
   /// the scaler can't know in advance which machines will use it.
   mutating func closeOrders(of record: PoolRecord, at now: Instant, into effects: inout [ScalerEffect]) {
     let pool = record.pool
-    for var order in table.orders(of: pool.name) {
-      let since = timers.orders[order.key] ?? now
-      timers.orders[order.key] = since
+    for var machineOrder in table.orders(of: pool.name) {
+      let since = timers.orders[machineOrder.key] ?? now
+      timers.orders[machineOrder.key] = since
       guard record.isRemoved || now - since >= pool.joinWithin else { continue }
-      let delayed = record.isRemoved ? [] : delayedMachines(of: order, in: pool, at: now)
-      let (starting, late) = (table.startingMachines(of: order), order.expected - delayed.count)
-      guard late > 0 else { continue }
-      if starting.count < order.expected { providers[pool.name]?.expectLateMachines(from: now) }
-      order.expected = delayed.count
-      update(order, into: &effects)
+      let delayed = record.isRemoved ? [] : delayedMachines(of: machineOrder, in: pool, at: now)
+      let (starting, lateCount) = (table.startingMachines(of: machineOrder), machineOrder.expected - delayed.count)
+      guard lateCount > 0 else { continue }
+      if starting.count < machineOrder.expected { providers[pool.name]?.expectLateMachines(from: now) }
+      machineOrder.expected = delayed.count
+      update(machineOrder, into: &effects)
       for machine in starting where !delayed.contains(machine) { stop(machine, into: &effects) }
       guard !record.isRemoved else { continue }
-      guard order.isAccepted else {
+      guard machineOrder.isAccepted else {
         let message = "it didn't answer an order within \(Quantity.text(pool.joinWithin))"
         providers[pool.name]?.fail(ProviderFailure(.failed, message), at: now)
         continue
       }
-      let message = "\(Self.words(machines: late)) didn't join within \(Quantity.text(pool.joinWithin))"
-      giveUp(late, of: pool.name, message, at: now)
+      let message = "\(Self.words(machines: lateCount)) didn't join within \(Quantity.text(pool.joinWithin))"
+      giveUp(lateCount, of: pool.name, message, at: now)
     }
     for machine in table.machines(of: pool.name)
     where machine.phase == .starting && table.order(machine.key) == nil {

@@ -10,8 +10,8 @@ extension ScalerCore {
   }
 
   /// The machines of an order that are queued, or that have left the queue less than `joinWithin` ago.
-  func delayedMachines(of order: MachineOrder, in pool: MachinePool, at now: Instant) -> [PoolMachine] {
-    table.startingMachines(of: order).filter { machine in
+  func delayedMachines(of machineOrder: MachineOrder, in pool: MachinePool, at now: Instant) -> [PoolMachine] {
+    table.startingMachines(of: machineOrder).filter { machine in
       machine.isQueued
         || providers[pool.name]?.dequeued[machine.id].map { now - $0 < pool.joinWithin } == true
     }
@@ -32,12 +32,12 @@ extension ScalerCore {
     let isUnneeded = now.boot - since >= max(pool.idle, Self.interval)
     var excess = machines.count - pool.machinesMax
     for machine in machines.reversed() where machine.isQueued {
-      guard var order = table.order(machine.key) else { continue }
-      let hasExpired = TimeSpan.zero.adding(from: order.ordered, to: now.wall) >= MachinePool.queueTimeMax
+      guard var machineOrder = table.order(machine.key) else { continue }
+      let hasExpired = TimeSpan.zero.adding(from: machineOrder.ordered, to: now.wall) >= MachinePool.queueTimeMax
       guard isUnneeded || excess > 0 || hasExpired else { continue }
       stop(machine, into: &effects)
-      (order.expected, excess) = (order.expected - 1, excess - 1)
-      update(order, into: &effects)
+      (machineOrder.expected, excess) = (machineOrder.expected - 1, excess - 1)
+      update(machineOrder, into: &effects)
     }
   }
 
@@ -46,8 +46,8 @@ extension ScalerCore {
     let queued = table.machines(of: pool).filter { $0.isQueued && $0.phase == .starting }
     guard !queued.isEmpty else { return nil }
     let reasons = Set(queued.compactMap { providers[pool]?.queueReasons[$0.id] }).subtracting([""]).sorted()
-    let which = "\(Self.words(machines: queued.count)) of pool \(pool.quoted)"
-    return "\(which) \(queued.count == 1 ? "waits" : "wait") in the provider's queue"
+    let machinesPhrase = "\(Self.words(machines: queued.count)) of pool \(pool.quoted)"
+    return "\(machinesPhrase) \(queued.count == 1 ? "waits" : "wait") in the provider's queue"
       + (reasons.isEmpty ? "." : ": \(reasons.prefix(3).joined(separator: ", ")).")
   }
 

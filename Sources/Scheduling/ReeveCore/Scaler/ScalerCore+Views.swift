@@ -24,8 +24,8 @@ extension ScalerCore {
     if table.countedSize >= table.limit.machines {
       return "The cluster has reached its limit of \(Self.words(machines: table.limit.machines)). \(change)"
     }
-    guard let most = table.limit.machineTime, table.machineTime(at: now.wall) >= most else { return nil }
-    return "The cluster has used up its limit of \(Quantity.text(most)) of machine time. \(change)"
+    guard let machineTimeLimit = table.limit.machineTime, table.machineTime(at: now.wall) >= machineTimeLimit else { return nil }
+    return "The cluster has used up its limit of \(Quantity.text(machineTimeLimit)) of machine time. \(change)"
   }
 
   /// Says why a removed pool is still listed.
@@ -63,9 +63,9 @@ extension ScalerCore {
   func sentences(for shape: Shape, at now: Now) -> [String] {
     var sentences: [String] = []
     for record in table.records where !record.isRemoved && record.pool.canRun(shape) {
-      let (orders, name) = (table.orders(of: record.pool.name), record.pool.name.quoted)
-      if let first = orders.first {
-        let count = orders.reduce(0) { $0 + $1.expected }
+      let (machineOrders, name) = (table.orders(of: record.pool.name), record.pool.name.quoted)
+      if let first = machineOrders.first {
+        let count = machineOrders.reduce(0) { $0 + $1.expected }
         let age = Self.text(TimeSpan.zero.adding(from: first.ordered, to: now.wall))
         let verb = count == 1 ? "was" : "were"
         sentences.append("\(Self.words(machines: count)) of pool \(name) \(verb) ordered \(age) ago.")
@@ -99,12 +99,12 @@ extension ScalerCore {
     var (view, totals) = (PoolView(record.pool), record)
     for machine in table.machines(of: name) {
       totals.count(machine, until: now.wall)
-      var shown = MachineView(id: machine.id, node: machine.node, phase: machine.phase, since: machine.since)
-      shown.isInterrupted = machine.isInterrupted
+      var machineView = MachineView(id: machine.id, node: machine.node, phase: machine.phase, since: machine.since)
+      machineView.isInterrupted = machine.isInterrupted
       if machine.hasNode, !machine.isInterrupted {
-        shown.keptBecause = nodes[machine.node]?.keptBecause ?? ""
+        machineView.keptBecause = nodes[machine.node]?.keptBecause ?? ""
       }
-      view.machines.append(shown)
+      view.machines.append(machineView)
     }
     view.isRemoved = record.isRemoved
     view.ordered = table.unlistedCount(of: name)
@@ -135,11 +135,11 @@ extension ScalerCore {
   }
 
   private static func kept(_ machines: [MachineView]) -> [String] {
-    let kept = machines.filter { !$0.keptBecause.isEmpty }
-    guard let first = kept.first else { return [] }
-    let which = kept.count == 1 ? "1 idle machine is" : "\(kept.count) idle machines are"
+    let keptMachines = machines.filter { !$0.keptBecause.isEmpty }
+    guard let first = keptMachines.first else { return [] }
+    let machinesPhrase = keptMachines.count == 1 ? "1 idle machine is" : "\(keptMachines.count) idle machines are"
     return [
-      "\(which) kept, because node \(first.node.quoted) \(first.keptBecause).",
+      "\(machinesPhrase) kept, because node \(first.node.quoted) \(first.keptBecause).",
       "A machine stops once its files are copied or no longer needed.",
       "To discard them now, run `reeve delete JOB` or `reeve nodes remove NODE`.",
     ]

@@ -104,9 +104,9 @@ package struct ScalerCore: Core {
       // A busy provider gets the order in a moment, so the next pool doesn't.
       guard count > 0, providers[pool.name]?.isBusy == false else { continue }
       lastOrder += 1
-      let order = MachineOrder(key: "\(term)-\(lastOrder)", pool: pool.name, count: count, ordered: now.wall)
-      self.record(.orderSet(order), into: &effects)
-      timers.orders[order.key] = now.boot
+      let machineOrder = MachineOrder(key: "\(term)-\(lastOrder)", pool: pool.name, count: count, ordered: now.wall)
+      self.record(.orderSet(machineOrder), into: &effects)
+      timers.orders[machineOrder.key] = now.boot
     }
   }
 
@@ -147,10 +147,10 @@ package struct ScalerCore: Core {
     into effects: inout [ScalerEffect]
   ) {
     guard var health = providers[pool.name] else { return }
-    let orders = table.orders(of: pool.name)
-    if health.startingSince == nil, let order = orders.first(where: { !$0.isAccepted }) {
+    let machineOrders = table.orders(of: pool.name)
+    if health.startingSince == nil, let machineOrder = machineOrders.first(where: { !$0.isAccepted }) {
       health.startingSince = now
-      effects.append(.call(ProviderCall(.start(count: order.count, key: order.key), of: pool)))
+      effects.append(.call(ProviderCall(.start(count: machineOrder.count, key: machineOrder.key), of: pool)))
     }
     if !health.isStopping, !health.unstopped.isEmpty {
       effects.append(.call(ProviderCall(.stop(health.unstopped.sorted()), of: pool)))
@@ -158,7 +158,7 @@ package struct ScalerCore: Core {
     }
     // Machines can be queued for hours, and frequent lists would burden a batch system.
     let isChanging =
-      orders.contains { table.startingMachines(of: $0).count(where: \.isQueued) < $0.expected }
+      machineOrders.contains { table.startingMachines(of: $0).count(where: \.isQueued) < $0.expected }
       || table.machines(of: pool.name).contains { $0.phase == .stopping }
     if health.listingSince == nil, health.nextList(isChanging: isChanging, at: now) <= now {
       health.listingSince = now

@@ -35,10 +35,10 @@ extension Caller {
   /// Rejects an action that the caller's level doesn't allow even for its own jobs.
   package func authorize(_ action: AccessAction) throws(Refusal) {
     guard !may(action, owner: user) else { return }
-    let needed = action == .manageCluster || action == .manageAccess ? AccessLevel.operator : .user
+    let neededLevel = action == .manageCluster || action == .manageAccess ? AccessLevel.operator : .user
     throw Refusal(
       .denied,
-      "\(action.words) needs the access level \(needed.rawValue), but \(user.quoted) has the level "
+      "\(action.words) needs the access level \(neededLevel.rawValue), but \(user.quoted) has the level "
         + "\(access.rawValue)",
       hint: "ask an operator"
     )

@@ -42,8 +42,8 @@ extension Caller {
         hint: "ask their owner or an operator"
       )
     }
-    var own = selector
-    own.user = user
-    return own
+    var restricted = selector
+    restricted.user = user
+    return restricted
   }
 }

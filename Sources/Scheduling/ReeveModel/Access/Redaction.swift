@@ -6,24 +6,24 @@ extension TaskView {
   /// An empty command without a container shows that the details were redacted.
   package mutating func redact() {
     (inputs, outputs, outputFiles, shortValue) = ([], [], .none, "")
-    guard let all = details else { return }
+    guard let fullDetails = details else { return }
     // Only the listed fields are copied, so that a new field is private until it is added here.
-    var shown = Details(command: [], environment: [], after: all.after, end: nil, attempts: all.attempts)
-    (shown.durable, shown.queued, shown.prioritySource) = (all.durable, all.queued, all.prioritySource)
-    shown.cancelledBy = all.cancelledBy
-    for i in shown.attempts.indices { shown.attempts[i].image = nil }
+    var redactedDetails = Details(command: [], environment: [], after: fullDetails.after, end: nil, attempts: fullDetails.attempts)
+    (redactedDetails.durable, redactedDetails.queued, redactedDetails.prioritySource) = (fullDetails.durable, fullDetails.queued, fullDetails.prioritySource)
+    redactedDetails.cancelledBy = fullDetails.cancelledBy
+    for i in redactedDetails.attempts.indices { redactedDetails.attempts[i].image = nil }
     // The message of a task that never ran only names the failed dependency.
-    shown.end = all.end.map { TaskEnd.Detail(message: isSkipped ? $0.message : "", past: $0.past) }
-    for i in (all.end?.past ?? []).indices { shown.end?.past[i].image = nil }
-    shown.live = all.live.map { live in
-      var shown = LiveUse(cpuMillis: live.cpuMillis, memory: live.memory, processes: live.processes)
-      shown.checkpoint = live.checkpoint
-      shown.checkpoint?.problem = ""
-      shown.progress = live.progress
-      shown.progress?.message = ""
-      return shown
+    redactedDetails.end = fullDetails.end.map { TaskEnd.Detail(message: isSkipped ? $0.message : "", past: $0.past) }
+    for i in (fullDetails.end?.past ?? []).indices { redactedDetails.end?.past[i].image = nil }
+    redactedDetails.live = fullDetails.live.map { liveUsage in
+      var redactedUsage = LiveUse(cpuMillis: liveUsage.cpuMillis, memory: liveUsage.memory, processes: liveUsage.processes)
+      redactedUsage.checkpoint = liveUsage.checkpoint
+      redactedUsage.checkpoint?.problem = ""
+      redactedUsage.progress = liveUsage.progress
+      redactedUsage.progress?.message = ""
+      return redactedUsage
     }
-    details = shown
+    details = redactedDetails
   }
 }
 
@@ -80,10 +80,10 @@ extension JobSpec {
   ///
   /// A leading colon makes the input a file of the job itself, whatever the placeholder contains.
   package mutating func pinInputSets() {
-    for t in templates.indices {
-      for (i, input) in templates[t].inputs.enumerated()
+    for templateIndex in templates.indices {
+      for (i, input) in templates[templateIndex].inputs.enumerated()
       where input.utf8.contains(UInt8(ascii: "%")) && !input.utf8.contains(UInt8(ascii: ":")) {
-        templates[t].inputs[i] = ":" + input
+        templates[templateIndex].inputs[i] = ":" + input
       }
     }
   }

@@ -113,9 +113,9 @@ package struct HeldData: Hashable, Sendable {
     self.isCopy = isCopy
   }
 
-  /// The entry that replaces `old` in a store. An original stays one if a fetch of the same file ends later.
-  package func replacing(_ old: HeldData?) -> HeldData {
-    guard let old, old.item.isSame(as: item) else { return self }
-    return HeldData(item, isCopy: isCopy && old.isCopy)
+  /// The entry that replaces `oldData` in a store. An original stays one if a fetch of the same file ends later.
+  package func replacing(_ oldData: HeldData?) -> HeldData {
+    guard let oldData, oldData.item.isSame(as: item) else { return self }
+    return HeldData(item, isCopy: isCopy && oldData.isCopy)
   }
 }

@@ -85,13 +85,13 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
 
   /// Rejects paths that are invalid or lead out of their directory.
   package static func validate(path: String, field: String) throws(Refusal) {
-    let right = "use a relative path inside the directory, such as \"scenes/tile-3.dat\""
+    let validForm = "use a relative path inside the directory, such as \"scenes/tile-3.dat\""
     if path.isEmpty || path.utf8.count > Limits.pathBytes {
       throw Refusal(
         .invalid,
         field: field,
         "data name \(path.quoted) has \(path.utf8.count) bytes, but must have 1 to \(Limits.pathBytes)",
-        hint: right
+        hint: validForm
       )
     }
     if path.utf8.contains(where: { $0 < 0x20 || $0 == 0x7f }) {
@@ -99,7 +99,7 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
         .invalid,
         field: field,
         "data name \(path.quoted) contains a control character",
-        hint: right
+        hint: validForm
       )
     }
     for part in path.utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false) {
@@ -108,7 +108,7 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
           .invalid,
           field: field,
           "path \(path.quoted) doesn't name a file inside its directory",
-          hint: right
+          hint: validForm
         )
       }
       if part.count > partBytes {

@@ -42,23 +42,23 @@ package struct FetchPlan: Hashable, Sendable {
   }
 
   /// - Parameters:
-  ///   - found: the files of the sandbox.
+  ///   - listedFiles: the files of the sandbox.
   ///   - overwrites: whether to replace other files of the user.
   ///   - local: returns what the user has in the place of a file. `nil`: nothing.
-  package init(_ found: [TaskFile], overwrites: Bool, local: (TaskFile) -> LocalFile?) {
-    let linkPaths = Set(found.lazy.filter { $0.kind == .link }.map(\.path))
-    for file in found {
+  package init(_ listedFiles: [TaskFile], overwrites: Bool, local: (TaskFile) -> LocalFile?) {
+    let linkPaths = Set(listedFiles.lazy.filter { $0.kind == .link }.map(\.path))
+    for file in listedFiles {
       if let reason = Self.reasonToOmit(file, linkPaths) {
         omitted.append(OmittedFile(path: file.path, reason: reason, isFailure: !file.problem.isEmpty))
         continue
       }
-      let known = local(file)
-      if let known, known.isSame(as: file) {
+      let localFile = local(file)
+      if let localFile, localFile.isSame(as: file) {
         if file.kind != .directory { unchanged += 1 }
         continue
       }
       // A directory is never replaced, because it may contain much else.
-      if let known, !overwrites || known.kind == .directory || file.kind == .directory {
+      if let localFile, !overwrites || localFile.kind == .directory || file.kind == .directory {
         conflicts.append(file.path)
         continue
       }

@@ -32,8 +32,8 @@ package struct TarArchive: Sendable {
 
   private mutating func addBlocks(_ content: [UInt8]) {
     bytes += content
-    let rest = content.count % Self.blockBytes
-    if rest > 0 { bytes += [UInt8](repeating: 0, count: Self.blockBytes - rest) }
+    let remainder = content.count % Self.blockBytes
+    if remainder > 0 { bytes += [UInt8](repeating: 0, count: Self.blockBytes - remainder) }
   }
 
   private static func header(_ file: UploadedFile, type: Unicode.Scalar) -> [UInt8] {
@@ -42,12 +42,12 @@ package struct TarArchive: Sendable {
     header += octal(Int64(mode), length: 8) + octal(0, length: 8) + octal(0, length: 8)
     header += octal(file.size, length: 12) + octal(file.modified, length: 12)
     // The checksum of the header is computed with spaces in its own place.
-    let place = header.count
+    let fieldOffset = header.count
     header += [UInt8](repeating: UInt8(ascii: " "), count: 8) + [UInt8(ascii: type)]
     header += text(file.target ?? "", length: 100) + Array("ustar\0".utf8) + Array("00".utf8)
     header += [UInt8](repeating: 0, count: blockBytes - header.count)
     let sum = header.reduce(0) { $0 + Int64($1) }
-    header.replaceSubrange(place..<place + 7, with: octal(sum, length: 7))
+    header.replaceSubrange(fieldOffset..<fieldOffset + 7, with: octal(sum, length: 7))
     return header
   }
 
@@ -64,13 +64,13 @@ package struct TarArchive: Sendable {
 
   /// A record begins with its own length in bytes.
   private static func record(_ name: String, _ value: String) -> [UInt8] {
-    let rest = " \(name)=\(value)\n"
-    var length = rest.utf8.count
+    let recordText = " \(name)=\(value)\n"
+    var length = recordText.utf8.count
     while true {
-      let whole = "\(length)".utf8.count + rest.utf8.count
-      if whole == length { break }
-      length = whole
+      let totalLength = "\(length)".utf8.count + recordText.utf8.count
+      if totalLength == length { break }
+      length = totalLength
     }
-    return Array("\(length)\(rest)".utf8)
+    return Array("\(length)\(recordText)".utf8)
   }
 }

@@ -24,8 +24,8 @@ package struct ResourceQuota: Hashable, Sendable {
   /// How many times `amounts` fits next to `use`. Custom resources count only if `amounts` has them.
   package func count(of amounts: ResourceSet, use: ResourceSet) -> Int {
     amounts.custom.reduce(amounts.standard.count(in: standard - use.standard)) { count, sum in
-      guard let most = custom[sum.name] else { return count }
-      return min(count, Int(max(0, most.saturatingSubtract(use[sum.name])) / sum.millis))
+      guard let maximum = custom[sum.name] else { return count }
+      return min(count, Int(max(0, maximum.saturatingSubtract(use[sum.name])) / sum.millis))
     }
   }
 

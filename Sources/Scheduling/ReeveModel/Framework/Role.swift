@@ -26,15 +26,15 @@ package struct Role: Hashable, Sendable {
   package static let batchName = "batch"
 
   /// Whether the role uses less than its guarantee of every resource.
-  package func isBelowGuarantee(_ use: ResourceSet) -> Bool {
+  package func isBelowGuarantee(_ usage: ResourceSet) -> Bool {
     guard let guarantee else { return false }
-    let (used, least) = (use.standard, guarantee.standard)
-    return used.cpuMillis < least.cpuMillis && used.memory < least.memory && used.disk < least.disk
-      && guarantee.custom.allSatisfy { use[$0.key] < $0.value }
+    let (usedResources, guaranteed) = (usage.standard, guarantee.standard)
+    return usedResources.cpuMillis < guaranteed.cpuMillis && usedResources.memory < guaranteed.memory && usedResources.disk < guaranteed.disk
+      && guarantee.custom.allSatisfy { usage[$0.key] < $0.value }
   }
 
-  package func allows(_ use: ResourceSet, and more: ResourceSet) -> Bool {
-    countWithinLimit(of: more, use: use) > 0
+  package func allows(_ usage: ResourceSet, and extra: ResourceSet) -> Bool {
+    countWithinLimit(of: extra, use: usage) > 0
   }
 
   /// The number of tasks with these amounts that the limit allows next to `use`.

@@ -32,9 +32,9 @@ package struct SlicePacking: Sendable {
     let total = whole.reduce(Resources.zero) { $0 + $1.size * $1.count }
     let amounts = counts.map { (amount: RankedSize($0.key, of: total), count: $0.value) }
     for (amount, count) in amounts.sorted(by: { $1.amount < $0.amount }) {
-      var rest = count
-      fill(&rest, with: amount.size)
-      guard rest == 0 else { return amount.size }
+      var unplacedCount = count
+      fill(&unplacedCount, with: amount.size)
+      guard unplacedCount == 0 else { return amount.size }
     }
     return nil
   }
@@ -66,10 +66,10 @@ package struct SlicePacking: Sendable {
   private mutating func fillExactly(with tasks: inout [Resources: Int]) {
     for index in whole.indices {
       let (size, free) = whole[index]
-      guard let wanted = tasks[size] else { continue }
-      let count = min(wanted, free)
+      guard let taskCount = tasks[size] else { continue }
+      let count = min(taskCount, free)
       guard count > 0 else { continue }
-      tasks[size] = wanted - count
+      tasks[size] = taskCount - count
       whole[index].count -= count
       contents[index][size, default: 0] += count
     }
@@ -78,39 +78,39 @@ package struct SlicePacking: Sendable {
   /// Number of slices of each size that hold a task.
   package var used: [Int] { zip(offered, whole).map { $0 - $1.count } }
 
-  private mutating func fill(_ rest: inout Int, with size: Resources) {
+  private mutating func fill(_ unplacedCount: inout Int, with size: Resources) {
     // Slices that this loop splits are considered in the next round.
-    for i in begun.indices where rest > 0 && begun[i].count > 0 {
-      let (left, count, of) = begun[i]
-      let used = take(&rest, size, outOf: left, count, of: of)
-      begun[i].count -= used
+    for i in begun.indices where unplacedCount > 0 && begun[i].count > 0 {
+      let (freeRoom, count, sliceSize) = begun[i]
+      let usedSlices = take(&unplacedCount, size, outOf: freeRoom, count, of: sliceSize)
+      begun[i].count -= usedSlices
     }
-    for i in smallestFirst where rest > 0 && whole[i].count > 0 {
+    for i in smallestFirst where unplacedCount > 0 && whole[i].count > 0 {
       let (slice, count) = whole[i]
-      let used = take(&rest, size, outOf: slice, count, of: i)
-      whole[i].count -= used
+      let usedSlices = take(&unplacedCount, size, outOf: slice, count, of: i)
+      whole[i].count -= usedSlices
     }
     begun.removeAll { $0.count == 0 }
   }
 
   /// - Returns: the number of slices that got a task.
   private mutating func take(
-    _ rest: inout Int,
+    _ unplacedCount: inout Int,
     _ size: Resources,
     outOf slice: Resources,
     _ count: Int,
     of index: Int
   ) -> Int {
-    let each = min(rest, size.count(in: slice))
-    guard each > 0 else { return 0 }
-    let full = min(count, rest / each)
-    begun.append((slice - size * each, full, index))
-    contents[index][size, default: 0] += full * each
-    rest -= full * each
-    guard rest > 0, full < count else { return full }
-    begun.append((slice - size * rest, 1, index))
-    contents[index][size, default: 0] += rest
-    rest = 0
-    return full + 1
+    let countPerSlice = min(unplacedCount, size.count(in: slice))
+    guard countPerSlice > 0 else { return 0 }
+    let fullSlices = min(count, unplacedCount / countPerSlice)
+    begun.append((slice - size * countPerSlice, fullSlices, index))
+    contents[index][size, default: 0] += fullSlices * countPerSlice
+    unplacedCount -= fullSlices * countPerSlice
+    guard unplacedCount > 0, fullSlices < count else { return fullSlices }
+    begun.append((slice - size * unplacedCount, 1, index))
+    contents[index][size, default: 0] += unplacedCount
+    unplacedCount = 0
+    return fullSlices + 1
   }
 }

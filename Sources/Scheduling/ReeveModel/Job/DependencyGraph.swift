@@ -14,9 +14,9 @@ package struct DependencyGraph {
   /// - Complexity: O(tasks + edges). If tasks only wait for earlier ones, one pass over the edges.
   package func cycle() -> [Int]? {
     if pointsBackOnly { return nil }
-    let left = strikeOff()
-    guard let start = left.firstIndex(where: { $0 > 0 }) else { return nil }
-    return circle(from: start, within: left)
+    let unmetCounts = strikeOff()
+    guard let start = unmetCounts.firstIndex(where: { $0 > 0 }) else { return nil }
+    return circle(from: start, within: unmetCounts)
   }
 
   /// Throws a refusal that shows the cycle, if there is one.
@@ -49,23 +49,23 @@ package struct DependencyGraph {
 
   /// Removes tasks without dependents, and returns how many dependents each task has left.
   private func strikeOff() -> [UInt32] {
-    var waits = [UInt32](repeating: 0, count: job.entryCount)
-    for dependency in job.dependencies { waits[Int(dependency)] += 1 }
-    var free = waits.indices.filter { waits[$0] == 0 }
+    var unmetCounts = [UInt32](repeating: 0, count: job.entryCount)
+    for dependency in job.dependencies { unmetCounts[Int(dependency)] += 1 }
+    var free = unmetCounts.indices.filter { unmetCounts[$0] == 0 }
     while let task = free.popLast() {
       for edge in job.dependencyRange(task) {
         let dependency = Int(job.dependencies[edge])
-        waits[dependency] -= 1
-        if waits[dependency] == 0 { free.append(dependency) }
+        unmetCounts[dependency] -= 1
+        if unmetCounts[dependency] == 0 { free.append(dependency) }
       }
     }
-    return waits
+    return unmetCounts
   }
 
   /// Follows remaining dependents until a task repeats. Each remaining task has at least one.
-  private func circle(from start: Int, within left: [UInt32]) -> [Int] {
+  private func circle(from start: Int, within unmetCounts: [UInt32]) -> [Int] {
     var waiter = [Int](repeating: -1, count: job.entryCount)
-    for task in 0..<job.entryCount where left[task] > 0 {
+    for task in 0..<job.entryCount where unmetCounts[task] > 0 {
       for edge in job.dependencyRange(task) { waiter[Int(job.dependencies[edge])] = task }
     }
     var seenAt = [Int](repeating: -1, count: job.entryCount)

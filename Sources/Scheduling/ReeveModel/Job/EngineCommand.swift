@@ -16,10 +16,10 @@ package struct EngineCommand: Hashable, Sendable {
 
   /// Finds the first such command in a job, also within shell commands and scripts. `nil`: there is none.
   package init?(in job: JobSpec) {
-    let plain = (0..<min(job.entryCount, Self.entriesMax)).lazy.filter {
+    let singleEntries = (0..<min(job.entryCount, Self.entriesMax)).lazy.filter {
       job.templates[Int(job.taskTemplates[$0])].container == nil
     }
-    guard let engine = plain.compactMap({ Self.engine(of: job.command($0)) }).first else { return nil }
+    guard let engine = singleEntries.compactMap({ Self.engine(of: job.command($0)) }).first else { return nil }
     self.engine = String(engine)
   }
 
@@ -32,8 +32,8 @@ package struct EngineCommand: Hashable, Sendable {
     return commands.lazy.compactMap { engine(ofWords: $0.split(whereSeparator: \.isWhitespace)) }.first
   }
 
-  private static func engine(ofWords all: [Substring]) -> Substring? {
-    let words = all.drop { prefixes.contains($0) || $0.contains("=") }
+  private static func engine(ofWords commandWords: [Substring]) -> Substring? {
+    let words = commandWords.drop { prefixes.contains($0) || $0.contains("=") }
     guard let program = words.first.map(name), engines.contains(program) else { return nil }
     return words.dropFirst().first { $0 != "container" && !$0.hasPrefix("-") } == "run" ? program : nil
   }

@@ -116,12 +116,12 @@ package struct JobSpec: Hashable, Sendable {
   package mutating func append(
     name: String,
     template: Int,
-    arguments own: some Sequence<String>,
+    arguments entryArguments: some Sequence<String>,
     after: some Sequence<UInt32>
   ) {
     taskNames.append(name)
     taskTemplates.append(UInt32(template))
-    arguments.append(own)
+    arguments.append(entryArguments)
     dependencies.append(contentsOf: after)
     if !dependencyKinds.isEmpty {
       dependencyKinds.append(contentsOf: repeatElement(0, count: dependencies.count - dependencyKinds.count))
@@ -153,22 +153,22 @@ extension JobSpec {
       + Self.bytesMax(of: entryCount, upTo: strings.count)
       + Self.bytesMax(of: entryCount, upTo: dependencies.count)
       + Self.bytesMax(of: dependencies.count, upTo: entryCount) + dependencyKinds.count
-    let own = arrays.reduce(0) { sum, array in
+    let arraysSize = arrays.reduce(0) { sum, array in
       sum + 32 + 24 * array.runs.count + array.values.bytes.count
         + Self.bytesMax(of: array.values.count, upTo: array.values.bytes.count)
     }
     let external = externalDependencies.reduce(0) { $0 + 48 + $1.job.text.utf8.count + $1.task.utf8.count }
-    let all = templates.reduce(256 + texts + columns + own + external + Self.bytesMax(of: labels)) {
+    let totalBytes = templates.reduce(256 + texts + columns + arraysSize + external + Self.bytesMax(of: labels)) {
       $0 + $1.wireBytesMax
     }
-    return all - sharedEnvironmentBytes
+    return totalBytes - sharedEnvironmentBytes
   }
 
   /// Size of inherited variables that a template shares with the previous one. They are sent only once.
   private var sharedEnvironmentBytes: Int {
     zip(templates, templates.dropFirst()).reduce(0) { sum, pair in
-      let own = pair.1.inheritedEnvironment
-      return own == pair.0.inheritedEnvironment ? sum + Self.bytesMax(of: own) : sum
+      let inherited = pair.1.inheritedEnvironment
+      return inherited == pair.0.inheritedEnvironment ? sum + Self.bytesMax(of: inherited) : sum
     }
   }
 

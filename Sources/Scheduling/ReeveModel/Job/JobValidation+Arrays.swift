@@ -80,7 +80,7 @@ extension JobSpec {
 
   func validateOuterDependencies() throws(Refusal) {
     var last: UInt32 = 0
-    let own = ownTargets()
+    let targetsInJob = ownTargets()
     for (i, external) in externalDependencies.enumerated() {
       let field = "tasks[\(external.entry)].after"
       guard Int(external.entry) < entryCount, external.entry >= last else {
@@ -105,7 +105,7 @@ extension JobSpec {
         )
       }
       // Tasks of earlier additions are known only to the master.
-      if own[i] == nil, addition.isEmpty {
+      if targetsInJob[i] == nil, addition.isEmpty {
         throw Refusal(
           .unknownDependency,
           field: field,
@@ -153,7 +153,7 @@ extension JobSpec {
     }
     guard kind.isEach else { return }
     let sizes = [entry, Int(dependencies[edge])].map { array(ofEntry: $0)?.count }
-    if let own = sizes[0], let other = sizes[1], own == other { return }
+    if let ownSize = sizes[0], let other = sizes[1], ownSize == other { return }
     throw Refusal(
       .invalid,
       field: field,

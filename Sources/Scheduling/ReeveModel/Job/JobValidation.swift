@@ -81,11 +81,11 @@ extension JobSpec {
   /// Rejects settings that belong to the whole job. They were set when the job was opened.
   private func validateAddition() throws(Refusal) {
     try JobID(addition).validate(field: "addition")
-    let given = [
+    let givenFields = [
       ("name", !name.isEmpty), ("labels", !labels.isEmpty), ("maxFailures", failuresMax > 0),
       ("open", isOpen),
     ]
-    for (field, isGiven) in given where isGiven {
+    for (field, isGiven) in givenFields where isGiven {
       throw Refusal(
         .invalid,
         field: field,
@@ -122,11 +122,11 @@ extension JobSpec {
     }
     var index = NameIndex(capacity: entryCount)
     for task in 0..<entryCount {
-      guard let earlier = index.insert(task, of: taskNames) else { continue }
+      guard let duplicateIndex = index.insert(task, of: taskNames) else { continue }
       throw Refusal(
         .duplicate,
         field: "tasks[\(task)].id",
-        "task ID \(taskNames[task].quoted) is already used by tasks[\(earlier)]",
+        "task ID \(taskNames[task].quoted) is already used by tasks[\(duplicateIndex)]",
         hint: "give each task of a job its own ID"
       )
     }
@@ -141,9 +141,9 @@ extension JobSpec {
   private func validateCommands() throws(Refusal) {
     let hasProgram = templates.map { !$0.command.isEmpty }
     for task in 0..<entryCount where !hasProgram[Int(taskTemplates[task])] {
-      let own = arguments.range(task)
-      if own.isEmpty, templates[Int(taskTemplates[task])].hasImage { continue }
-      if own.isEmpty || arguments.strings.range(own.lowerBound).isEmpty {
+      let argumentRange = arguments.range(task)
+      if argumentRange.isEmpty, templates[Int(taskTemplates[task])].hasImage { continue }
+      if argumentRange.isEmpty || arguments.strings.range(argumentRange.lowerBound).isEmpty {
         throw emptyProgram(at: "tasks[\(task)]")
       }
     }
@@ -157,20 +157,20 @@ extension JobSpec {
     if let word = (0..<words.count).first(where: { words.range($0).count > Limits.argumentBytes }) {
       throw tooLong(words.range(word).count, what: "argument", field: "tasks[\(task(ofWord: word))].command")
     }
-    let shared = templates.map(\.commandBytes)
-    let most = words.bytes.count + wordBytes * words.count + (shared.max() ?? 0)
-    guard most > Limits.commandBytes else { return }
+    let templateBytes = templates.map(\.commandBytes)
+    let upperBound = words.bytes.count + wordBytes * words.count + (templateBytes.max() ?? 0)
+    guard upperBound > Limits.commandBytes else { return }
     for task in 0..<entryCount {
-      let bytes = bytes(ofArguments: task) + shared[Int(taskTemplates[task])]
+      let bytes = bytes(ofArguments: task) + templateBytes[Int(taskTemplates[task])]
       if bytes > Limits.commandBytes { throw tooMuch(bytes, at: "tasks[\(task)]") }
     }
   }
 
   private func bytes(ofArguments task: Int) -> Int {
-    let own = arguments.range(task)
-    guard let last = own.last else { return 0 }
-    let bytes = arguments.strings.range(own.lowerBound).lowerBound..<arguments.strings.range(last).upperBound
-    return bytes.count + wordBytes * own.count
+    let argumentRange = arguments.range(task)
+    guard let last = argumentRange.last else { return 0 }
+    let bytes = arguments.strings.range(argumentRange.lowerBound).lowerBound..<arguments.strings.range(last).upperBound
+    return bytes.count + wordBytes * argumentRange.count
   }
 
   func notUTF8(_ text: String, what: String, field: String) -> Refusal {
@@ -221,8 +221,8 @@ extension PackedStrings {
   ///
   /// The minimum of all bytes is computed first because the compiler vectorises that.
   fileprivate var firstWordWithNUL: Int? {
-    let least = bytes.withUnsafeBufferPointer { $0.reduce(UInt8.max) { min($0, $1) } }
-    guard least == 0, let index = bytes.firstIndex(of: 0) else { return nil }
+    let smallestByte = bytes.withUnsafeBufferPointer { $0.reduce(UInt8.max) { min($0, $1) } }
+    guard smallestByte == 0, let index = bytes.firstIndex(of: 0) else { return nil }
     return ends.firstIndex { $0 > index }
   }
 

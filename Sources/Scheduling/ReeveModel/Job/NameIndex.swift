@@ -20,18 +20,18 @@ package struct NameIndex: Sendable {
     for i in 0..<names.count { _ = insert(i, of: names) }
   }
 
-  /// Adds the string at index `i` of `names`.
+  /// Adds the string at index `nameIndex` of `names`.
   /// - Returns: the index of an equal string that was added before. The new one is then not added.
-  package mutating func insert(_ i: Int, of names: PackedStrings) -> Int? {
+  package mutating func insert(_ nameIndex: Int, of names: PackedStrings) -> Int? {
     precondition(2 * used < slots.count, "an index for \(slots.count / 2) names is full")
     let hash = names.bytes.withUnsafeBytes { bytes in
-      Self.hash(UnsafeRawBufferPointer(rebasing: bytes[names.range(i)]))
+      Self.hash(UnsafeRawBufferPointer(rebasing: bytes[names.range(nameIndex)]))
     }
-    let (slot, found) = probe(hash, in: names) { index in
-      Self.equal(names.bytes, names.range(index), names.bytes, names.range(i))
+    let (slot, existingIndex) = probe(hash, in: names) { index in
+      Self.equal(names.bytes, names.range(index), names.bytes, names.range(nameIndex))
     }
-    if let found { return found }
-    slots[slot] = hash & 0xffff_ffff_0000_0000 | UInt64(i + 1)
+    if let existingIndex { return existingIndex }
+    slots[slot] = hash & 0xffff_ffff_0000_0000 | UInt64(nameIndex + 1)
     used += 1
     return nil
   }
@@ -64,7 +64,7 @@ package struct NameIndex: Sendable {
     return UInt64(bitPattern: Int64(hasher.finalize()))
   }
 
-  private static func equal(_ a: [UInt8], _ i: Range<Int>, _ b: [UInt8], _ j: Range<Int>) -> Bool {
-    i.count == j.count && a[i].elementsEqual(b[j])
+  private static func equal(_ a: [UInt8], _ firstRange: Range<Int>, _ b: [UInt8], _ j: Range<Int>) -> Bool {
+    firstRange.count == j.count && a[firstRange].elementsEqual(b[j])
   }
 }

@@ -32,24 +32,24 @@ package struct OutputReferences: Hashable, Sendable {
   /// - Throws: a refusal if an entry refers to a task that it doesn't depend on.
   /// - Complexity: O(bytes of the commands + references). Without references, one fast pass over the bytes.
   package init(of spec: JobSpec) throws(Refusal) {
-    var shared = spec.templates.map { template in
+    var templateReferences = spec.templates.map { template in
       Self.dotted(
         in: template.command + template.environment.map(\.value) + template.inputs + template.outputs
       )
         + Self.dotted(in: template.directory.map { [$0] } ?? [])
     }
     let hasOwn = spec.arguments.strings.bytes.hasPercent
-    guard hasOwn || shared.contains(where: { !$0.isEmpty }) else {
+    guard hasOwn || templateReferences.contains(where: { !$0.isEmpty }) else {
       self.init()
       return
     }
     var finder = Finder(spec)
     // Filter the names once for all entries with the same template.
-    for i in shared.indices where !shared[i].isEmpty { shared[i] = finder.meaningful(Set(shared[i])) }
-    var all: [Reference] = []
+    for i in templateReferences.indices where !templateReferences[i].isEmpty { templateReferences[i] = finder.meaningful(Set(templateReferences[i])) }
+    var allReferences: [Reference] = []
     var sharedCount = 0
     for entry in 0..<spec.entryCount {
-      var names = shared[Int(spec.taskTemplates[entry])]
+      var names = templateReferences[Int(spec.taskTemplates[entry])]
       sharedCount += names.count
       guard sharedCount <= Limits.outputReferences else {
         throw Refusal(
@@ -66,16 +66,16 @@ package struct OutputReferences: Hashable, Sendable {
           }
         }
       }
-      var known: Set<String> = []
-      for name in names where known.insert(name).inserted {
-        if let reference = try finder.reference(name, from: entry) { all.append(reference) }
+      var seenPaths: Set<String> = []
+      for name in names where seenPaths.insert(name).inserted {
+        if let reference = try finder.reference(name, from: entry) { allReferences.append(reference) }
       }
     }
-    self.init(all, referred: finder.referred)
+    self.init(allReferences, referred: finder.referred)
   }
 
-  private init(_ all: [Reference], referred: [Int: Set<String>]) {
-    (self.all, self.referred) = (all, referred)
+  private init(_ allReferences: [Reference], referred: [Int: Set<String>]) {
+    (self.all, self.referred) = (allReferences, referred)
   }
 
   package var isEmpty: Bool { all.isEmpty }
@@ -97,7 +97,7 @@ package struct OutputReferences: Hashable, Sendable {
 
   /// Finds the texts in `%{…}` that consist of a name, a dot and a key.
   private static func dotted(in word: UnsafeBufferPointer<UInt8>) -> [String] {
-    var found: [String] = []
+    var dottedWords: [String] = []
     var start: Int?
     for i in word.indices {
       if word[i] == UInt8(ascii: "{"), i > 0, word[i - 1] == UInt8(ascii: "%") { start = i + 1 }
@@ -106,9 +106,9 @@ package struct OutputReferences: Hashable, Sendable {
       guard let dot = word[first..<i].lastIndex(of: UInt8(ascii: ".")), dot > first,
         TaskOutputs.isKey(word[(dot + 1)..<i])
       else { continue }
-      found.append(String(decoding: word[first..<i], as: UTF8.self))
+      dottedWords.append(String(decoding: word[first..<i], as: UTF8.self))
     }
-    return found
+    return dottedWords
   }
 }
 
@@ -157,27 +157,27 @@ private struct Finder {
       return try outerSource(task, for: name, from: entry)
     }
     let target = layout.entry(at: indices.lowerBound)
-    let whole = layout.indices(ofEntry: target)
+    let targetIndices = layout.indices(ofEntry: target)
     referred[target, default: []].insert(key)
     for edge in spec.dependencyRange(entry) where Int(spec.dependencies[edge]) == target {
       try refuseFailed(spec.dependencyKind(edge), of: task, for: name, from: entry)
       guard spec.dependencyKind(edge).isEach else { return .tasks(indices) }
-      if indices == whole { return .sameElement(from: whole.lowerBound) }
+      if indices == targetIndices { return .sameElement(from: targetIndices.lowerBound) }
     }
     for i in spec.outerRange(entry) {
       guard let waited = ownTargets[i], waited.clamped(to: indices) == indices else { continue }
       try refuseFailed(spec.externalDependencies[i].kind, of: task, for: name, from: entry)
       guard spec.externalDependencies[i].kind.isEach else { return .tasks(indices) }
-      if indices == whole { return .sameElement(from: whole.lowerBound) }
+      if indices == targetIndices { return .sameElement(from: targetIndices.lowerBound) }
     }
-    let own = spec.taskNames[entry]
+    let ownName = spec.taskNames[entry]
     throw Refusal(
       .invalid,
       field: "tasks[\(entry)].after",
       target == entry
-        ? "%{\(name)} refers to a value of task \(own.quoted) itself, which isn't known before the "
+        ? "%{\(name)} refers to a value of task \(ownName.quoted) itself, which isn't known before the "
           + "task ends"
-        : "%{\(name)} refers to a value of task \(task.quoted), but \(own.quoted) doesn't depend on "
+        : "%{\(name)} refers to a value of task \(task.quoted), but \(ownName.quoted) doesn't depend on "
           + "that task",
       hint: target == entry ? "refer to another task" : "add \(task.quoted) to its dependencies"
     )

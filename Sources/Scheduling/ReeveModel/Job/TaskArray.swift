@@ -64,14 +64,14 @@ package struct TaskArray: Hashable, Sendable {
     return start..<max(start, firstElement { UInt64($0) > UInt64(bounds.upperBound) })
   }
 
-  /// The first position whose index satisfies `holds`. All later ones must satisfy it, too.
-  private func firstElement(where holds: (UInt32) -> Bool) -> Int {
-    let run = runs.partitioningIndex { holds(UInt32($0.last)) }
+  /// The first position whose index satisfies `predicate`. All later ones must satisfy it, too.
+  private func firstElement(where predicate: (UInt32) -> Bool) -> Int {
+    let run = runs.partitioningIndex { predicate(UInt32($0.last)) }
     guard run < runs.count else { return count }
-    let within = (0..<Int(runs[run].count)).partitioningIndex { element in
-      holds(runs[run].first + runs[run].step * UInt32(element))
+    let elementIndex = (0..<Int(runs[run].count)).partitioningIndex { element in
+      predicate(runs[run].first + runs[run].step * UInt32(element))
     }
-    return starts[run] + within
+    return starts[run] + elementIndex
   }
 }
 
@@ -133,10 +133,10 @@ extension TaskArray {
     }
     var step: UInt32 = 1
     if stepped.count == 2 {
-      guard let given = number(stepped[1]), given > 0 else {
+      guard let parsedStep = number(stepped[1]), parsedStep > 0 else {
         throw malformed(text, field, "the step \(String(stepped[1]).quoted) must be a positive whole number")
       }
-      step = given
+      step = parsedStep
     }
     return IndexRun(first: first, step: step, count: (last - first) / step + 1)
   }

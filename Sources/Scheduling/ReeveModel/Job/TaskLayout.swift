@@ -54,9 +54,9 @@
     return index..<index + 1
   }
 
-  /// The last array that satisfies `holds`. All earlier ones must satisfy it, too. -1: none.
-  @inlinable func lastArray(where holds: (ArrayRange) -> Bool) -> Int {
-    arrays.partitioningIndex { !holds($0) } - 1
+  /// The last array that satisfies `predicate`. All earlier ones must satisfy it, too. -1: none.
+  @inlinable func lastArray(where predicate: (ArrayRange) -> Bool) -> Int {
+    arrays.partitioningIndex { !predicate($0) } - 1
   }
 }
 
@@ -89,9 +89,9 @@ extension JobSpec {
 
   /// The entry with a name. `nil`: none.
   package func entry(named name: String, _ index: NameIndex? = nil) -> Int? {
-    let wanted = Array(name.utf8)
-    if let index { return index.find(wanted, wanted.indices, in: taskNames) }
-    return (0..<entryCount).first { taskNames.bytes[taskNames.range($0)].elementsEqual(wanted) }
+    let nameBytes = Array(name.utf8)
+    if let index { return index.find(nameBytes, nameBytes.indices, in: taskNames) }
+    return (0..<entryCount).first { taskNames.bytes[taskNames.range($0)].elementsEqual(nameBytes) }
   }
 
   /// Splits a name such as `tile.3`. It may belong to an array task or to a single task.

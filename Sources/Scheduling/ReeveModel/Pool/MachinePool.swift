@@ -49,9 +49,9 @@ package struct MachinePool: Hashable, Sendable {
 
   /// All attributes that the agent of a new machine must report, sorted by name.
   package var nodeAttributes: [TaskTemplate.Variable] {
-    var all = attributes + [TaskTemplate.Variable(name: Self.attribute, value: name)]
-    if let lifetime { all.append(NodeLifetime.attribute(NodeLifetime.workTime(of: lifetime))) }
-    return all.sorted { $0.name < $1.name }
+    var allAttributes = attributes + [TaskTemplate.Variable(name: Self.attribute, value: name)]
+    if let lifetime { allAttributes.append(NodeLifetime.attribute(NodeLifetime.workTime(of: lifetime))) }
+    return allAttributes.sorted { $0.name < $1.name }
   }
 
   /// Whether an empty machine could run a task. The names of its node and rack aren't known in advance.

@@ -34,10 +34,10 @@ extension AttributeConstraint {
 
   func isTimeLeft(on node: NodeAttributes) -> Bool {
     guard let value = node.own.first(where: { $0.name == NodeLifetime.attribute })?.value else { return true }
-    guard let left = NodeLifetime.time(value), let needed = values.first.flatMap(NodeLifetime.time) else {
+    guard let remainingTime = NodeLifetime.time(value), let neededTime = values.first.flatMap(NodeLifetime.time) else {
       return false
     }
-    return needed <= left
+    return neededTime <= remainingTime
   }
 
   func validateTimeLeft(field: String) throws(Refusal) {

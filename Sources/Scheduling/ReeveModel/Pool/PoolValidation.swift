@@ -86,10 +86,10 @@ extension MachinePool {
         hint: "use the number of CPUs of one machine, such as 16"
       )
     }
-    for (name, bytes, least) in [
+    for (name, bytes, minimum) in [
       ("memory", resources.memory, Limits.leastMemory), ("disk", resources.disk, 0),
     ]
-    where bytes < least || !Limits.nodeAmounts.contains(bytes) {
+    where bytes < minimum || !Limits.nodeAmounts.contains(bytes) {
       throw Refusal(
         .invalid,
         field: path + name,
@@ -140,13 +140,13 @@ extension MachinePool {
     text.utf8.count <= Limits.pathBytes && !text.utf8.contains { $0 < 0x20 || $0 == 0x7f }
   }
 
-  private static func validate(_ span: TimeSpan, from least: TimeSpan, field: String) throws(Refusal) {
-    guard span < least || span > Limits.timeLimit else { return }
+  private static func validate(_ span: TimeSpan, from shortest: TimeSpan, field: String) throws(Refusal) {
+    guard span < shortest || span > Limits.timeLimit else { return }
     throw Refusal(
       .invalid,
       field: field,
       "the time \(Quantity.text(span)) is out of range",
-      hint: "use \(Quantity.text(least)) to 3650d"
+      hint: "use \(Quantity.text(shortest)) to 3650d"
     )
   }
 }

@@ -50,7 +50,7 @@ package struct InputBuffer: Sendable {
   /// Whether the task takes no more.
   package var isClosed: Bool { progress.isClosed }
 
-  package mutating func append(_ more: [UInt8]) { bytes += more }
+  package mutating func append(_ extraBytes: [UInt8]) { bytes += extraBytes }
 
   /// Nothing follows.
   package mutating func finish() { isWhole = true }
@@ -77,18 +77,18 @@ package struct InputBuffer: Sendable {
 
   /// Takes over the answer of the node.
   /// - Throws: if another attempt needs input that isn't kept any more.
-  package mutating func note(_ new: InputReceipt) throws(Refusal) {
-    guard new.attempt != .none else { return }
-    guard new.taken >= start else {
+  package mutating func note(_ newReceipt: InputReceipt) throws(Refusal) {
+    guard newReceipt.attempt != .none else { return }
+    guard newReceipt.taken >= start else {
       throw Refusal(
         .unavailable,
         "the task was restarted, and the start of its standard input is no longer available",
         hint: "run the command again"
       )
     }
-    progress = new
+    progress = newReceipt
     guard end > UInt64(keptMax) else { return }
-    let read = min(Int(new.taken - start), bytes.count)
+    let read = min(Int(newReceipt.taken - start), bytes.count)
     bytes.removeFirst(read)
     start += UInt64(read)
   }

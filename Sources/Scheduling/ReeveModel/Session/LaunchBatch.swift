@@ -129,18 +129,18 @@ package struct LaunchBatch: Hashable, Sendable {
   /// Copies a launch from another batch, for a node. The caller adds the template.
   ///
   /// `other` doesn't change. It is `inout` because it would otherwise be copied for each launch.
-  package mutating func append(_ i: Int, of other: inout LaunchBatch) {
-    launches.append(other.launches[i])
+  package mutating func append(_ launchIndex: Int, of other: inout LaunchBatch) {
+    launches.append(other.launches[launchIndex])
     launches[launches.count - 1].priority = 0
-    names.append(i, of: other.names)
-    arguments.append(i, of: other.arguments)
+    names.append(launchIndex, of: other.names)
+    arguments.append(launchIndex, of: other.arguments)
     if !other.values.isEmpty {
       padValues(to: launches.count - 1)
-      values.append(i, of: other.values)
+      values.append(launchIndex, of: other.values)
     } else if !values.isEmpty {
       values.append("")
     }
-    if !other.outputs.isEmpty { referLast(to: other.outputs(of: i)) }
+    if !other.outputs.isEmpty { referLast(to: other.outputs(of: launchIndex)) }
   }
 
   /// The outputs that the launch at an index refers to.
@@ -154,8 +154,8 @@ package struct LaunchBatch: Hashable, Sendable {
   package mutating func referLast(to values: [ReferredOutput]) {
     let last = launches.count - 1
     // Tasks of an array share the same strings, so this comparison is cheap.
-    if let before = outputs.last, before.lines.upperBound == last, before.values == values {
-      outputs[outputs.count - 1].lines = before.lines.lowerBound..<last + 1
+    if let previousOutputs = outputs.last, previousOutputs.lines.upperBound == last, previousOutputs.values == values {
+      outputs[outputs.count - 1].lines = previousOutputs.lines.lowerBound..<last + 1
     } else {
       refer(to: values, from: last..<last + 1)
     }

@@ -46,14 +46,14 @@ package struct NodeUse: Hashable, Sendable {
     self.sent = sent
   }
 
-  /// Whether the values differ enough from `old` to be reported.
-  package func isNews(after old: NodeUse) -> Bool {
+  /// Whether the values differ enough from `oldUsage` to be reported.
+  package func isNews(after oldUsage: NodeUse) -> Bool {
     let step = 16 << 20 as Int64
-    return abs(cpuMillis - old.cpuMillis) >= 50 || abs(load - old.load) >= 100
-      || abs(memory - old.memory) >= step || abs(diskFree - old.diskFree) >= step
-      || abs(received - old.received) >= step / 16 || abs(sent - old.sent) >= step / 16
+    return abs(cpuMillis - oldUsage.cpuMillis) >= 50 || abs(load - oldUsage.load) >= 100
+      || abs(memory - oldUsage.memory) >= step || abs(diskFree - oldUsage.diskFree) >= step
+      || abs(received - oldUsage.received) >= step / 16 || abs(sent - oldUsage.sent) >= step / 16
       || [
-        pressure.cpu - old.pressure.cpu, pressure.memory - old.pressure.memory, pressure.io - old.pressure.io,
+        pressure.cpu - oldUsage.pressure.cpu, pressure.memory - oldUsage.pressure.memory, pressure.io - oldUsage.pressure.io,
       ]
       .contains { abs($0) >= 20 }
   }

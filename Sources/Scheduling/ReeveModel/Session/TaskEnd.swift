@@ -43,15 +43,15 @@ package struct TaskEnd: Hashable, Sendable {
     get { detail?.locality }
     set {
       guard newValue != locality else { return }
-      var changed = detail ?? Detail()
-      changed.locality = newValue
-      detail = changed == Detail() ? nil : changed
+      var newDetail = detail ?? Detail()
+      newDetail.locality = newValue
+      detail = newDetail == Detail() ? nil : newDetail
     }
   }
 
   /// Replaces the result by the reason of an earlier kill command. Outputs are dropped.
-  package mutating func override(by order: FailureReason) {
-    reason = order
+  package mutating func override(by killReason: FailureReason) {
+    reason = killReason
     detail?.outputs = TaskOutputs()
     if detail == Detail() { detail = nil }
   }

@@ -158,8 +158,8 @@ extension [TaskTemplate.Variable] {
       }
       try validateAttributeValue(attribute.value, of: attribute.name, field: field)
     }
-    var seen: Set<Element> = []
-    if let repeated = first(where: { !seen.insert($0).inserted }) {
+    var seenAttributes: Set<Element> = []
+    if let repeated = first(where: { !seenAttributes.insert($0).inserted }) {
       throw Refusal(
         .duplicate,
         field: field,
@@ -167,8 +167,8 @@ extension [TaskTemplate.Variable] {
         hint: "remove one of them"
       )
     }
-    let firsts = indices.filter { $0 == 0 || self[$0 - 1].name != self[$0].name }.map { self[$0] }
-    try firsts.validateOrder(what: "attribute", field: field)
+    let distinctVariables = indices.filter { $0 == 0 || self[$0 - 1].name != self[$0].name }.map { self[$0] }
+    try distinctVariables.validateOrder(what: "attribute", field: field)
   }
 
   /// The attributes sorted by name and value, without repeated pairs.

@@ -105,8 +105,8 @@ extension [ContainerMount] {
   }
 
   /// These mounts and later ones. A later mount replaces the one with the same target.
-  package func overridden(by later: [ContainerMount]) -> [ContainerMount] {
-    filter { mount in !later.contains { $0.targetParts == mount.targetParts } } + later
+  package func overridden(by overrides: [ContainerMount]) -> [ContainerMount] {
+    filter { mount in !overrides.contains { $0.targetParts == mount.targetParts } } + overrides
   }
 }
 

@@ -37,12 +37,12 @@ extension String {
   func absolutePath(from directory: String?) -> String {
     guard let directory, !hasPrefix("/"), !hasPrefix("~") else { return self }
     var start = directory.split(separator: "/")
-    var rest = split(separator: "/").filter { $0 != "." }[...]
-    while rest.first == ".." {
-      rest.removeFirst()
+    var remainingParts = split(separator: "/").filter { $0 != "." }[...]
+    while remainingParts.first == ".." {
+      remainingParts.removeFirst()
       _ = start.popLast()
     }
-    return "/" + (start + rest).joined(separator: "/")
+    return "/" + (start + remainingParts).joined(separator: "/")
   }
 }
 

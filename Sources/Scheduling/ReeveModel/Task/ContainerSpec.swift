@@ -60,8 +60,8 @@ package enum ContainerNetwork: UInt8, Sendable, CaseIterable {
   package var word: String { "\(self)" }
 
   package init?(word: String) {
-    guard let found = Self.allCases.first(where: { $0.word == word }) else { return nil }
-    self = found
+    guard let matchingCase = Self.allCases.first(where: { $0.word == word }) else { return nil }
+    self = matchingCase
   }
 }
 
@@ -78,8 +78,8 @@ package enum PullPolicy: UInt8, Sendable, CaseIterable {
   package var word: String { "\(self)" }
 
   package init?(word: String) {
-    guard let found = Self.allCases.first(where: { $0.word == word }) else { return nil }
-    self = found
+    guard let matchingCase = Self.allCases.first(where: { $0.word == word }) else { return nil }
+    self = matchingCase
   }
 }
 

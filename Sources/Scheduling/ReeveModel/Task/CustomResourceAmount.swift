@@ -183,14 +183,14 @@ package struct CustomResourceAmount: Hashable, Sendable {
 
   /// Variables with another meaning, and the reason for the error message.
   private static let taken: [String: String] = {
-    var taken = ["REEVE_CPUS": "CPUs are requested with cpus", "REEVE_CPU": "CPUs are requested with cpus"]
-    taken["REEVE_MEMORY"] = "every node has memory"
-    taken["REEVE_DISK"] = "every node has a disk"
+    var reservedNames = ["REEVE_CPUS": "CPUs are requested with cpus", "REEVE_CPU": "CPUs are requested with cpus"]
+    reservedNames["REEVE_MEMORY"] = "every node has memory"
+    reservedNames["REEVE_DISK"] = "every node has a disk"
     for word in [
       "JOB_ID", "TASK_ID", "ATTEMPT", "NODE", "SANDBOX", "MESSAGES", "ARRAY_INDEX", "ARRAY_VALUE", "ADDRESS",
       "TOKEN_FILE", "DATA", "SOCKET", "SPAWN",
-    ] { taken["REEVE_\(word)"] = "tasks already get the variable REEVE_\(word)" }
-    return taken
+    ] { reservedNames["REEVE_\(word)"] = "tasks already get the variable REEVE_\(word)" }
+    return reservedNames
   }()
 }
 

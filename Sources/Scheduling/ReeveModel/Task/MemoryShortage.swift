@@ -32,22 +32,22 @@ package struct MemoryShortage: Hashable, Sendable {
   /// The message for users, with both amounts and the option to change.
   package var message: String {
     let victim = process.isEmpty ? "A process" : "Process \(process)"
-    let asked = Quantity.text(bytes: requested)
+    let requestedText = Quantity.text(bytes: requested)
     guard isNodeFull else {
       // Some kernels report a lower peak, although the task has reached its limit.
-      let used = Self.text(max(used, requested))
+      let usedText = Self.text(max(used, requested))
       let option = mayGrow ? "--memory-max" : "--memory"
-      return "\(victim) was killed because the task reached its memory limit (\(used) used of \(asked)). "
+      return "\(victim) was killed because the task reached its memory limit (\(usedText) used of \(requestedText)). "
         + "Raise the limit with \(option)."
     }
     let start = "\(victim) was killed because the node or its container ran out of memory."
-    let used = Self.text(self.used)
+    let usedText = Self.text(self.used)
     guard hasLimit else {
-      return "\(start) The task used \(used), and \(asked) was reserved for it. Tasks without --memory "
+      return "\(start) The task used \(usedText), and \(requestedText) was reserved for it. Tasks without --memory "
         + "are killed first, so request enough memory."
     }
     let advice = self.used > requested ? " Request more with --memory." : ""
-    return "\(start) The task used \(used) and had requested \(asked).\(advice)"
+    return "\(start) The task used \(usedText) and had requested \(requestedText).\(advice)"
   }
 
   /// Rounds to whole MiB, because exact peaks have many digits.

@@ -39,10 +39,10 @@ package struct ObservedRunTimes: Hashable, Sendable {
 extension ObservedRunTimes.Mean {
   private static let memory: UInt32 = 16
 
-  fileprivate func with(_ new: TimeSpan) -> Self {
+  fileprivate func with(_ runTime: TimeSpan) -> Self {
     var next = self
     next.ends = min(ends + 1, Self.memory)
-    next.time.microseconds += (max(0, new.microseconds) - time.microseconds) / Int64(next.ends)
+    next.time.microseconds += (max(0, runTime.microseconds) - time.microseconds) / Int64(next.ends)
     let isFar = abs(next.time.microseconds - expected.microseconds) > expected.microseconds / 4
     if ends == 0 || isFar { next.expected = next.time }
     return next

@@ -45,9 +45,9 @@ package struct OutputFiles: Hashable, Sendable {
   package func relative(to directory: String?) -> OutputFiles {
     func path(_ file: String) -> String? {
       let slash = UInt8(ascii: "/")
-      let whole = file.utf8.first == slash ? file : "\(directory ?? ".")/\(file)"
-      let parts = whole.utf8.split(separator: slash).map { Substring($0) }.filter { $0 != "." }
-      let path = (whole.utf8.first == slash ? "/" : "") + parts.joined(separator: "/")
+      let absolutePath = file.utf8.first == slash ? file : "\(directory ?? ".")/\(file)"
+      let parts = absolutePath.utf8.split(separator: slash).map { Substring($0) }.filter { $0 != "." }
+      let path = (absolutePath.utf8.first == slash ? "/" : "") + parts.joined(separator: "/")
       return Self.ownStreams.contains(path) ? nil : path
     }
     return OutputFiles(stdout: stdout.flatMap(path), stderr: stderr.flatMap(path), appends: appends)
@@ -73,13 +73,13 @@ package struct OutputFiles: Hashable, Sendable {
         )
       }
       try refuseNUL(file, what: "path", field: field)
-      if let unknown = Self.unknownPlaceholder(in: file) {
-        let known = Self.placeholders.map { "%{\($0)}" }.joined(separator: ", ")
+      if let placeholder = Self.unknownPlaceholder(in: file) {
+        let placeholderList = Self.placeholders.map { "%{\($0)}" }.joined(separator: ", ")
         throw Refusal(
           .invalid,
           field: field,
-          "unknown placeholder \(unknown) in a file name",
-          hint: "use one of: \(known)"
+          "unknown placeholder \(placeholder) in a file name",
+          hint: "use one of: \(placeholderList)"
         )
       }
     }

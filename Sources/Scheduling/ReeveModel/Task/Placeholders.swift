@@ -56,19 +56,19 @@ package struct Placeholders: Sendable {
     // Fast path, because few words have placeholders.
     guard word.utf8.contains(UInt8(ascii: "%")) else { return word }
     let values = values
-    var (result, rest) = ("", word[...])
-    while result.utf8.count <= Limits.argumentBytes, let percent = rest.firstIndex(of: "%") {
-      result += rest[..<percent]
-      rest = rest[percent...]
-      if let known = values.first(where: { rest.hasPrefix($0.name) }) {
-        result += known.value
-        rest = rest.dropFirst(known.name.count)
+    var (result, unparsed) = ("", word[...])
+    while result.utf8.count <= Limits.argumentBytes, let percent = unparsed.firstIndex(of: "%") {
+      result += unparsed[..<percent]
+      unparsed = unparsed[percent...]
+      if let placeholder = values.first(where: { unparsed.hasPrefix($0.name) }) {
+        result += placeholder.value
+        unparsed = unparsed.dropFirst(placeholder.name.count)
       } else {
         result.append("%")
-        rest = rest.dropFirst()
+        unparsed = unparsed.dropFirst()
       }
     }
-    return result + rest
+    return result + unparsed
   }
 
   /// Replaces the placeholders in the arguments or the variables of a task.

@@ -192,13 +192,13 @@ extension PriorityCriteria {
     }
   }
 
-  static func check(unit: Double, _ field: String, _ right: String) throws(Refusal) {
+  static func check(unit: Double, _ field: String, _ validForm: String) throws(Refusal) {
     guard unit != 0 else {
       throw Refusal(
         .invalid,
         field: field,
         "the value can't be 0, because it is a divisor",
-        hint: "use \(right)"
+        hint: "use \(validForm)"
       )
     }
     guard unit >= smallest, unit <= largest else {
@@ -206,7 +206,7 @@ extension PriorityCriteria {
         .invalid,
         field: field,
         "\(unit) is out of range",
-        hint: "use \(right), from 0.000000001 to 1000000000"
+        hint: "use \(validForm), from 0.000000001 to 1000000000"
       )
     }
   }

@@ -16,8 +16,8 @@ package enum QueueOrder: UInt8, Sendable, CaseIterable {
   package static var words: String { allCases.map(\.word).joined(separator: ", ") }
 
   package init?(word: String) {
-    guard let order = Self.allCases.first(where: { $0.word == word }) else { return nil }
-    self = order
+    guard let queueOrder = Self.allCases.first(where: { $0.word == word }) else { return nil }
+    self = queueOrder
   }
 }
 
@@ -36,14 +36,14 @@ package struct PolicySetting: Hashable, Sendable {
   package var placement: PlacementRule?
 
   package init(
-    _ order: QueueOrder = .fcfs,
+    _ queueOrder: QueueOrder = .fcfs,
     backfills: Bool = false,
     reservationsMax: Int? = nil,
     preempts: Bool = false,
     criteria: PriorityCriteria = .plain,
     placement: PlacementRule? = nil
   ) {
-    self.order = order
+    self.order = queueOrder
     self.backfills = backfills
     self.reservationsMax = reservationsMax
     self.preempts = preempts

@@ -17,10 +17,10 @@ package struct ResourceChange: Hashable, Sendable {
       }
     }
 
-    fileprivate func applied(to old: Int64) -> Int64 {
+    fileprivate func applied(to oldAmount: Int64) -> Int64 {
       switch self {
-      case .to(let new): new
-      case .by(let more): old + more
+      case .to(let newAmount): newAmount
+      case .by(let increase): oldAmount + increase
       }
     }
   }
@@ -43,11 +43,11 @@ package struct ResourceChange: Hashable, Sendable {
     [cpuMillis, memory, disk].contains { if case .by = $0 { true } else { false } }
   }
 
-  package func applied(to old: Resources) -> Resources {
+  package func applied(to oldResources: Resources) -> Resources {
     Resources(
-      cpuMillis: cpuMillis?.applied(to: old.cpuMillis) ?? old.cpuMillis,
-      memory: memory?.applied(to: old.memory) ?? old.memory,
-      disk: disk?.applied(to: old.disk) ?? old.disk
+      cpuMillis: cpuMillis?.applied(to: oldResources.cpuMillis) ?? oldResources.cpuMillis,
+      memory: memory?.applied(to: oldResources.memory) ?? oldResources.memory,
+      disk: disk?.applied(to: oldResources.disk) ?? oldResources.disk
     )
   }
 }

@@ -29,10 +29,10 @@ package struct SubmitterContext: Hashable, Sendable {
   ///   - isSandboxed: the task's own choice. `nil`: none.
   /// - Returns: an absolute path. `nil`: the sandbox.
   package func directory(of template: TaskTemplate, isSandboxed: Bool? = nil) -> String? {
-    if let own = template.directory {
-      guard !own.isEmpty, !own.hasPrefix("/"), let directory else { return own }
-      if own == "." { return directory }
-      return directory == "/" ? "/\(own)" : "\(directory)/\(own)"
+    if let taskDirectory = template.directory {
+      guard !taskDirectory.isEmpty, !taskDirectory.hasPrefix("/"), let directory else { return taskDirectory }
+      if taskDirectory == "." { return directory }
+      return directory == "/" ? "/\(taskDirectory)" : "\(directory)/\(taskDirectory)"
     }
     return isSandboxed ?? (prefersSandbox || template.hasSandboxFiles) ? nil : directory
   }

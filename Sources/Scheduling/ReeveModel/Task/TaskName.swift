@@ -94,23 +94,23 @@ package enum TaskName {
   }
 
   /// Checks the name of a rack, a node or another object by the same rule.
-  /// - Throws: a refusal that calls the object `what`, such as "rack".
-  package static func validate(_ text: String, of what: String, field: String) throws(Refusal) {
-    if !isValid(text) { throw refusal(text, of: what, field: field) }
+  /// - Throws: a refusal that calls the object `noun`, such as "rack".
+  package static func validate(_ text: String, of noun: String, field: String) throws(Refusal) {
+    if !isValid(text) { throw refusal(text, of: noun, field: field) }
   }
 
-  static func refusal(_ text: String, of what: String = "task", field: String) -> Refusal {
-    let right =
+  static func refusal(_ text: String, of noun: String = "task", field: String) -> Refusal {
+    let validForm =
       "use 1 to \(Limits.nameBytes) bytes of printable characters without spaces and '/', such as "
       + "\"tile-3\""
     if text.utf8.count > Limits.nameBytes {
       return Refusal(
         .invalid,
         field: field,
-        "\(what) name \(text.quoted) is too long (\(text.utf8.count) bytes)",
-        hint: right
+        "\(noun) name \(text.quoted) is too long (\(text.utf8.count) bytes)",
+        hint: validForm
       )
     }
-    return Refusal(.invalid, field: field, "invalid \(what) name \(text.quoted)", hint: right)
+    return Refusal(.invalid, field: field, "invalid \(noun) name \(text.quoted)", hint: validForm)
   }
 }

@@ -17,25 +17,25 @@ package struct TaskOutputs: Hashable, Sendable {
 
   /// The outputs with the given keys.
   package func only(_ keys: Set<String>) -> TaskOutputs {
-    var kept = self
-    kept.values.removeAll { !keys.contains($0.name) }
-    return kept
+    var filtered = self
+    filtered.values.removeAll { !keys.contains($0.name) }
+    return filtered
   }
 
   /// Adds or replaces values. If one is invalid, none changes.
-  package mutating func set(_ more: [TaskTemplate.Variable]) throws(Refusal) {
+  package mutating func set(_ newVariables: [TaskTemplate.Variable]) throws(Refusal) {
     var byKey = Dictionary(uniqueKeysWithValues: values.map { ($0.name, $0.value) })
-    for one in more {
-      guard Self.isKey(one.name.utf8) else {
+    for variable in newVariables {
+      guard Self.isKey(variable.name.utf8) else {
         throw Refusal(
           .invalid,
           field: "output",
-          "invalid key \(one.name.quoted)",
+          "invalid key \(variable.name.quoted)",
           hint: "use letters, digits, '_' and '-', such as best-score=0.93"
         )
       }
-      try refuseNUL(one.value, what: "value of \(one.name)", field: "output")
-      byKey[one.name] = one.value
+      try refuseNUL(variable.value, what: "value of \(variable.name)", field: "output")
+      byKey[variable.name] = variable.value
     }
     let bytes = byKey.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }
     guard bytes <= Limits.outputBytes else {

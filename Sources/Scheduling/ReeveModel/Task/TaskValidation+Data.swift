@@ -31,7 +31,7 @@ extension TaskTemplate {
 
   func validateOutputs(field: String) throws(Refusal) {
     try refuseMany(outputs, field: field)
-    var seen: Set<String> = []
+    var seenPaths: Set<String> = []
     for text in outputs {
       let name = try DataName(parsing: text, of: Self.anyJob, field: field)
       guard !name.isObject else {
@@ -51,7 +51,7 @@ extension TaskTemplate {
           hint: "leave the set out; if the path contains a colon, put ':' in front of it"
         )
       }
-      if !seen.insert(name.path).inserted {
+      if !seenPaths.insert(name.path).inserted {
         throw Refusal(.duplicate, field: field, "duplicate output \(text.quoted)", hint: "remove one of them")
       }
     }

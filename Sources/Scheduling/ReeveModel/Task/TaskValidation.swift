@@ -32,12 +32,12 @@ extension TaskTemplate {
 
   func validateMemoryMax(at path: String) throws(Refusal) {
     guard let memoryMax else { return }
-    let (field, most) = ("\(path).memory.max", Quantity.text(bytes: memoryMax))
+    let (field, limitText) = ("\(path).memory.max", Quantity.text(bytes: memoryMax))
     guard resources.memory > 0, memoryLimit == resources.memory else {
       throw Refusal(
         .invalid,
         field: field,
-        "the task has a memory maximum of \(most), but no memory request",
+        "the task has a memory maximum of \(limitText), but no memory request",
         hint: "set the memory that it starts with"
       )
     }
@@ -45,7 +45,7 @@ extension TaskTemplate {
       throw Refusal(
         .invalid,
         field: field,
-        "memory maximum \(most) is out of range",
+        "memory maximum \(limitText) is out of range",
         hint: "use at least the request of \(Quantity.text(bytes: resources.memory)), and at most 1EiB"
       )
     }

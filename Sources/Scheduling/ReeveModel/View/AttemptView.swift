@@ -39,18 +39,18 @@ package struct AttemptView: Hashable, Sendable {
     self.isOver = isOver
   }
 
-  package init(_ past: PastAttempt, node: String, rack: String) {
+  package init(_ earlierAttempt: PastAttempt, node: String, rack: String) {
     self.init(
-      attempt: past.attempt,
+      attempt: earlierAttempt.attempt,
       node: node,
       rack: rack,
-      placement: past.placement,
-      started: past.started,
-      ended: past.ended,
-      reason: past.reason,
-      status: past.status,
+      placement: earlierAttempt.placement,
+      started: earlierAttempt.started,
+      ended: earlierAttempt.ended,
+      reason: earlierAttempt.reason,
+      status: earlierAttempt.status,
       isOver: true
     )
-    image = past.image
+    image = earlierAttempt.image
   }
 }

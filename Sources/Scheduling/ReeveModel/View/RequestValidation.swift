@@ -37,8 +37,8 @@ extension TaskSelector {
   }
 
   /// All states as shown to users.
-  private static let states = TaskState.allCases.map(\.shown).reduce(into: [String]()) { states, shown in
-    if !states.contains(shown) { states.append(shown) }
+  private static let states = TaskState.allCases.map(\.shown).reduce(into: [String]()) { states, shownState in
+    if !states.contains(shownState) { states.append(shownState) }
   }
 }
 
@@ -53,7 +53,7 @@ extension Query {
     case .tasks(let filter):
       try filter.what.validate()
       if let node = filter.node { try TaskName.validate(node, of: "node", field: "node") }
-    case .explain(let what): try what.validateNamed()
+    case .explain(let selector): try selector.validateNamed()
     case .fileNeeds(let jobs, withInputs: _):
       for job in jobs { try job.validate(field: "jobs") }
     case .queue, .nodes, .images, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .pools:
@@ -96,9 +96,9 @@ extension PolicySetting {
 
 extension OperatorCommand {
   /// Rejects commands without a target, and names that can't exist.
-  package func validate(of what: [TaskSelector]) throws(Refusal) {
+  package func validate(of selectors: [TaskSelector]) throws(Refusal) {
     if isOfCluster {
-      guard what.isEmpty else {
+      guard selectors.isEmpty else {
         throw Refusal(
           .invalid,
           field: "what",
@@ -135,10 +135,10 @@ extension OperatorCommand {
       if case .moveRack(let rack, _) = self { try TaskName.validate(rack, of: "rack", field: "rack") }
       return
     }
-    guard !what.isEmpty else {
+    guard !selectors.isEmpty else {
       throw Refusal(.invalid, field: "what", "no job or task given", hint: "name a job or a task")
     }
-    for selector in what { try selector.validateNamed() }
+    for selector in selectors { try selector.validateNamed() }
   }
 
   private static func validate(_ nodes: [String]) throws(Refusal) {

@@ -9,7 +9,7 @@ extension AWSSession {
 
   func findCredentials() async throws -> AWSCredentials {
     if chosenProfile == nil {
-      if let found = try keysInEnvironment() { return found }
+      if let foundCredentials = try keysInEnvironment() { return foundCredentials }
       if let file = environment.setting("AWS_WEB_IDENTITY_TOKEN_FILE"),
         let role = environment.setting("AWS_ROLE_ARN")
       {
@@ -20,11 +20,11 @@ extension AWSSession {
         )
       }
     }
-    if let found = try await credentials(ofProfile: profileName, in: AWSProfiles(environment: environment)) {
-      return found
+    if let foundCredentials = try await credentials(ofProfile: profileName, in: AWSProfiles(environment: environment)) {
+      return foundCredentials
     }
-    if let found = try await containerCredentials() { return found }
-    if let found = try await instanceCredentials() { return found }
+    if let foundCredentials = try await containerCredentials() { return foundCredentials }
+    if let foundCredentials = try await instanceCredentials() { return foundCredentials }
     throw CloudError(
       .credentials,
       "no AWS credentials found",
@@ -154,8 +154,8 @@ extension AWSSession {
     signedBy source: AWSCredentials?
   ) async throws -> AWSCredentials {
     let region = try await region() ?? "us-east-1"
-    let common = ["Version": "2011-06-15", "RoleArn": role, "RoleSessionName": sessionName ?? "reeve"]
-    let request = try queryRequest(form.merging(common) { $1 }, to: "sts", in: region)
+    let commonParameters = ["Version": "2011-06-15", "RoleArn": role, "RoleSessionName": sessionName ?? "reeve"]
+    let request = try queryRequest(form.merging(commonParameters) { $1 }, to: "sts", in: region)
     let signer = source.map { SignatureV4(credentials: $0, service: "sts", region: region) }
     return try await Self.asking("the role \(role)") {
       let response = try await http.send(signer?.sign(request, at: .now) ?? request, timeout: .seconds(10))

@@ -74,20 +74,20 @@ package final class AWSSession: Sendable {
   /// The current credentials. Concurrent callers share one renewal.
   /// - Throws: a `CloudError` if no source has credentials.
   package func credentials() async throws -> AWSCredentials {
-    let (known, renewal) = cache.withLock { cache in
+    let (cachedCredentials, renewal) = cache.withLock { cache in
       if cache.renewal == nil, Self.needsRenewal(cache) { cache.renewal = Task { try await renew() } }
       return (cache.credentials, cache.renewal)
     }
     if let renewal { return try await renewal.value }
-    guard let known else { preconditionFailure("missing credentials always start a renewal") }
-    return known
+    guard let cachedCredentials else { preconditionFailure("missing credentials always start a renewal") }
+    return cachedCredentials
   }
 
   private static func needsRenewal(_ cache: CachedCredentials) -> Bool {
     guard let credentials = cache.credentials else { return true }
     let age = ContinuousClock.now - cache.readAt
-    guard let left = credentials.expiry?.timeIntervalSinceNow else { return age > rereadInterval }
-    return left <= 0 || (left < renewalMargin && age > renewalPause)
+    guard let secondsLeft = credentials.expiry?.timeIntervalSinceNow else { return age > rereadInterval }
+    return secondsLeft <= 0 || (secondsLeft < renewalMargin && age > renewalPause)
   }
 
   @concurrent private func renew() async throws -> AWSCredentials {

@@ -35,11 +35,11 @@ package final class InstanceMetadata: Sendable {
   }
 
   private func currentToken() async throws -> String {
-    if let known = token.withLock({ $0 }) { return known }
+    if let cachedToken = token.withLock({ $0 }) { return cachedToken }
     let lifetime = ["x-aws-ec2-metadata-token-ttl-seconds": "\(Self.tokenSeconds)"]
-    let new = try Self.text(of: await send("PUT", "api/token", lifetime)).trimmed
-    token.withLock { $0 = new }
-    return new
+    let newToken = try Self.text(of: await send("PUT", "api/token", lifetime)).trimmed
+    token.withLock { $0 = newToken }
+    return newToken
   }
 
   private func send(_ method: String, _ path: String, _ headers: [String: String]) async throws

@@ -35,8 +35,8 @@ extension S3Client {
           response.body.dropFirst(response.status == 206 ? 0 : Int(range.lowerBound)).prefix(range.count)
         )
       }
-      if let stored = PartChecksum(in: response, size: Int64(response.body.count)),
-        stored != PartChecksum(of: response.body, partSize: stored.partSize)
+      if let storedChecksum = PartChecksum(in: response, size: Int64(response.body.count)),
+        storedChecksum != PartChecksum(of: response.body, partSize: storedChecksum.partSize)
       {
         throw PartChecksum.mismatch
       }
@@ -51,9 +51,9 @@ extension S3Client {
   /// - Throws: `.notFound` if the bucket has no such key. `.corrupt` if the content doesn't match its checksum.
   @discardableResult @concurrent
   package func download(_ location: S3Location, toFile path: String) async throws -> S3Object {
-    let (object, stored) = try await describe(location)
+    let (object, storedChecksum) = try await describe(location)
     let file = try TransferFile(path, flags: O_WRONLY | O_CREAT | O_TRUNC)
-    let partSize = stored?.partSize ?? PartChecksum.partSize(for: object.size, preferred: options.partSize)
+    let partSize = storedChecksum?.partSize ?? PartChecksum.partSize(for: object.size, preferred: options.partSize)
     // The condition keeps parts of different versions out of one file.
     let call = S3Call(
       "GET",
@@ -62,9 +62,9 @@ extension S3Client {
     )
     let ranges = PartChecksum.parts(of: object.size, partSize: partSize)
     let digests = try await ranges.concurrentMap(atMost: options.parallelParts) { range in
-      try await self.receive(IncomingPart(file: file, range: range, isHashed: stored != nil), by: call)
+      try await self.receive(IncomingPart(file: file, range: range, isHashed: storedChecksum != nil), by: call)
     }
-    if let stored, stored != PartChecksum(partSize: partSize, digests: digests) {
+    if let storedChecksum, storedChecksum != PartChecksum(partSize: partSize, digests: digests) {
       throw call.explain(PartChecksum.mismatch)
     }
     return object
@@ -72,12 +72,12 @@ extension S3Client {
 
   private func receive(_ part: IncomingPart, by call: S3Call) async throws -> SHA256Digest {
     try await retrying(call) {
-      let rest = part.rest
-      guard !rest.isEmpty else { return }
+      let remainingBytes = part.rest
+      guard !remainingBytes.isEmpty else { return }
       var call = call
-      (call.headers["range"], call.size) = (Self.header(for: rest), Int64(rest.count))
+      (call.headers["range"], call.size) = (Self.header(for: remainingBytes), Int64(remainingBytes.count))
       try await send(call) { response in
-        guard response.status == .partialContent || rest.lowerBound == 0 else {
+        guard response.status == .partialContent || remainingBytes.lowerBound == 0 else {
           throw IncomingPart.wrongRange
         }
         for try await chunk in response.body { try chunk.withUnsafeReadableBytes(part.append) }

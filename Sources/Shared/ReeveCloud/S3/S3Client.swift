@@ -54,10 +54,10 @@ package final class S3Client: Sendable {
   }
 
   private func endpoint(of bucket: String) async throws -> S3Endpoint {
-    if let known = endpoints.withLock({ $0[bucket] }) { return known }
-    let new = try await S3Endpoint(of: bucket, in: session)
-    endpoints.withLock { $0[bucket] = $0[bucket] ?? new }
-    return new
+    if let cachedEndpoint = endpoints.withLock({ $0[bucket] }) { return cachedEndpoint }
+    let newEndpoint = try await S3Endpoint(of: bucket, in: session)
+    endpoints.withLock { $0[bucket] = $0[bucket] ?? newEndpoint }
+    return newEndpoint
   }
 
   private func send<Value: Sendable>(

@@ -32,8 +32,8 @@ package struct S3Endpoint: Sendable {
   /// The region that a rejection names instead of this one. `nil`: it has another cause.
   func correctRegion(in response: CloudResponse) -> String? {
     guard [301, 307, 400].contains(response.status) else { return nil }
-    let named =
+    let bucketRegion =
       response.headers["x-amz-bucket-region"] ?? (try? XMLTree(parsing: response.body))?.text("Region")
-    return named == region || named == "" ? nil : named
+    return bucketRegion == region || bucketRegion == "" ? nil : bucketRegion
   }
 }

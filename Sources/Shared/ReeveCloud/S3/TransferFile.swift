@@ -34,10 +34,10 @@ final class TransferFile: Sendable {
 
   /// Removes up to one chunk from the start of `range`, and returns its bytes.
   func readChunk(from range: inout Range<Int64>) throws -> ByteBuffer {
-    let (offset, wanted) = (range.lowerBound, Int(min(Int64(range.count), Self.chunkBytes)))
+    let (offset, byteCount) = (range.lowerBound, Int(min(Int64(range.count), Self.chunkBytes)))
     var buffer = ByteBuffer()
-    let count = try buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: wanted) { room in
-      let count = pread(descriptor, room.baseAddress, wanted, off_t(offset))
+    let count = try buffer.writeWithUnsafeMutableBytes(minimumWritableBytes: byteCount) { room in
+      let count = pread(descriptor, room.baseAddress, byteCount, off_t(offset))
       guard count >= 0 else { throw failure("read") }
       guard count > 0 else { throw CloudError(.localFile, "\(path) has shrunk while it was read") }
       return count
@@ -47,25 +47,25 @@ final class TransferFile: Sendable {
   }
 
   func digest(of range: Range<Int64>) throws -> SHA256Digest {
-    var (rest, hash) = (range, SHA256())
-    while !rest.isEmpty {
+    var (remainingRange, hash) = (range, SHA256())
+    while !remainingRange.isEmpty {
       try Task.checkCancellation()
-      try readChunk(from: &rest).withUnsafeReadableBytes { hash.update(bufferPointer: $0) }
+      try readChunk(from: &remainingRange).withUnsafeReadableBytes { hash.update(bufferPointer: $0) }
     }
     return hash.finalize()
   }
 
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int64) throws {
-    var done = 0
-    while done < bytes.count {
+    var writtenBytes = 0
+    while writtenBytes < bytes.count {
       let count = pwrite(
         descriptor,
-        bytes.baseAddress?.advanced(by: done),
-        bytes.count - done,
-        off_t(offset) + done
+        bytes.baseAddress?.advanced(by: writtenBytes),
+        bytes.count - writtenBytes,
+        off_t(offset) + writtenBytes
       )
       guard count > 0 else { throw failure("write") }
-      done += count
+      writtenBytes += count
     }
   }
 }
@@ -80,11 +80,11 @@ struct UploadBody: AsyncSequence, AsyncIteratorProtocol, Sendable {
   @concurrent mutating func next() async throws -> ByteBuffer? {
     guard !range.isEmpty else { return nil }
     // The HTTP client calls this on the shared threads, which a slow disk must not block.
-    let (chunk, rest) = try await NIOThreadPool.singleton.runIfActive { [self] in
-      var rest = range
-      return (try file.readChunk(from: &rest), rest)
+    let (chunk, remainingRange) = try await NIOThreadPool.singleton.runIfActive { [self] in
+      var remainingRange = range
+      return (try file.readChunk(from: &remainingRange), remainingRange)
     }
-    range = rest
+    range = remainingRange
     return chunk
   }
 }

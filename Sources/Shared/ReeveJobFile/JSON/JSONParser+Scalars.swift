@@ -4,24 +4,24 @@ import ReeveModel
 extension JSONParser {
   /// Reads the string whose opening quote is at `at`. Text without escapes isn't copied.
   mutating func string() throws(Refusal) -> Document.ParsedValue {
-    let open = at
+    let quoteOffset = at
     at += 1
-    try plainText(of: open)
-    var node = Document.ParsedValue(kind: .string, offset: UInt32(open))
+    try plainText(of: quoteOffset)
+    var node = Document.ParsedValue(kind: .string, offset: UInt32(quoteOffset))
     if byte == UInt8(ascii: "\"") {
-      node.start = UInt32(open + 1)
-      node.length = UInt32(at - open - 1)
+      node.start = UInt32(quoteOffset + 1)
+      node.length = UInt32(at - quoteOffset - 1)
       at += 1
       return node
     }
     node.isDecoded = true
     node.start = UInt32(decoded.count)
-    decoded.append(contentsOf: source[open + 1..<at])
+    decoded.append(contentsOf: source[quoteOffset + 1..<at])
     while byte != UInt8(ascii: "\"") {
       try escape()
-      let plain = at
-      try plainText(of: open)
-      decoded.append(contentsOf: source[plain..<at])
+      let unescapedStart = at
+      try plainText(of: quoteOffset)
+      decoded.append(contentsOf: source[unescapedStart..<at])
     }
     at += 1
     node.length = UInt32(decoded.count) - node.start
@@ -29,7 +29,7 @@ extension JSONParser {
   }
 
   /// Skips to the next quote or backslash.
-  private mutating func plainText(of open: Int) throws(Refusal) {
+  private mutating func plainText(of quoteOffset: Int) throws(Refusal) {
     while at < source.count {
       let byte = source[at]
       if byte >= 0x80 {
@@ -46,14 +46,14 @@ extension JSONParser {
         at += 1
       }
     }
-    throw failure(at: open, "unterminated string", hint: "add the closing '\"'")
+    throw failure(at: quoteOffset, "unterminated string", hint: "add the closing '\"'")
   }
 
   /// Skips a character of several bytes. Table 3-7 of the Unicode standard lists the valid sequences.
   private mutating func character() throws(Refusal) {
-    let lead = byte
+    let leadByte = byte
     let (count, second): (Int, ClosedRange<UInt8>) =
-      switch lead {
+      switch leadByte {
       case 0xc2...0xdf: (2, 0x80...0xbf)
       case 0xe0: (3, 0xa0...0xbf)
       case 0xed: (3, 0x80...0x9f)
@@ -66,7 +66,7 @@ extension JSONParser {
     guard count > 0, at + count <= source.count, second.contains(source[at + 1]),
       source[at + 2..<max(at + 2, at + count)].allSatisfy({ $0 & 0xc0 == 0x80 })
     else {
-      throw failure(at: at, "invalid UTF-8 byte 0x\(String(lead, radix: 16))", hint: "save the file as UTF-8")
+      throw failure(at: at, "invalid UTF-8 byte 0x\(String(leadByte, radix: 16))", hint: "save the file as UTF-8")
     }
     at += count
   }
@@ -156,8 +156,8 @@ extension JSONParser {
 
   private var isDigit: Bool { byte >= 0x30 && byte <= 0x39 }
 
-  private mutating func digits(_ wanted: String) throws(Refusal) {
-    guard isDigit else { throw unexpected(wanted) }
+  private mutating func digits(_ expected: String) throws(Refusal) {
+    guard isDigit else { throw unexpected(expected) }
     while isDigit { at += 1 }
   }
 }

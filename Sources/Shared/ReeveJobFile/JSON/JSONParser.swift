@@ -105,8 +105,8 @@ package struct JSONParser {
       skipBlanks()
       if byte == UInt8(ascii: "}") {
         close(object, count: count)
-        let twice = Document.secondOfEqualKeys(in: object, nodes, source: source, decoded: decoded)
-        if let twice { throw Document.duplicate(twice, nodes, source: source, decoded: decoded) }
+        let duplicateKey = Document.secondOfEqualKeys(in: object, nodes, source: source, decoded: decoded)
+        if let duplicateKey { throw Document.duplicate(duplicateKey, nodes, source: source, decoded: decoded) }
         return
       }
       try comma(of: object, closedBy: "}")
@@ -152,8 +152,8 @@ extension JSONParser {
   }
 
   /// Creates an error of the form `expected …, found …` about the current byte.
-  func unexpected(_ wanted: String) -> Refusal {
-    let found =
+  func unexpected(_ expected: String) -> Refusal {
+    let actualText =
       if at >= source.count {
         "the end of the file"
       } else if byte > 0x20 && byte < 0x7f {
@@ -161,6 +161,6 @@ extension JSONParser {
       } else {
         "the byte 0x\(String(byte, radix: 16))"
       }
-    return failure(at: at, "expected \(wanted), found \(found)")
+    return failure(at: at, "expected \(expected), found \(actualText)")
   }
 }

@@ -64,8 +64,8 @@ extension JobFileReader {
   private func key(at node: Int, of owner: FieldOwner) throws(Refusal) -> TaskKey {
     let word = document.string(node)
     guard let key = TaskKey(rawValue: word) else {
-      let meant = TaskKey(foreignWord: word)?.rawValue ?? word
-      let hint = suggestion(for: meant, among: TaskKey.allCases.map(\.rawValue))
+      let intendedKey = TaskKey(foreignWord: word)?.rawValue ?? word
+      let hint = suggestion(for: intendedKey, among: TaskKey.allCases.map(\.rawValue))
       throw document.refusal(
         .unknownKey,
         at: node,
@@ -90,13 +90,13 @@ extension JobFileReader {
   func readMemory(_ value: Int, _ field: JobFileField, into template: inout TaskTemplate)
     throws(Refusal)
   {
-    var (request, most): (Int64?, Int64?) = (nil, nil)
+    var (request, memoryLimit): (Int64?, Int64?) = (nil, nil)
     if document.kind(value) == .object {
       for (keyNode, value) in document.children(of: value) {
         let word = document.string(keyNode)
         switch MemoryKey(rawValue: word) {
         case .request: request = try bytes(of: value, field)
-        case .max: most = try bytes(of: value, field)
+        case .max: memoryLimit = try bytes(of: value, field)
         case nil: throw unknownKey(word, at: keyNode, of: field, among: MemoryKey.allCases.map(\.rawValue))
         }
       }
@@ -113,7 +113,7 @@ extension JobFileReader {
     let memory = request ?? 0
     template.resources.memory = memory
     template.memoryLimit = memory > 0 ? memory : nil
-    template.memoryMax = most
+    template.memoryMax = memoryLimit
   }
 
   func warning(of value: Int, _ field: JobFileField) throws(Refusal) -> TimeWarning {
@@ -150,13 +150,13 @@ extension JobFileReader {
   }
 
   /// Creates a refusal for an unknown key in the object of a field.
-  func unknownKey(_ word: String, at node: Int, of field: JobFileField, among known: [String]) -> Refusal {
+  func unknownKey(_ word: String, at node: Int, of field: JobFileField, among validKeys: [String]) -> Refusal {
     document.refusal(
       .unknownKey,
       at: node,
       field: "\(field.path).\(word)",
       "unknown key \(word.quoted) in \(field.key.rawValue)",
-      hint: suggestion(for: word, among: known) ?? "use one of: \(known.joined(separator: ", "))"
+      hint: suggestion(for: word, among: validKeys) ?? "use one of: \(validKeys.joined(separator: ", "))"
     )
   }
 
@@ -232,8 +232,8 @@ extension JobFileReader {
   }
 
   func priority(of value: Int, _ field: JobFileField) throws(Refusal) -> Int32 {
-    guard document.kind(value) == .number, let whole = ExactDecimal(document.string(value))?.integer,
-      let priority = Int32(exactly: whole)
+    guard document.kind(value) == .number, let integer = ExactDecimal(document.string(value))?.integer,
+      let priority = Int32(exactly: integer)
     else {
       throw wrong(
         value,
@@ -257,24 +257,24 @@ extension JobFileReader {
     }
   }
 
-  /// Merges two sorted lists. Variables in `own` win.
-  func merged(_ base: [TaskTemplate.Variable], _ own: [TaskTemplate.Variable]) -> [TaskTemplate
+  /// Merges two sorted lists. Variables in `overrides` win.
+  func merged(_ base: [TaskTemplate.Variable], _ overrides: [TaskTemplate.Variable]) -> [TaskTemplate
     .Variable]
   {
-    if base.isEmpty { return own }
-    let ownNames = Set(own.map(\.name))
-    return (base.filter { !ownNames.contains($0.name) } + own).sorted { $0.name < $1.name }
+    if base.isEmpty { return overrides }
+    let ownNames = Set(overrides.map(\.name))
+    return (base.filter { !ownNames.contains($0.name) } + overrides).sorted { $0.name < $1.name }
   }
 }
 
 extension JobFileReader {
-  func wrong(_ value: Int, _ field: JobFileField, _ right: String) -> Refusal {
-    wrong(value, field.path, right)
+  func wrong(_ value: Int, _ field: JobFileField, _ validForm: String) -> Refusal {
+    wrong(value, field.path, validForm)
   }
 
-  /// Creates a refusal for a wrong value. `right` describes a valid one.
-  func wrong(_ value: Int, _ path: String, _ right: String) -> Refusal {
-    document.refusal(.invalid, at: value, field: path, problem(with: value), hint: "use \(right)")
+  /// Creates a refusal for a wrong value. `validForm` describes a valid one.
+  func wrong(_ value: Int, _ path: String, _ validForm: String) -> Refusal {
+    document.refusal(.invalid, at: value, field: path, problem(with: value), hint: "use \(validForm)")
   }
 
   private func problem(with value: Int) -> String {

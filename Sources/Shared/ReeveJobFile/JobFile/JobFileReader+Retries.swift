@@ -42,15 +42,15 @@ extension JobFileReader {
     return elements
   }
 
-  /// Reads a whole number from 0 to `most`.
+  /// Reads a whole number from 0 to `maximum`.
   func whole<Number: FixedWidthInteger & UnsignedInteger>(
     _ value: Int,
     _ path: String,
-    _ most: Number
+    _ maximum: Number
   ) throws(Refusal) -> Number {
-    guard document.kind(value) == .number, let whole = ExactDecimal(document.string(value))?.integer,
-      let number = Number(exactly: whole), number <= most
-    else { throw wrong(value, path, "a whole number from 0 to \(most)") }
+    guard document.kind(value) == .number, let integer = ExactDecimal(document.string(value))?.integer,
+      let number = Number(exactly: integer), number <= maximum
+    else { throw wrong(value, path, "a whole number from 0 to \(maximum)") }
     return number
   }
 
@@ -58,8 +58,8 @@ extension JobFileReader {
     guard document.kind(value) == .string, let reason = FailureReason(code: document.string(value)),
       reason.mayBeRetried
     else {
-      let known = FailureReason.allCases.filter(\.mayBeRetried).map(\.code.quoted)
-      throw wrong(value, path, "one of \(known.joined(separator: ", "))")
+      let validReasons = FailureReason.allCases.filter(\.mayBeRetried).map(\.code.quoted)
+      throw wrong(value, path, "one of \(validReasons.joined(separator: ", "))")
     }
     return reason
   }

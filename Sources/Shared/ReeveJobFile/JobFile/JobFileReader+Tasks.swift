@@ -77,7 +77,7 @@ extension JobFileReader {
   /// Adds the arguments of a command.
   /// - Returns: the words before them, which belong to the template.
   private mutating func takeCommand(_ command: Int, _ field: JobFileField) throws(Refusal) -> [String] {
-    let right = #"a list of strings, such as ["echo", "hello"], or one string for the shell"#
+    let validForm = #"a list of strings, such as ["echo", "hello"], or one string for the shell"#
     switch document.kind(command) {
     case .string where document.nodes[command].length > 0:
       let (bytes, range) = document.text(command)
@@ -104,17 +104,17 @@ extension JobFileReader {
         at: command,
         field: field.path,
         "the command is empty",
-        hint: "use \(right)"
+        hint: "use \(validForm)"
       )
     default:
-      throw wrong(command, field, right)
+      throw wrong(command, field, validForm)
     }
   }
 
   private mutating func number(of template: TaskTemplate) -> UInt32 {
     // Most tasks have the template of the previous one, and comparing is cheaper than hashing.
     if let last = job.taskTemplates.last, job.templates[Int(last)] == template { return last }
-    if let known = templateNumbers[template] { return known }
+    if let existingNumber = templateNumbers[template] { return existingNumber }
     let number = UInt32(job.templates.count)
     templateNumbers[template] = number
     job.templates.append(template)
@@ -135,16 +135,16 @@ extension JobFileReader {
   }
 
   private mutating func appendDependencies(
-    _ after: Int,
+    _ afterNode: Int,
     _ owner: FieldOwner,
     _ index: NameIndex,
     _ layout: TaskLayout
   ) throws(Refusal) {
     let field = JobFileField(owner: owner, key: .after)
-    guard document.kind(after) == .array else {
-      throw wrong(after, field, "a list of task IDs, such as [\"fetch\"]")
+    guard document.kind(afterNode) == .array else {
+      throw wrong(afterNode, field, "a list of task IDs, such as [\"fetch\"]")
     }
-    for (_, entry) in document.children(of: after) {
+    for (_, entry) in document.children(of: afterNode) {
       let edge =
         document.kind(entry) == .object ? try conditional(entry, field) : ParsedDependency(task: entry)
       if edge.job != nil {
@@ -226,8 +226,8 @@ extension JobFileReader {
     guard document.kind(value) == .string,
       let condition = DependencyKind.Condition(word: document.string(value))
     else {
-      let known = DependencyKind.Condition.allCases.map(\.word.quoted)
-      throw wrong(value, field, "one of \(known.joined(separator: ", "))")
+      let validConditions = DependencyKind.Condition.allCases.map(\.word.quoted)
+      throw wrong(value, field, "one of \(validConditions.joined(separator: ", "))")
     }
     return condition
   }
@@ -235,13 +235,13 @@ extension JobFileReader {
   private func unknownTask(_ node: Int, _ field: JobFileField) -> Refusal {
     let name = document.string(node)
     // Suggestions consider only the first names, so that they stay fast in a huge job.
-    let known = (0..<min(job.taskNames.count, 100_000)).lazy.map { job.taskNames[$0] }
+    let taskNames = (0..<min(job.taskNames.count, 100_000)).lazy.map { job.taskNames[$0] }
     return document.refusal(
       .unknownDependency,
       at: node,
       field: field.path,
       "task \(name.quoted) not found in this job",
-      hint: suggestion(for: name, among: known) ?? "use the ID of one of its tasks"
+      hint: suggestion(for: name, among: taskNames) ?? "use the ID of one of its tasks"
     )
   }
 }

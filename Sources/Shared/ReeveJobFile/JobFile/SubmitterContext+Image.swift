@@ -7,8 +7,8 @@ extension SubmitterContext {
   /// in the working directory of the image.
   package func environment(of template: TaskTemplate) -> [TaskTemplate.Variable] {
     guard template.hasImage else { return environment }
-    let others = environment.filter { $0.name != "PWD" }
-    guard template.directory == nil, let directory else { return others }
-    return (others + [TaskTemplate.Variable(name: "PWD", value: directory)]).sorted { $0.name < $1.name }
+    let otherVariables = environment.filter { $0.name != "PWD" }
+    guard template.directory == nil, let directory else { return otherVariables }
+    return (otherVariables + [TaskTemplate.Variable(name: "PWD", value: directory)]).sorted { $0.name < $1.name }
   }
 }

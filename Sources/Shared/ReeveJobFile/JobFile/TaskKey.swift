@@ -57,17 +57,17 @@ extension JobFileReader {
     case .stderr: fields.template.outputFiles.stderr = try text(of: value, field.path)
     case .appendOutput: fields.template.outputFiles.appends = try flag(value, field.path)
     case .env:
-      let own = try variables(of: value, field.path)
-      fields.template.environment = merged(fields.template.environment, own)
+      let taskVariables = try variables(of: value, field.path)
+      fields.template.environment = merged(fields.template.environment, taskVariables)
     case .onNodeLoss: fields.template.onNodeLoss = try nodeLossChoice(of: value, field)
     case .labels:
-      let own = try variables(of: value, field.path)
-      fields.template.labels = merged(fields.template.labels, own)
+      let taskVariables = try variables(of: value, field.path)
+      fields.template.labels = merged(fields.template.labels, taskVariables)
     case .constraints:
-      let own = try constraints(of: value, field)
-      let named = Set(own.map(\.attribute))
-      let others = fields.template.constraints.filter { !named.contains($0.attribute) }
-      fields.template.constraints = (others + own).normalised
+      let taskConstraints = try constraints(of: value, field)
+      let constrainedAttributes = Set(taskConstraints.map(\.attribute))
+      let otherConstraints = fields.template.constraints.filter { !constrainedAttributes.contains($0.attribute) }
+      fields.template.constraints = (otherConstraints + taskConstraints).normalised
     case .placement: fields.template.placement.rule = try placementRule(of: value, field)
     case .gpus: fields.gpus = value
     case .resources: fields.template.placement.units = try units(of: value, field)

@@ -34,12 +34,12 @@ extension JobTrace {
     let parts = line.drop { $0 == ";" || $0 == " " || $0 == "\t" }.split(separator: ":", maxSplits: 1)
     guard parts.count == 2 else { return }
     let words = parts[1].split { $0 == " " || $0 == "\t" || $0 == "\r" }
-    let whole = words.first.flatMap { Int($0.prefix { $0.isNumber }) }.flatMap { $0 > 0 ? $0 : nil }
+    let integer = words.first.flatMap { Int($0.prefix { $0.isNumber }) }.flatMap { $0 > 0 ? $0 : nil }
     switch parts[0] {
     case "Computer" where computer == nil: computer = words.joined(separator: " ")
-    case "MaxProcs": cores = whole ?? cores
+    case "MaxProcs": cores = integer ?? cores
     // Some logs count only the nodes, because each node has one processor.
-    case "MaxNodes": cores = cores ?? whole
+    case "MaxNodes": cores = cores ?? integer
     default: break
     }
   }

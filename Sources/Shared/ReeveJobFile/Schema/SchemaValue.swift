@@ -21,8 +21,8 @@ extension SchemaValue: ExpressibleByStringInterpolation, ExpressibleByIntegerLit
 
   /// Puts `members` before the members of this object.
   func led(by members: KeyValuePairs<String, SchemaValue>) -> SchemaValue {
-    guard case .object(let own) = self else { return self }
-    return .object(members.map { ($0.key, $0.value) } + own)
+    guard case .object(let ownFields) = self else { return self }
+    return .object(members.map { ($0.key, $0.value) } + ownFields)
   }
 }
 
@@ -51,7 +51,7 @@ extension SchemaValue {
     }
   }
 
-  private static func block(_ open: String, _ lines: [String], _ close: String, _ indent: String) -> String {
-    open + "\n" + lines.map { indent + "  " + $0 }.joined(separator: ",\n") + "\n" + indent + close
+  private static func block(_ opener: String, _ lines: [String], _ close: String, _ indent: String) -> String {
+    opener + "\n" + lines.map { indent + "  " + $0 }.joined(separator: ",\n") + "\n" + indent + close
   }
 }

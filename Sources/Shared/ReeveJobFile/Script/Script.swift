@@ -51,8 +51,8 @@ package struct Script: Sendable {
         hint: "use a line such as #!/bin/sh"
       )
     }
-    let rest = words.dropFirst().first.map(\.trimmingBlanks) ?? ""
-    return [String(path)] + (rest.isEmpty ? [] : [String(rest)])
+    let unparsed = words.dropFirst().first.map(\.trimmingBlanks) ?? ""
+    return [String(path)] + (unparsed.isEmpty ? [] : [String(unparsed)])
   }
 }
 

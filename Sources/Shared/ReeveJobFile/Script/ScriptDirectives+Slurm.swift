@@ -3,40 +3,40 @@ import ReeveModel
 /// Reads the options of `#SBATCH` lines.
 extension ScriptDirectives {
   mutating func readSlurm(_ words: [String], line: Int) throws(Refusal) {
-    for given in try SlurmGiven.all(in: words, line: line) {
-      if let reason = given.option.reasonToIgnore {
-        note(line, "\(given.shown) is ignored: \(reason)")
-      } else if let hint = given.option.replacement {
-        throw given.refusal("not supported in a script", hint: hint)
-      } else if try !allocation.read(given) {
-        try take(given)
+    for directive in try SlurmGiven.all(in: words, line: line) {
+      if let reason = directive.option.reasonToIgnore {
+        note(line, "\(directive.shown) is ignored: \(reason)")
+      } else if let hint = directive.option.replacement {
+        throw directive.refusal("not supported in a script", hint: hint)
+      } else if try !allocation.read(directive) {
+        try take(directive)
       }
     }
   }
 
-  private mutating func take(_ given: SlurmGiven) throws(Refusal) {
-    let line = given.line
-    switch given.option {
-    case .jobName: name = .init(line: line, value: given.value)
-    case .tmp: disk = .init(line: line, value: try given.memory())
-    case .time: time = .init(line: line, value: try given.time())
-    case .begin: begin = .init(line: line, value: try given.begin())
-    case .array: array = .init(line: line, value: try given.array())
-    case .dependency: dependencies = try given.dependencies().map { .init(line: line, value: $0) }
+  private mutating func take(_ directive: SlurmGiven) throws(Refusal) {
+    let line = directive.line
+    switch directive.option {
+    case .jobName: name = .init(line: line, value: directive.value)
+    case .tmp: disk = .init(line: line, value: try directive.memory())
+    case .time: time = .init(line: line, value: try directive.time())
+    case .begin: begin = .init(line: line, value: try directive.begin())
+    case .array: array = .init(line: line, value: try directive.array())
+    case .dependency: dependencies = try directive.dependencies().map { .init(line: line, value: $0) }
     case .hold: isHeld = true
-    case .export: exports = .init(line: line, value: try given.exports())
+    case .export: exports = .init(line: line, value: try directive.exports())
     case .requeue: onNodeLoss = .init(line: line, value: .requeue)
     case .noRequeue: onNodeLoss = .init(line: line, value: .fail)
     case .signal:
-      let (text, signal) = try given.warning()
+      let (text, signal) = try directive.warning()
       warning = .init(line: line, value: text)
-      stepSignal = given.value.hasPrefix("B:") ? nil : signal
-    case .chdir: directory = .init(line: line, value: given.value)
-    case .nice: priority = .init(line: line, value: try given.priorityOfNice())
-    case .output: output = .init(line: line, value: try SlurmFileName(given.value, of: given))
-    case .error: error = .init(line: line, value: try SlurmFileName(given.value, of: given))
-    case .openMode: appendsOutput = .init(line: line, value: try given.isAppending())
-    default: preconditionFailure("no one reads \(given.option)")
+      stepSignal = directive.value.hasPrefix("B:") ? nil : signal
+    case .chdir: directory = .init(line: line, value: directive.value)
+    case .nice: priority = .init(line: line, value: try directive.priorityOfNice())
+    case .output: output = .init(line: line, value: try SlurmFileName(directive.value, of: directive))
+    case .error: error = .init(line: line, value: try SlurmFileName(directive.value, of: directive))
+    case .openMode: appendsOutput = .init(line: line, value: try directive.isAppending())
+    default: preconditionFailure("no one reads \(directive.option)")
     }
   }
 }
@@ -76,10 +76,10 @@ extension SlurmGiven {
     // Slurm sends the signal a minute before the time limit if there is no time.
     let warning = signal.contains("@") ? "\(signal)s" : "\(signal)@60s"
     do throws(Refusal) { return (warning, try TimeWarning.parse(warning, field: "").signalName) } catch {
-      let known = TimeWarning.signals.map(\.name).joined(separator: ", ")
+      let signalList = TimeWarning.signals.map(\.name).joined(separator: ", ")
       throw refusal(
         "invalid signal \(value.quoted)",
-        hint: "use a form such as USR1@60; signals: \(known)"
+        hint: "use a form such as USR1@60; signals: \(signalList)"
       )
     }
   }

@@ -72,8 +72,8 @@ package struct ScriptDirectives: Sendable {
   /// The text after the mark. `nil`: the line doesn't begin with the mark.
   private static func words(of line: Substring, after mark: String) -> Substring? {
     guard line.hasPrefix(mark) else { return nil }
-    let rest = line.dropFirst(mark.count)
-    return rest.first?.isWhitespace ?? true ? rest : nil
+    let unparsed = line.dropFirst(mark.count)
+    return unparsed.first?.isWhitespace ?? true ? unparsed : nil
   }
 }
 
@@ -86,17 +86,17 @@ extension ScriptDirectives {
     var words: [String] = []
     var word: String?
     var quote: Character?
-    var rest = text[...]
-    while let sign = rest.popFirst() {
-      if sign == "\\", quote != "'", let next = rest.popFirst() {
+    var unparsed = text[...]
+    while let sign = unparsed.popFirst() {
+      if sign == "\\", quote != "'", let next = unparsed.popFirst() {
         word = (word ?? "") + String(next)
-      } else if let open = quote {
-        if sign == open { quote = nil } else { word?.append(sign) }
+      } else if let openQuote = quote {
+        if sign == openQuote { quote = nil } else { word?.append(sign) }
       } else if sign == "\"" || sign == "'" {
         quote = sign
         word = word ?? ""
       } else if sign.isWhitespace {
-        if let whole = word { words.append(whole) }
+        if let finishedWord = word { words.append(finishedWord) }
         word = nil
       } else if sign == "#" && word == nil {
         break

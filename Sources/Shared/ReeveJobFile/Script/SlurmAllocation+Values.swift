@@ -20,9 +20,9 @@ extension SlurmGiven {
   /// Reads the smallest number of nodes, from `2`, `2-4` or `2-4:2`.
   func nodes() throws(Refusal) -> Int64 {
     guard let first = value.split(separator: "-", omittingEmptySubsequences: false).first,
-      let least = Self.whole(first), least > 0
+      let nodesMin = Self.whole(first), nodesMin > 0
     else { throw refusal("invalid number of nodes \(value.quoted)", hint: "use 1") }
-    return least
+    return nodesMin
   }
 
   /// Reads a size and converts it to bytes. Without a unit, it is in MiB.
@@ -143,34 +143,34 @@ extension SlurmGiven {
   /// Reads a list of nodes such as `n1,gpu[01-03,7]`.
   private func hosts() throws(Refusal) -> [String] {
     var names: [String] = []
-    var rest = value[...]
-    while !rest.isEmpty {
-      let prefix = rest.prefix { $0 != "," && $0 != "[" }
-      rest = rest.dropFirst(prefix.count)
-      if rest.first == "[", let close = rest.firstIndex(of: "]") {
-        let numbers = rest[..<close].dropFirst().split(separator: ",")
-        rest = rest[close...].dropFirst()
-        let suffix = rest.prefix { $0 != "," && $0 != "[" }
-        rest = rest.dropFirst(suffix.count)
+    var unparsed = value[...]
+    while !unparsed.isEmpty {
+      let prefix = unparsed.prefix { $0 != "," && $0 != "[" }
+      unparsed = unparsed.dropFirst(prefix.count)
+      if unparsed.first == "[", let close = unparsed.firstIndex(of: "]") {
+        let numbers = unparsed[..<close].dropFirst().split(separator: ",")
+        unparsed = unparsed[close...].dropFirst()
+        let suffix = unparsed.prefix { $0 != "," && $0 != "[" }
+        unparsed = unparsed.dropFirst(suffix.count)
         for part in numbers { names += try Self.numbers(part, self).map { "\(prefix)\($0)\(suffix)" } }
       } else {
         names.append(String(prefix))
       }
-      guard rest.isEmpty || rest.first == ",", names.count <= Limits.constraintValues, names.last != "" else {
+      guard unparsed.isEmpty || unparsed.first == ",", names.count <= Limits.constraintValues, names.last != "" else {
         throw noHosts()
       }
-      rest = rest.dropFirst()
+      unparsed = unparsed.dropFirst()
     }
     guard !names.isEmpty else { throw noHosts() }
     return names
   }
 
   /// Expands a range such as `08-11`. Leading zeros stay.
-  private static func numbers(_ text: Substring, _ given: SlurmGiven) throws(Refusal) -> [String] {
+  private static func numbers(_ text: Substring, _ directive: SlurmGiven) throws(Refusal) -> [String] {
     let ends = text.split(separator: "-", omittingEmptySubsequences: false)
     guard let first = ends.first, let last = ends.last, ends.count < 3, !first.isEmpty,
       let from = whole(first), let to = whole(last), from <= to, to - from < Limits.constraintValues
-    else { throw given.noHosts() }
+    else { throw directive.noHosts() }
     return (from...to).map { number in
       let digits = String(number)
       return String(repeating: "0", count: max(0, first.count - digits.count)) + digits

@@ -29,23 +29,23 @@ package struct SlurmAllocation: Sendable {
   }
 
   /// Reads an option. `false`: it doesn't concern the allocation.
-  mutating func read(_ given: SlurmGiven) throws(Refusal) -> Bool {
-    switch given.option {
-    case .nodes: (nodes, givenNodes) = (try given.nodes(), given)
-    case .ntasks: (tasks, givenTasks) = (try given.count(), given)
-    case .ntasksPerNode: tasksPerNode = try given.count()
-    case .cpusPerTask: cpusPerTask = try given.count()
-    case .cpusPerGPU: cpusPerGPU = try given.count()
-    case .mem: memory = .node(try given.memory())
-    case .memPerCPU: memory = .cpu(try given.memory())
-    case .memPerGPU: memory = .gpu(try given.memory())
+  mutating func read(_ directive: SlurmGiven) throws(Refusal) -> Bool {
+    switch directive.option {
+    case .nodes: (nodes, givenNodes) = (try directive.nodes(), directive)
+    case .ntasks: (tasks, givenTasks) = (try directive.count(), directive)
+    case .ntasksPerNode: tasksPerNode = try directive.count()
+    case .cpusPerTask: cpusPerTask = try directive.count()
+    case .cpusPerGPU: cpusPerGPU = try directive.count()
+    case .mem: memory = .node(try directive.memory())
+    case .memPerCPU: memory = .cpu(try directive.memory())
+    case .memPerGPU: memory = .gpu(try directive.memory())
     case .exclusive: isExclusive = true
-    case .gres: demands[given.option] = try given.genericResources()
-    case .gpus, .gpusPerNode, .gpusPerTask: demands[given.option] = try given.gpus()
-    case .licenses: demands[given.option] = try given.licenses()
-    case .constraint: demands[given.option] = try given.features()
-    case .nodelist: demands[given.option] = try given.oneNode()
-    case .exclude: demands[given.option] = NodeDemand(constraints: [try given.excludedNodes()])
+    case .gres: demands[directive.option] = try directive.genericResources()
+    case .gpus, .gpusPerNode, .gpusPerTask: demands[directive.option] = try directive.gpus()
+    case .licenses: demands[directive.option] = try directive.licenses()
+    case .constraint: demands[directive.option] = try directive.features()
+    case .nodelist: demands[directive.option] = try directive.oneNode()
+    case .exclude: demands[directive.option] = NodeDemand(constraints: [try directive.excludedNodes()])
     default: return false
     }
     return true
@@ -61,9 +61,9 @@ package struct SlurmAllocation: Sendable {
     }
     // With `--nodes=1`, Slurm ignores a smaller number of processes per node.
     guard nodes == nil, let tasks, let tasksPerNode, tasks > tasksPerNode, let givenTasks else { return }
-    let least = (tasks + tasksPerNode - 1) / tasksPerNode
+    let nodesMin = (tasks + tasksPerNode - 1) / tasksPerNode
     throw givenTasks.refusal(
-      "\(tasks) processes with \(tasksPerNode) on each node need \(least) nodes, but Reeve runs a "
+      "\(tasks) processes with \(tasksPerNode) on each node need \(nodesMin) nodes, but Reeve runs a "
         + "script on one node",
       hint: Self.oneNode
     )
@@ -85,14 +85,14 @@ extension SlurmAllocation {
 
   /// The memory of all processes in bytes, if they get these CPUs. `nil`: the script doesn't limit it.
   package func memoryBytes(cpuMillis: Int64) -> Int64? {
-    let (each, count) =
+    let (bytesPerUnit, count) =
       switch memory {
       case .node(let bytes): (bytes, Int64(1))
       case .cpu(let bytes): (bytes, (cpuMillis + 999) / 1_000)
       case .gpu(let bytes): (bytes, gpus)
       case nil: (Int64(0), Int64(0))
       }
-    let (bytes, overflow) = each.multipliedReportingOverflow(by: count)
+    let (bytes, overflow) = bytesPerUnit.multipliedReportingOverflow(by: count)
     return overflow ? .max : bytes == 0 ? nil : bytes
   }
 

@@ -45,7 +45,7 @@ package func slurmVariables(
     values["SLURM_NTASKS"] = "\(processes)"
     values["SLURM_NPROCS"] = "\(processes)"
   }
-  if let each = allocation.tasksPerNode { values["SLURM_NTASKS_PER_NODE"] = "\(each)" }
+  if let tasksPerNode = allocation.tasksPerNode { values["SLURM_NTASKS_PER_NODE"] = "\(tasksPerNode)" }
   values.merge(arrayValues(of: job)) { $1 }
   return values.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }.sorted { $0.name < $1.name }
 }

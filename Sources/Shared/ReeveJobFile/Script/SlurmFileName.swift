@@ -11,29 +11,29 @@ package struct SlurmFileName: Hashable, Sendable {
   private var parts: [NamePart] = []
 
   /// - Throws: the reason why Reeve can't use the name.
-  init(_ name: String, of given: SlurmGiven) throws(Refusal) {
-    var rest = name[...]
-    while let percent = rest.firstIndex(of: "%") {
-      parts.append(.text(String(rest[..<percent])))
-      rest = rest[rest.index(after: percent)...]
-      guard let letter = rest.popFirst() else {
-        throw given.refusal("\(name.quoted) ends with %", hint: "use %% for a percent sign")
+  init(_ name: String, of directive: SlurmGiven) throws(Refusal) {
+    var unparsed = name[...]
+    while let percent = unparsed.firstIndex(of: "%") {
+      parts.append(.text(String(unparsed[..<percent])))
+      unparsed = unparsed[unparsed.index(after: percent)...]
+      guard let letter = unparsed.popFirst() else {
+        throw directive.refusal("\(name.quoted) ends with %", hint: "use %% for a percent sign")
       }
       guard !letter.isNumber else {
-        throw given.refusal(
+        throw directive.refusal(
           "padded numbers in \(name.quoted) aren't supported",
           hint: "use %a instead of %4a, for example"
         )
       }
       guard "%AaJjNnstux".contains(letter) else {
-        throw given.refusal(
+        throw directive.refusal(
           "unknown pattern %\(letter) in \(name.quoted)",
           hint: "use %j, %A, %a, %x, %u or %N"
         )
       }
       parts.append(.pattern(letter))
     }
-    parts.append(.text(String(rest)))
+    parts.append(.text(String(unparsed)))
   }
 
   /// Whether all tasks of an array would write to this file.

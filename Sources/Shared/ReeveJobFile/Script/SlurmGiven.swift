@@ -20,22 +20,22 @@ struct SlurmGiven {
 
   /// Parses the options of a line.
   static func all(in words: [String], line: Int) throws(Refusal) -> [SlurmGiven] {
-    var found: [SlurmGiven] = []
-    var rest = words[...]
-    while let word = rest.popFirst() {
-      let (option, shown, attached) = try parse(word, line)
+    var parsedOptions: [SlurmGiven] = []
+    var remainingWords = words[...]
+    while let word = remainingWords.popFirst() {
+      let (option, spelling, attached) = try parse(word, line)
       var value = attached
       switch option.arity {
-      case .none where value != nil: throw refusal(line, "\(shown) takes no value", hint: "remove the value")
-      case .one where value == nil: value = rest.popFirst()
+      case .none where value != nil: throw refusal(line, "\(spelling) takes no value", hint: "remove the value")
+      case .one where value == nil: value = remainingWords.popFirst()
       default: break
       }
       guard value != nil || option.arity != .one || option.reasonToIgnore != nil else {
-        throw refusal(line, "\(shown) needs a value", hint: "add a value")
+        throw refusal(line, "\(spelling) needs a value", hint: "add a value")
       }
-      found.append(SlurmGiven(option: option, shown: shown, value: value ?? "", line: line))
+      parsedOptions.append(SlurmGiven(option: option, shown: spelling, value: value ?? "", line: line))
     }
-    return found
+    return parsedOptions
   }
 
   private static func parse(
@@ -64,10 +64,10 @@ struct SlurmGiven {
     return (option, "-\(letter)", word.count > 2 ? String(word.dropFirst(2)) : nil)
   }
 
-  private static func unknown(_ shown: String, _ hint: String?, _ line: Int) -> Refusal {
+  private static func unknown(_ spelling: String, _ hint: String?, _ line: Int) -> Refusal {
     refusal(
       line,
-      "\(shown) isn't supported",
+      "\(spelling) isn't supported",
       .unknownKey,
       hint: hint ?? "remove it if the script works without it"
     )

@@ -74,10 +74,10 @@ enum SlurmOption: String, CaseIterable {
       self = option
       return
     }
-    let all = Self.allCases.map { ($0.rawValue, $0) } + Self.aliases.map { ($0.key, $0.value) }
-    let found = all.filter { $0.0.hasPrefix(name) }
-    guard !name.isEmpty, found.count == 1 else { return nil }
-    self = found[0].1
+    let allOptions = Self.allCases.map { ($0.rawValue, $0) } + Self.aliases.map { ($0.key, $0.value) }
+    let matchingOptions = allOptions.filter { $0.0.hasPrefix(name) }
+    guard !name.isEmpty, matchingOptions.count == 1 else { return nil }
+    self = matchingOptions[0].1
   }
 
   /// The reason why the option is ignored. `nil`: the option is read or refused.

@@ -66,7 +66,7 @@ extension SlurmGiven {
 
   /// Reads dependencies of the form `afterok:ID[:ID…][,afterany:ID…]`.
   func dependencies() throws(Refusal) -> [SlurmDependency] {
-    var found: [SlurmDependency] = []
+    var parsedDependencies: [SlurmDependency] = []
     for part in value.split(separator: ",", omittingEmptySubsequences: false) {
       let words = part.split(separator: ":", omittingEmptySubsequences: false)
       guard let first = words.first, words.count > 1,
@@ -83,9 +83,9 @@ extension SlurmGiven {
         let isTask = parts.count == 2 && parts.allSatisfy { UInt64($0) != nil }
         let job = JobID(isTask ? parts.joined(separator: ".") : String(word))
         do throws(Refusal) { try job.validate() } catch { throw refusal(error.message, hint: error.hint) }
-        found.append(SlurmDependency(kind: kind, job: job))
+        parsedDependencies.append(SlurmDependency(kind: kind, job: job))
       }
     }
-    return found
+    return parsedDependencies
   }
 }

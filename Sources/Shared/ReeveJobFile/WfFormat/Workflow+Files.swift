@@ -12,15 +12,15 @@ func jobSpecWithFiles(from workflow: Workflow, options: WorkflowOptions) throws(
   var paths = FilePaths()
   let staged = filesFromOutside(of: workflow)
   var stageOf: [String: UInt32] = [:]
-  for (stage, one) in staged.enumerated() {
+  for (stage, stagedInput) in staged.enumerated() {
     var template = TaskTemplate(
       command: options.burner,
       resources: Resources(cpuMillis: 1_000, memory: options.memory, disk: 0)
     )
-    template.outputs = one.files.map { paths.path(of: $0) }
-    let arguments = try options.making(one.files, of: workflow.tasks[one.index], &paths)
-    for file in one.files { stageOf[file.id] = UInt32(stage) }
-    append("%in.\(one.index)", template, arguments, after: [], to: &job)
+    template.outputs = stagedInput.files.map { paths.path(of: $0) }
+    let arguments = try options.making(stagedInput.files, of: workflow.tasks[stagedInput.index], &paths)
+    for file in stagedInput.files { stageOf[file.id] = UInt32(stage) }
+    append("%in.\(stagedInput.index)", template, arguments, after: [], to: &job)
   }
   for (index, task) in workflow.tasks.enumerated() {
     var template = TaskTemplate(command: options.burner, resources: options.resources(of: task))
@@ -30,10 +30,10 @@ func jobSpecWithFiles(from workflow: Workflow, options: WorkflowOptions) throws(
     var arguments = try options.time(of: task)
     for file in inputs { arguments += ["--read", paths.path(of: file)] }
     arguments += try options.making(outputs, of: task, &paths)
-    let after = Set(inputs.compactMap { stageOf[$0.id] }).union(
+    let dependencies = Set(inputs.compactMap { stageOf[$0.id] }).union(
       task.parents.map { UInt32(staged.count + $0) }
     )
-    append(taskName(of: task.id, index: index), template, arguments, after: after.sorted(), to: &job)
+    append(taskName(of: task.id, index: index), template, arguments, after: dependencies.sorted(), to: &job)
   }
   return job
 }
@@ -51,20 +51,20 @@ private func append(
 
 /// Files that no task writes, with the index of the first task that reads them.
 private func filesFromOutside(of workflow: Workflow) -> [(index: Int, files: [Workflow.File])] {
-  var seen = Set(workflow.tasks.flatMap { $0.outputs.map(\.id) })
-  var found: [(index: Int, files: [Workflow.File])] = []
+  var seenFiles = Set(workflow.tasks.flatMap { $0.outputs.map(\.id) })
+  var inputsByTask: [(index: Int, files: [Workflow.File])] = []
   for (index, task) in workflow.tasks.enumerated() {
-    let files = task.foreignInputs.filter { seen.insert($0.id).inserted }
-    if !files.isEmpty { found.append((index, files)) }
+    let files = task.foreignInputs.filter { seenFiles.insert($0.id).inserted }
+    if !files.isEmpty { inputsByTask.append((index, files)) }
   }
-  return found
+  return inputsByTask
 }
 
 extension Workflow.Task {
   /// The inputs that the task doesn't write itself.
   fileprivate var foreignInputs: [Workflow.File] {
-    let own = Set(outputs.map(\.id))
-    return inputs.withoutRepeats.filter { !own.contains($0.id) }
+    let outputIDs = Set(outputs.map(\.id))
+    return inputs.withoutRepeats.filter { !outputIDs.contains($0.id) }
   }
 }
 
@@ -100,7 +100,7 @@ private struct FilePaths {
   /// Letters, digits and a few signs remain, and other bytes are percent-encoded. A long name is cut and ends
   /// with `%~` and a number, which no encoding produces.
   mutating func path(of file: Workflow.File) -> String {
-    if let known = paths[file.id] { return known }
+    if let existingPath = paths[file.id] { return existingPath }
     var path = ""
     for byte in file.id.utf8 {
       switch byte {

@@ -146,8 +146,8 @@ extension WorkflowOptions {
         hint: "use a smaller scale"
       )
     }
-    let whole = Int64(bytes)
-    return Double(whole) < bytes ? whole + 1 : whole
+    let wholeBytes = Int64(bytes)
+    return Double(wholeBytes) < bytes ? wholeBytes + 1 : wholeBytes
   }
 
   func resources(of task: Workflow.Task) -> Resources {
@@ -158,9 +158,9 @@ extension WorkflowOptions {
   /// Formats a time as in `0.0123`, without an exponent or trailing zeros.
   private func seconds(_ microseconds: UInt64) -> String {
     var text = "\(microseconds / 1_000_000)"
-    let rest = microseconds % 1_000_000
-    if rest == 0 { return text }
-    text += "." + String(String(rest + 1_000_000).dropFirst())
+    let remainder = microseconds % 1_000_000
+    if remainder == 0 { return text }
+    text += "." + String(String(remainder + 1_000_000).dropFirst())
     while text.last == "0" { text.removeLast() }
     return text
   }

@@ -93,9 +93,9 @@ extension WorkflowReader {
   }
 
   /// Reads a string. Numbers are rejected, because an ID could lose its zeros.
-  func text(_ node: Int, _ what: String) throws(Refusal) -> String {
+  func text(_ node: Int, _ noun: String) throws(Refusal) -> String {
     guard document.kind(node) == .string else {
-      throw document.refusal(.invalid, at: node, "expected a string in quotes for \"\(what)\"")
+      throw document.refusal(.invalid, at: node, "expected a string in quotes for \"\(noun)\"")
     }
     return document.string(node)
   }

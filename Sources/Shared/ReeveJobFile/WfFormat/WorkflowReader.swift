@@ -122,8 +122,8 @@ struct WorkflowReader {
 
   private func index(of node: Int) throws(Refusal) -> Int {
     let word = try text(node, "parents and children")
-    let named = byName[word].flatMap { $0 }
-    if let index = isFlat ? named ?? byID[word] : byID[word] ?? named { return index }
+    let namedIndex = byName[word].flatMap { $0 }
+    if let index = isFlat ? namedIndex ?? byID[word] : byID[word] ?? namedIndex { return index }
     let hint = suggestion(for: word, among: tasks.lazy.map { isFlat ? $0.name : $0.id })
     throw document.refusal(
       .unknownDependency,

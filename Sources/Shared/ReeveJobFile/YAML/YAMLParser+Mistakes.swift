@@ -10,8 +10,8 @@ extension YAMLParser {
   mutating func failure(_ mistake: YAMLStream.Mistake, from start: Int) -> Refusal {
     if let byte = mistake.byte { return unreadable(at: start + byte, mistake) }
     let offset = offsets.offset(of: mistake.index)
-    if let told = Self.known(mistake, byte: offset < source.count ? source[offset] : 0) {
-      return failure(at: offset, told.message, hint: told.hint)
+    if let knownMistake = Self.known(mistake, byte: offset < source.count ? source[offset] : 0) {
+      return failure(at: offset, knownMistake.message, hint: knownMistake.hint)
     }
     let began = TextPosition(of: offsets.offset(of: mistake.contextIndex), in: source)
     let context = mistake.context.isEmpty ? "" : " (\(mistake.context) that starts at \(began))"

@@ -13,24 +13,24 @@ extension YAMLParser {
     at offset: Int
   ) throws(Refusal) -> Document.ValueKind {
     guard let tag = Self.name(of: tag) else { return isPlain ? Self.plainKind(of: text) : .string }
-    let wanted: Document.ValueKind
+    let expectedKind: Document.ValueKind
     switch tag {
     case Self.coreTag + "str", "!": return .string
-    case Self.coreTag + "int", Self.coreTag + "float": wanted = .number
-    case Self.coreTag + "bool": wanted = .bool
-    case Self.coreTag + "null": wanted = .null
+    case Self.coreTag + "int", Self.coreTag + "float": expectedKind = .number
+    case Self.coreTag + "bool": expectedKind = .bool
+    case Self.coreTag + "null": expectedKind = .null
     default: throw unreadTag(tag, at: offset)
     }
-    guard Self.plainKind(of: text) == wanted else {
+    guard Self.plainKind(of: text) == expectedKind else {
       let text = String(decoding: text, as: UTF8.self)
       throw failure(at: offset, "\(text.quoted) doesn't match its tag \(tag.quoted)", hint: "remove the tag")
     }
-    return wanted
+    return expectedKind
   }
 
-  /// Throws unless the tag is missing or is the default tag `own`.
-  func checkTag(_ tag: UnsafePointer<UInt8>?, is own: String, at offset: Int) throws(Refusal) {
-    guard let tag = Self.name(of: tag), tag != Self.coreTag + own, tag != "!" else { return }
+  /// Throws unless the tag is missing or is the default tag `expectedTag`.
+  func checkTag(_ tag: UnsafePointer<UInt8>?, is expectedTag: String, at offset: Int) throws(Refusal) {
+    guard let tag = Self.name(of: tag), tag != Self.coreTag + expectedTag, tag != "!" else { return }
     throw unreadTag(tag, at: offset)
   }
 
@@ -61,23 +61,23 @@ extension YAMLParser {
 
   /// Whether a text is a number, such as `12`, `-1.5`, `+.5` or `3e6`.
   private static func isNumber(_ text: UnsafeBufferPointer<UInt8>) -> Bool {
-    var rest = text[...]
-    if let sign = rest.first, "+-".utf8.contains(sign) { rest.removeFirst() }
-    let hasLeadingZero = rest.first == 0x30
-    let whole = takeDigits(&rest)
-    if hasLeadingZero && whole > 1 { return false }
+    var unparsed = text[...]
+    if let sign = unparsed.first, "+-".utf8.contains(sign) { unparsed.removeFirst() }
+    let hasLeadingZero = unparsed.first == 0x30
+    let integerPart = takeDigits(&unparsed)
+    if hasLeadingZero && integerPart > 1 { return false }
     var fraction = 0
-    if rest.first == UInt8(ascii: ".") {
-      rest.removeFirst()
-      fraction = takeDigits(&rest)
+    if unparsed.first == UInt8(ascii: ".") {
+      unparsed.removeFirst()
+      fraction = takeDigits(&unparsed)
     }
-    guard whole + fraction > 0 else { return false }
-    if let e = rest.first, e | 0x20 == UInt8(ascii: "e") {
-      rest.removeFirst()
-      if let sign = rest.first, "+-".utf8.contains(sign) { rest.removeFirst() }
-      if takeDigits(&rest) == 0 { return false }
+    guard integerPart + fraction > 0 else { return false }
+    if let exponentMark = unparsed.first, exponentMark | 0x20 == UInt8(ascii: "e") {
+      unparsed.removeFirst()
+      if let sign = unparsed.first, "+-".utf8.contains(sign) { unparsed.removeFirst() }
+      if takeDigits(&unparsed) == 0 { return false }
     }
-    return rest.isEmpty
+    return unparsed.isEmpty
   }
 
   private static func takeDigits(_ text: inout Slice<UnsafeBufferPointer<UInt8>>) -> Int {

@@ -109,10 +109,10 @@ package struct YAMLParser {
   ///
   /// libyaml compares each directive with all before it, so a megabyte of them would take a minute.
   private func refuseTagDirectives(_ bytes: UnsafeBufferPointer<UInt8>) throws(Refusal) {
-    var rest = bytes[...]
-    while let sign = rest.firstIndex(of: UInt8(ascii: "%")) {
-      rest = bytes[(sign + 1)...]
-      guard rest.starts(with: "TAG ".utf8) || rest.starts(with: "TAG\t".utf8) else { continue }
+    var unparsed = bytes[...]
+    while let sign = unparsed.firstIndex(of: UInt8(ascii: "%")) {
+      unparsed = bytes[(sign + 1)...]
+      guard unparsed.starts(with: "TAG ".utf8) || unparsed.starts(with: "TAG\t".utf8) else { continue }
       // These are the last bytes of all line breaks that libyaml knows.
       if sign == 0 || [0x0a, 0x0d, 0x85, 0xa8, 0xa9].contains(bytes[sign - 1]) {
         throw failure(at: sign, "unsupported directive %TAG", hint: "remove the directive")
@@ -144,7 +144,7 @@ package struct YAMLParser {
     }
     node.start = UInt32(decoded.count)
     // An empty value has no position and no text. Errors therefore refer to its key, and call it `null`.
-    if node.kind == .null && text.isEmpty, let around = open.last, nodes[around.node].kind == .object,
+    if node.kind == .null && text.isEmpty, let parentContainer = open.last, nodes[parentContainer.node].kind == .object,
       let key = nodes.last
     {
       node.offset = key.offset
@@ -201,8 +201,8 @@ package struct YAMLParser {
     nodes[container.node].start = container.count
     nodes[container.node].length = UInt32(nodes.count)
     if nodes[container.node].kind == .object {
-      let twice = Document.secondOfEqualKeys(in: container.node, nodes, source: source, decoded: decoded)
-      if let twice { throw Document.duplicate(twice, nodes, source: source, decoded: decoded) }
+      let duplicateKey = Document.secondOfEqualKeys(in: container.node, nodes, source: source, decoded: decoded)
+      if let duplicateKey { throw Document.duplicate(duplicateKey, nodes, source: source, decoded: decoded) }
     }
     endValue()
   }
@@ -233,13 +233,13 @@ struct OffsetCursor {
     offset = start
   }
 
-  mutating func offset(of wanted: Int) -> Int {
-    while index < wanted, offset < source.count {
+  mutating func offset(of characterIndex: Int) -> Int {
+    while index < characterIndex, offset < source.count {
       offset += 1
       while offset < source.count, isContinuation(offset) { offset += 1 }
       index += 1
     }
-    while index > wanted, offset > 0 {
+    while index > characterIndex, offset > 0 {
       offset -= 1
       while offset > 0, isContinuation(offset) { offset -= 1 }
       index -= 1

@@ -34,14 +34,14 @@ struct YAMLStream: ~Copyable {
 
   /// The error that libyaml has found.
   var mistake: Mistake {
-    let told = parser.pointee
+    let parserState = parser.pointee
     return Mistake(
-      problem: told.problem.map { String(cString: $0) } ?? "out of memory",
-      context: told.context.map { String(cString: $0) } ?? "",
-      index: told.problem_mark.index,
-      contextIndex: told.context_mark.index,
-      byte: told.error == YAML_READER_ERROR ? told.problem_offset : nil,
-      value: told.problem_value
+      problem: parserState.problem.map { String(cString: $0) } ?? "out of memory",
+      context: parserState.context.map { String(cString: $0) } ?? "",
+      index: parserState.problem_mark.index,
+      contextIndex: parserState.context_mark.index,
+      byte: parserState.error == YAML_READER_ERROR ? parserState.problem_offset : nil,
+      value: parserState.problem_value
     )
   }
 

@@ -45,20 +45,20 @@ package struct LogLines: Sendable {
   /// - Returns: the text to print now.
   package mutating func take(_ bytes: [UInt8]) -> [UInt8] {
     if isPlain, kept == nil { return bytes }
-    var shown: [UInt8] = []
+    var outputBytes: [UInt8] = []
     var start = bytes.startIndex
     while let end = bytes[start...].firstIndex(where: endsLine) {
       rest += bytes[start..<end]
       let isReturn = bytes[end] == UInt8(ascii: "\r")
       // A carriage return makes no empty line, and neither does a line feed after it.
-      if !rest.isEmpty || !isReturn && !isAfterReturn { select(rest + [UInt8(ascii: "\n")], into: &shown) }
+      if !rest.isEmpty || !isReturn && !isAfterReturn { select(rest + [UInt8(ascii: "\n")], into: &outputBytes) }
       isAfterReturn = isReturn && (isAfterReturn || !rest.isEmpty)
       rest.removeAll(keepingCapacity: true)
       start = end + 1
     }
     rest += bytes[start...]
-    if rest.count > Self.lineMax { end(into: &shown) }
-    return shown
+    if rest.count > Self.lineMax { end(into: &outputBytes) }
+    return outputBytes
   }
 
   /// Returns the last lines of the existing output. All later ones are printed at once.
@@ -73,27 +73,27 @@ package struct LogLines: Sendable {
 
   /// Returns what is left at the end of the stream.
   package mutating func end() -> [UInt8] {
-    var shown: [UInt8] = []
-    if !isPlain { end(into: &shown) }
-    return shown + release()
+    var outputBytes: [UInt8] = []
+    if !isPlain { end(into: &outputBytes) }
+    return outputBytes + release()
   }
 
   /// Ends an incomplete line.
-  private mutating func end(into shown: inout [UInt8]) {
+  private mutating func end(into outputBytes: inout [UInt8]) {
     guard !rest.isEmpty else { return }
-    select(rest + [UInt8(ascii: "\n")], into: &shown)
+    select(rest + [UInt8(ascii: "\n")], into: &outputBytes)
     rest = []
   }
 
-  private mutating func select(_ line: [UInt8], into shown: inout [UInt8]) {
+  private mutating func select(_ line: [UInt8], into outputBytes: inout [UInt8]) {
     if let pattern = format.pattern, !pattern.matches(line: line) { return }
     count += 1
     guard kept == nil else {
       kept?.append(prefix + line)
       return
     }
-    shown += prefix
-    shown += line
+    outputBytes += prefix
+    outputBytes += line
   }
 }
 
@@ -104,7 +104,7 @@ private struct LastLines {
   /// The place of the oldest line.
   private var oldest = 0
 
-  init(_ most: Int) { self.most = most }
+  init(_ limit: Int) { self.most = limit }
 
   mutating func append(_ line: [UInt8]) {
     guard most > 0 else { return }

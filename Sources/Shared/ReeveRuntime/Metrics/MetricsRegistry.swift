@@ -36,22 +36,22 @@ package final class MetricsRegistry: MetricsFactory {
   ) -> I {
     let key = MetricKey(label: label, dimensions: dimensions.map { "\($0.0)=\(MetricsText.quoted($0.1))" })
     return instruments.withLock { instruments in
-      if let known = instruments[key].flatMap(unwrap) { return known }
-      let new = make()
-      instruments[key] = wrap(new)
-      return new
+      if let existingInstrument = instruments[key].flatMap(unwrap) { return existingInstrument }
+      let newInstrument = make()
+      instruments[key] = wrap(newInstrument)
+      return newInstrument
     }
   }
 
   package func makeCounter(label: String, dimensions: [(String, String)]) -> any CounterHandler {
     instrument(label, dimensions, { CounterCell() }, { .count($0) }) {
-      if case .count(let known) = $0 { known } else { nil }
+      if case .count(let existingInstrument) = $0 { existingInstrument } else { nil }
     }
   }
 
   package func makeMeter(label: String, dimensions: [(String, String)]) -> any MeterHandler {
     instrument(label, dimensions, { Level() }, { .level($0) }) {
-      if case .level(let known) = $0 { known } else { nil }
+      if case .level(let existingInstrument) = $0 { existingInstrument } else { nil }
     }
   }
 
@@ -59,13 +59,13 @@ package final class MetricsRegistry: MetricsFactory {
     -> any RecorderHandler
   {
     instrument(label, dimensions, { Level() }, { .level($0) }) {
-      if case .level(let known) = $0 { known } else { nil }
+      if case .level(let existingInstrument) = $0 { existingInstrument } else { nil }
     }
   }
 
   package func makeTimer(label: String, dimensions: [(String, String)]) -> any TimerHandler {
     instrument(label, dimensions, { Times() }, { .times($0) }) {
-      if case .times(let known) = $0 { known } else { nil }
+      if case .times(let existingInstrument) = $0 { existingInstrument } else { nil }
     }
   }
 
@@ -77,10 +77,10 @@ package final class MetricsRegistry: MetricsFactory {
 
   /// Adds all metrics to the text.
   package func write(to text: inout MetricsText) {
-    let all = instruments.withLock { $0 }.sorted {
+    let sortedInstruments = instruments.withLock { $0 }.sorted {
       ($0.key.label, $0.key.dimensions.description) < ($1.key.label, $1.key.dimensions.description)
     }
-    for (key, instrument) in all {
+    for (key, instrument) in sortedInstruments {
       switch instrument {
       case .count(let count): text.add(key.label, .counter, key.dimensions, Double(count.value))
       case .level(let level): text.add(key.label, .gauge, key.dimensions, level.value)

@@ -28,9 +28,9 @@ package final class ActiveCredentials: Sendable {
 
   private func change(_ body: (inout Set<UInt64>) -> Void) {
     let (removed, observers) = state.withLock { state in
-      let before = state.ids
+      let previousIDs = state.ids
       body(&state.ids)
-      return (before.subtracting(state.ids), state.observers)
+      return (previousIDs.subtracting(state.ids), state.observers)
     }
     if !removed.isEmpty { for observer in observers { observer(removed) } }
   }

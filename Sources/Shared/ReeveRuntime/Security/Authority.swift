@@ -92,8 +92,8 @@ package struct Authority: Sendable {
   /// Writes the authority's certificate to a file, unless the file already has one with this key.
   func saveCertificate(to path: String) throws(Refusal) {
     func isSaved() -> Bool {
-      let saved = try? Certificate(pemEncoded: String(contentsOfFile: path, encoding: .utf8))
-      return saved?.publicKey == Certificate.PublicKey(key.publicKey)
+      let savedCertificate = try? Certificate(pemEncoded: String(contentsOfFile: path, encoding: .utf8))
+      return savedCertificate?.publicKey == Certificate.PublicKey(key.publicKey)
     }
     guard !isSaved() else { return }
     let text = try certificate()

@@ -37,10 +37,10 @@ package struct AuthorityKey: Sendable, Equatable, CustomStringConvertible {
   /// - Returns: The process that the certificate names.
   /// - Throws: `denied` with the reason and the next step.
   package func verify(_ bytes: [UInt8], at now: WallTime = .machine) throws(Refusal) -> CertifiedProcess {
-    let (process, valid) = try read(bytes)
-    guard valid.contains(now.date) else {
-      let (from, until) = (valid.lowerBound.timeIntervalSince1970, valid.upperBound.timeIntervalSince1970)
-      let hasExpired = now.date > valid.upperBound && process.id != 0
+    let (process, validity) = try read(bytes)
+    guard validity.contains(now.date) else {
+      let (from, until) = (validity.lowerBound.timeIntervalSince1970, validity.upperBound.timeIntervalSince1970)
+      let hasExpired = now.date > validity.upperBound && process.id != 0
       throw Refusal(
         .denied,
         field: "certificate",
@@ -91,8 +91,8 @@ package struct CertifiedProcess: Hashable, Sendable {
 
   /// The alternative name in the certificate: `reeve://CLUSTER/KIND/NAME/ID`.
   func uri(in authority: AuthorityKey) -> String {
-    let plain = CharacterSet(charactersIn: "-._").union(.alphanumerics)
-    let ascii = name.name.addingPercentEncoding(withAllowedCharacters: plain) ?? ""
+    let safeCharacters = CharacterSet(charactersIn: "-._").union(.alphanumerics)
+    let ascii = name.name.addingPercentEncoding(withAllowedCharacters: safeCharacters) ?? ""
     return "reeve://\(authority.cluster)/\(name.kind.rawValue)/\(ascii)/\(id)"
   }
 

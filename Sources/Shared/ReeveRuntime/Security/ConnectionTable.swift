@@ -116,12 +116,12 @@ final class ConnectionTable: Sendable {
   /// - Returns: `nil` if the client has no limit, or hasn't logged in yet.
   /// - Throws: If the client's incomplete messages are too large together. The connection is then closed.
   func reserve(_ bytes: Int, on number: UInt64) throws(Refusal) -> LimitTicket? {
-    let found = state.withLock { state -> (client: String, total: Int, channel: any NIOCore.Channel)? in
+    let trackedConnection = state.withLock { state -> (client: String, total: Int, channel: any NIOCore.Channel)? in
       guard let entry = state.entries[number], entry.isLimited, let client = entry.client else { return nil }
       state.bytes[client, default: 0] += bytes
       return (client, state.bytes[client, default: 0], entry.channel)
     }
-    guard let (client, total, channel) = found else { return nil }
+    guard let (client, total, channel) = trackedConnection else { return nil }
     let claim = LimitTicket { self.state.withLock { $0.bytes.decrement(client, by: bytes) } }
     guard total > Self.incompleteBytesMax else { return claim }
     Self.abort(channel)
@@ -220,7 +220,7 @@ extension Peer {
 extension [String: Int] {
   /// Lowers a count, and removes it at zero.
   package mutating func decrement(_ key: String, by amount: Int = 1) {
-    let left = self[key, default: amount] - amount
-    self[key] = left == 0 ? nil : left
+    let remaining = self[key, default: amount] - amount
+    self[key] = remaining == 0 ? nil : remaining
   }
 }

@@ -65,11 +65,11 @@ final class TokenBearer: ClientInterceptor {
   /// If the token can't be renewed, the old one is used, and the next call tries again.
   fileprivate func text() async -> String {
     let (text, since) = current.withLock { $0 }
-    guard let renew, BootClock.boot() - since > Self.renewalAge, let new = await onThread(renew) else {
+    guard let renew, BootClock.boot() - since > Self.renewalAge, let newToken = await onThread(renew) else {
       return text
     }
-    current.withLock { $0 = (new, BootClock.boot()) }
-    return new
+    current.withLock { $0 = (newToken, BootClock.boot()) }
+    return newToken
   }
 
   @concurrent func intercept<Input: Sendable, Output: Sendable>(

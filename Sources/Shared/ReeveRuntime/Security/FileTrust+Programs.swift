@@ -55,25 +55,25 @@ extension FileTrust {
   /// An ordinary user keeps them, because the software of a site often belongs to another account.
   package static func restrictSearchPath(log: Logger) {
     guard geteuid() == 0 || userName(of: geteuid()) == serverUser, let path = getenv("PATH") else { return }
-    let all = String(cString: path).components(separatedBy: ":")
-    let kept = all.filter { directory in
+    let directories = String(cString: path).components(separatedBy: ":")
+    let safeDirectories = directories.filter { directory in
       // The last name stands for a program that a user could add.
       let problem = directory.hasPrefix("/") ? weakness(of: "\(directory)/\(UUID())") : "it is relative"
       guard let problem else { return true }
       log.warning("directory in PATH ignored", metadata: ["path": "\(directory)", "reason": "\(problem)"])
       return false
     }
-    if kept != all { setenv("PATH", kept.isEmpty ? "/usr/bin:/bin" : kept.joined(separator: ":"), 1) }
+    if safeDirectories != directories { setenv("PATH", safeDirectories.isEmpty ? "/usr/bin:/bin" : safeDirectories.joined(separator: ":"), 1) }
   }
 
   /// Whether a file is as safe as this program, which the operator has chosen to run.
   private static func isInstalledWithReeve(_ path: String) -> Bool {
-    var (own, found) = (stat(), stat())
+    var (ownStatus, fileStatus) = (stat(), stat())
     guard let program = try? FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe"),
       program.components(separatedBy: "/").dropLast() == path.components(separatedBy: "/").dropLast(),
-      stat("/proc/self/exe", &own) == 0, lstat(path, &found) == 0
+      stat("/proc/self/exe", &ownStatus) == 0, lstat(path, &fileStatus) == 0
     else { return false }
-    return (found.st_uid, found.st_gid, found.st_mode) == (own.st_uid, own.st_gid, own.st_mode)
+    return (fileStatus.st_uid, fileStatus.st_gid, fileStatus.st_mode) == (ownStatus.st_uid, ownStatus.st_gid, ownStatus.st_mode)
   }
 
   private static func interpreter(of path: String) -> String? {
@@ -87,19 +87,19 @@ extension FileTrust {
 
   /// Follows a path as the kernel does, and describes the first part that another user controls. `nil`: none.
   private static func weakness(of path: String) -> String? {
-    let whole = path.hasPrefix("/") ? path : "\(FileManager.default.currentDirectoryPath)/\(path)"
-    var (names, directory, links) = (whole.split(separator: "/")[...], "", 0)
-    var (root, found) = (stat(), stat())
+    let absolutePath = path.hasPrefix("/") ? path : "\(FileManager.default.currentDirectoryPath)/\(path)"
+    var (names, directory, links) = (absolutePath.split(separator: "/")[...], "", 0)
+    var (root, fileStatus) = (stat(), stat())
     // In a user namespace, the files of root have another owner.
     stat("/", &root)
     while let name = names.popFirst(), links <= linksMax {
       let next = "\(directory)/\(name)"
-      guard lstat(next, &found) == 0 else {
-        let isOpen = stat(directory, &found) == 0 && isWritableByOthers(found)
+      guard lstat(next, &fileStatus) == 0 else {
+        let isOpen = stat(directory, &fileStatus) == 0 && isWritableByOthers(fileStatus)
         return isOpen ? "other users can write to \"\(directory)\"" : nil
       }
-      guard [0, geteuid(), root.st_uid].contains(found.st_uid) else {
-        return "\"\(next)\" belongs to the user \(userName(of: found.st_uid))"
+      guard [0, geteuid(), root.st_uid].contains(fileStatus.st_uid) else {
+        return "\"\(next)\" belongs to the user \(userName(of: fileStatus.st_uid))"
       }
       if let target = try? FileManager.default.destinationOfSymbolicLink(atPath: next) {
         names = (target.split(separator: "/") + Array(names))[...]
@@ -108,8 +108,8 @@ extension FileTrust {
         continue
       }
       // In a directory such as /tmp, users can replace only their own files.
-      let isSticky = found.st_mode & S_IFMT == S_IFDIR && found.st_mode & S_ISVTX != 0
-      if !isSticky, isWritableByOthers(found) { return "other users can write to \"\(next)\"" }
+      let isSticky = fileStatus.st_mode & S_IFMT == S_IFDIR && fileStatus.st_mode & S_ISVTX != 0
+      if !isSticky, isWritableByOthers(fileStatus) { return "other users can write to \"\(next)\"" }
       directory = next
     }
     return nil

@@ -13,36 +13,36 @@ package enum FileTrust {
   /// Checks the file if it exists, its directory, and the directory to which a link leads.
   package static func check(_ path: String) throws(Refusal) {
     let file = URL(filePath: path)
-    for place in [file, file.resolvingSymlinksInPath()] {
-      try check(directory: place.deletingLastPathComponent().path)
+    for candidateFile in [file, file.resolvingSymlinksInPath()] {
+      try check(directory: candidateFile.deletingLastPathComponent().path)
     }
-    var found = stat()
-    guard stat(path, &found) == 0, !isTrusted(found.st_uid) else { return }
+    var fileStatus = stat()
+    guard stat(path, &fileStatus) == 0, !isTrusted(fileStatus.st_uid) else { return }
     throw Refusal(
       .denied,
       field: "token",
-      "the token file \"\(path)\" belongs to the user \(userName(of: found.st_uid)), who could "
+      "the token file \"\(path)\" belongs to the user \(userName(of: fileStatus.st_uid)), who could "
         + "control the cluster",
       hint: "remove the file, or run `chown \(userName(of: geteuid())) \(path)` if you trust that user"
     )
   }
 
   private static func check(directory: String) throws(Refusal) {
-    var found = stat()
+    var fileStatus = stat()
     // The caller reports a missing directory.
-    guard stat(directory, &found) == 0 else { return }
-    guard isTrusted(found.st_uid) else {
+    guard stat(directory, &fileStatus) == 0 else { return }
+    guard isTrusted(fileStatus.st_uid) else {
       throw Refusal(
         .denied,
         field: "token",
-        "the directory \"\(directory)\" belongs to the user \(userName(of: found.st_uid)), who could "
+        "the directory \"\(directory)\" belongs to the user \(userName(of: fileStatus.st_uid)), who could "
           + "replace the token in it",
         hint: "start Reeve as that user, or use a directory of your own"
       )
     }
-    guard isWritableByOthers(found) else { return }
+    guard isWritableByOthers(fileStatus) else { return }
     // Directories such as /tmp must stay writable.
-    let repair = found.st_mode & S_ISVTX == 0 ? ", or run `chmod go-w \(directory)`" : ""
+    let repair = fileStatus.st_mode & S_ISVTX == 0 ? ", or run `chmod go-w \(directory)`" : ""
     throw Refusal(
       .denied,
       field: "token",
@@ -62,10 +62,10 @@ package enum FileTrust {
   /// Whether only the owner is in the file's group. With such groups, many systems use the umask 002.
   private static func hasPrivateGroup(_ file: stat) -> Bool {
     let owner = userName(of: file.st_uid)
-    var (entry, found) = (group(), UnsafeMutablePointer<group>?.none)
+    var (entry, entryPointer) = (group(), UnsafeMutablePointer<group>?.none)
     return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 16_384) { buffer in
-      guard let start = buffer.baseAddress, getgrgid_r(file.st_gid, &entry, start, buffer.count, &found) == 0,
-        found != nil
+      guard let start = buffer.baseAddress, getgrgid_r(file.st_gid, &entry, start, buffer.count, &entryPointer) == 0,
+        entryPointer != nil
       else { return false }
       return String(cString: entry.gr_name) == owner && entry.gr_mem.pointee == nil
     }

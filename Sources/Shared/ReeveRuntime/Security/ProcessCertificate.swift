@@ -60,9 +60,9 @@ package final class ProcessCertificate: Sendable {
   /// Uses a certificate that a master has issued. It may have expired.
   /// - Throws: `denied` if the certificate isn't from this authority.
   package init(key: ProcessKey, certificate: [UInt8], authority: AuthorityKey) throws(Refusal) {
-    let (process, valid) = try authority.read(certificate)
+    let (process, validity) = try authority.read(certificate)
     (name, self.authority, self.key, issue) = (process.name, authority, key.privateBytes, nil)
-    issued = Mutex(Issued(bytes: certificate, time: valid.lowerBound + Authority.lead))
+    issued = Mutex(Issued(bytes: certificate, time: validity.lowerBound + Authority.lead))
   }
 
   /// Whether the process should ask a master for a new certificate.
@@ -73,17 +73,17 @@ package final class ProcessCertificate: Sendable {
   /// Uses a renewed certificate for all new connections.
   /// - Throws: `denied` if the certificate isn't from the same authority, or has another name.
   package func replace(_ certificate: [UInt8]) throws(Refusal) {
-    let (process, valid) = try authority.read(certificate)
+    let (process, validity) = try authority.read(certificate)
     guard process.name == name else {
       throw Refusal(.denied, field: "certificate", "the certificate is for \(process.name), not for \(name)")
     }
-    issued.withLock { $0 = Issued(bytes: certificate, time: valid.lowerBound + Authority.lead) }
+    issued.withLock { $0 = Issued(bytes: certificate, time: validity.lowerBound + Authority.lead) }
   }
 
   /// The certificate for a new connection, in DER.
   package func current(at now: WallTime = .machine) throws(Refusal) -> [UInt8] {
-    let known = issued.withLock { $0 }
-    guard let issue, known?.isDue(at: now) ?? true else { return known?.bytes ?? [] }
+    let lastIssued = issued.withLock { $0 }
+    guard let issue, lastIssued?.isDue(at: now) ?? true else { return lastIssued?.bytes ?? [] }
     let bytes = try issue(now)
     issued.withLock { $0 = Issued(bytes: bytes, time: now.date) }
     return bytes

@@ -85,14 +85,14 @@ final class StreamMeter: ChannelDuplexHandler {
 
   /// Follows the messages in a frame. Returns `false` if the client exceeds a limit.
   private func admit(_ frame: ByteBuffer) -> Bool {
-    var rest = frame
-    while rest.readableBytes > 0 {
+    var remainingFrame = frame
+    while remainingFrame.readableBytes > 0 {
       if missing > 0 {
-        let count = min(missing, rest.readableBytes)
-        rest.moveReaderIndex(forwardBy: count)
+        let count = min(missing, remainingFrame.readableBytes)
+        remainingFrame.moveReaderIndex(forwardBy: count)
         missing -= count
         if missing == 0 { claim = nil }
-      } else if let byte: UInt8 = rest.readInteger() {
+      } else if let byte: UInt8 = remainingFrame.readInteger() {
         length = prefix == 0 ? 0 : length << 8 | Int(byte)
         prefix = (prefix + 1) % Self.prefixBytes
         if prefix == 0 { missing = length }

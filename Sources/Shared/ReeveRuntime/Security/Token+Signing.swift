@@ -17,9 +17,9 @@ extension Token {
   }
 
   /// Signs a text with HMAC-SHA-256. Returns 64 hexadecimal digits.
-  package func code(of said: String, for purpose: Purpose) -> String {
+  package func code(of signedText: String, for purpose: Purpose) -> String {
     let key = SymmetricKey(data: Data(text.utf8))
-    let code = HMAC<SHA256>.authenticationCode(for: Data("reeve \(purpose) \(said)".utf8), using: key)
+    let code = HMAC<SHA256>.authenticationCode(for: Data("reeve \(purpose) \(signedText)".utf8), using: key)
     return code.hexadecimal
   }
 }

@@ -95,8 +95,8 @@ package struct Token: Sendable {
 
   /// Compares in constant time, so that the duration reveals nothing about the token.
   package func matches(_ other: some Collection<UInt8>) -> Bool {
-    let own = Array(text.utf8)
-    guard own.count == other.count else { return false }
-    return zip(own, other).reduce(0 as UInt8) { $0 | ($1.0 ^ $1.1) } == 0
+    let ownBytes = Array(text.utf8)
+    guard ownBytes.count == other.count else { return false }
+    return zip(ownBytes, other).reduce(0 as UInt8) { $0 | ($1.0 ^ $1.1) } == 0
   }
 }

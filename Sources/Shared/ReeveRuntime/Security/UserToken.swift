@@ -72,7 +72,7 @@ package struct TokenVerifier: Sendable {
   /// - Throws: `denied` with the reason and the next step.
   package func verify(_ text: String, at now: WallTime = .machine) throws(Refusal) -> UserToken {
     if token.matches(text.utf8) { return UserToken(caller: owner, expires: .max) }
-    guard let given = UserToken(unverified: text) else {
+    guard let presentedToken = UserToken(unverified: text) else {
       throw Self.refusal(
         text.hasPrefix(UserToken.prefix)
           ? "the token is incomplete or damaged"
@@ -80,24 +80,24 @@ package struct TokenVerifier: Sendable {
         hint: text.hasPrefix(UserToken.prefix) ? "copy the whole token again" : Self.advice
       )
     }
-    guard Token(text: given.signed(by: token)).matches(text.utf8) else {
+    guard Token(text: presentedToken.signed(by: token)).matches(text.utf8) else {
       throw Self.refusal("the token belongs to another cluster, or was changed", hint: Self.advice)
     }
-    try check(given, at: now)
-    return given
+    try check(presentedToken, at: now)
+    return presentedToken
   }
 
   /// Checks that a token with a correct signature has neither expired nor been revoked.
-  package func check(_ given: UserToken, at now: WallTime = .machine) throws(Refusal) {
-    guard now.wholeSeconds < given.expires else {
+  package func check(_ presentedToken: UserToken, at now: WallTime = .machine) throws(Refusal) {
+    guard now.wholeSeconds < presentedToken.expires else {
       throw Self.refusal(
-        "the token of \(given.caller.user.quoted) expired at \(utcText(given.expires)), and the "
+        "the token of \(presentedToken.caller.user.quoted) expired at \(utcText(presentedToken.expires)), and the "
           + "master's clock shows \(utcText(now.wholeSeconds))",
         hint: Self.advice
       )
     }
-    guard active.contains(given.id) else {
-      throw Self.refusal("the token of \(given.caller.user.quoted) was revoked", hint: Self.advice)
+    guard active.contains(presentedToken.id) else {
+      throw Self.refusal("the token of \(presentedToken.caller.user.quoted) was revoked", hint: Self.advice)
     }
   }
 
@@ -110,10 +110,10 @@ package struct TokenVerifier: Sendable {
 
 /// The name of a user of this machine. If the user has none, its number.
 package func userName(of user: UInt32) -> String {
-  var (entry, found) = (passwd(), UnsafeMutablePointer<passwd>?.none)
+  var (entry, entryPointer) = (passwd(), UnsafeMutablePointer<passwd>?.none)
   return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 16_384) { buffer in
-    guard let start = buffer.baseAddress, getpwuid_r(user, &entry, start, buffer.count, &found) == 0,
-      found != nil
+    guard let start = buffer.baseAddress, getpwuid_r(user, &entry, start, buffer.count, &entryPointer) == 0,
+      entryPointer != nil
     else { return "\(user)" }
     return String(cString: entry.pw_name)
   }

@@ -24,11 +24,11 @@ extension Array where Element == TaskAttempt {
 }
 
 extension Reeve_V1_LostColumns {
-  package init(_ lost: [LostAttempt]) {
+  package init(_ lostAttempts: [LostAttempt]) {
     self.init()
-    attempts = lost.map { $0.name.attempt.rawValue }
-    tasks = lost.map { $0.name.task.rawValue }
-    nodes = lost.map { $0.node.rawValue }
+    attempts = lostAttempts.map { $0.name.attempt.rawValue }
+    tasks = lostAttempts.map { $0.name.task.rawValue }
+    nodes = lostAttempts.map { $0.node.rawValue }
   }
 }
 
@@ -54,8 +54,8 @@ extension Reeve_V1_StartColumns {
     tasks = starts.map { $0.task.rawValue }
     nodes = starts.map { $0.node.rawValue }
     startedMicros = starts.map { $0.started.microseconds }
-    let known = Reeve_V1_PlacementColumns(starts, \.placement)
-    if !known.isNothing { placements = known }
+    let placementColumns = Reeve_V1_PlacementColumns(starts, \.placement)
+    if !placementColumns.isNothing { placements = placementColumns }
   }
 }
 

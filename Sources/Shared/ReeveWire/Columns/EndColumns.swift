@@ -19,8 +19,8 @@ extension Reeve_V1_EndColumns {
     preemptors = sparse(ends) { $0.preemptor.rawValue }
     memorySteps = sparse(ends) { UInt32($0.memoryStep) }
     epochs = sparse(ends) { $0.epoch.rawValue }
-    let known = Reeve_V1_PlacementColumns(ends, \.placement)
-    if !known.isNothing { placements = known }
+    let placementColumns = Reeve_V1_PlacementColumns(ends, \.placement)
+    if !placementColumns.isNothing { placements = placementColumns }
     for (i, end) in ends.enumerated() {
       guard let detail = end.detail else { continue }
       details.append(Reeve_V1_EndDetail(detail, at: UInt32(i)))
@@ -35,7 +35,7 @@ extension Array where Element == TaskEnd {
     let reasons = try [FailureReason]("reasons", wire: wire.reasons)
     let (attempts, tasks, nodes, statuses) = (wire.attempts, wire.tasks, wire.nodes, wire.statuses)
     let started = try check("started_micros", amounts: wire.startedMicros)
-    let ended = try check("ended_micros", amounts: wire.endedMicros)
+    let endedMicros = try check("ended_micros", amounts: wire.endedMicros)
     let (cpu, memory, read, written) = (wire.cpuMicros, wire.memoryPeak, wire.readBytes, wire.writeBytes)
     self = attempts.indices.map { i in
       TaskEnd(
@@ -45,7 +45,7 @@ extension Array where Element == TaskEnd {
         reason: reasons[i],
         status: statuses[i],
         started: WallTime(microseconds: started[i]),
-        ended: WallTime(microseconds: ended[i]),
+        ended: WallTime(microseconds: endedMicros[i]),
         usage: TaskEnd.Usage(
           cpu: TimeSpan(microseconds: shown(entry(i, of: cpu))),
           memoryPeak: shown(entry(i, of: memory)),
@@ -121,7 +121,7 @@ extension Reeve_V1_EndDetail {
     message = detail.message
     stdoutTail = Data(detail.stdoutTail)
     stderrTail = Data(detail.stderrTail)
-    if let use = detail.image { image = Reeve_V1_ImageUse(use) }
+    if let imageUse = detail.image { image = Reeve_V1_ImageUse(imageUse) }
     if let counts = detail.locality { locality = Reeve_V1_LocalityCounts(counts) }
     past = detail.past.map { Reeve_V1_PastAttempt($0) }
     outputs = detail.outputs.values.map { Reeve_V1_Variable($0) }

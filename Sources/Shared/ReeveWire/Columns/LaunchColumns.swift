@@ -21,7 +21,7 @@ extension Reeve_V1_LaunchColumns {
 
 extension LaunchBatch {
   package init(wire: Reeve_V1_LaunchColumns) throws(WireError) {
-    let carried = try parts("new_templates", wire.newTemplates, NumberedTemplate.init(wire:))
+    let newTemplates = try parts("new_templates", wire.newTemplates, NumberedTemplate.init(wire:))
     let (attempts, tasks, templates) = (wire.attempts, wire.tasks, wire.templates)
     try check("tasks", length: tasks.count, is: attempts.count)
     try check("templates", length: templates.count, is: attempts.count)
@@ -45,14 +45,14 @@ extension LaunchBatch {
       )
     }
     self.init(launches: launches, names: names, arguments: arguments, values: values)
-    for (i, told) in wire.outputs.enumerated() {
-      let (first, end) = (Int(told.place), Int(told.place) + Int(told.more) + 1)
+    for (i, wireOutputs) in wire.outputs.enumerated() {
+      let (first, end) = (Int(wireOutputs.place), Int(wireOutputs.place) + Int(wireOutputs.more) + 1)
       guard end <= count, outputs.last.map({ $0.lines.upperBound <= first }) ?? true else {
-        throw WireError("outputs[\(i)].place", "\(told.place) is out of order, or beyond \(count) launches")
+        throw WireError("outputs[\(i)].place", "\(wireOutputs.place) is out of order, or beyond \(count) launches")
       }
-      refer(to: [ReferredOutput](wire: told.values), from: first..<end)
+      refer(to: [ReferredOutput](wire: wireOutputs.values), from: first..<end)
     }
-    for template in carried { carry(template) }
+    for template in newTemplates { carry(template) }
   }
 
   init(_ field: String, wire: Reeve_V1_LaunchColumns) throws(WireError) {

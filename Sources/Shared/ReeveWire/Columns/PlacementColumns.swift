@@ -25,27 +25,27 @@ extension Reeve_V1_PlacementColumns {
       for i in 0..<count {
         // A newer version may have sent a cause that this one doesn't know.
         let cause = PlacementReason.Cause(rawValue: entry(i, of: causes)) ?? .unknown
-        let lead = UInt16(entry(i, of: leads))
-        note(i, PlacementReason(cause, choices: Int(entry(i, of: choices)), lead: lead))
+        let leadMillis = UInt16(entry(i, of: leads))
+        note(i, PlacementReason(cause, choices: Int(entry(i, of: choices)), lead: leadMillis))
       }
     }
   }
 }
 
 extension Reeve_V1_PastAttempt {
-  init(_ past: PastAttempt) {
+  init(_ earlierAttempt: PastAttempt) {
     self.init()
-    attempt = past.attempt.rawValue
-    node = past.node.rawValue
-    rack = past.rack.rawValue
-    cause = UInt32(past.placement.cause.rawValue)
-    choices = UInt32(past.placement.choices)
-    leadMillis = UInt32(past.placement.lead)
-    startedMicros = past.started.microseconds
-    endedMicros = past.ended.microseconds
-    reason = UInt32(past.reason.rawValue)
-    status = past.status
-    if let use = past.image { image = Reeve_V1_ImageUse(use) }
+    attempt = earlierAttempt.attempt.rawValue
+    node = earlierAttempt.node.rawValue
+    rack = earlierAttempt.rack.rawValue
+    cause = UInt32(earlierAttempt.placement.cause.rawValue)
+    choices = UInt32(earlierAttempt.placement.choices)
+    leadMillis = UInt32(earlierAttempt.placement.lead)
+    startedMicros = earlierAttempt.started.microseconds
+    endedMicros = earlierAttempt.ended.microseconds
+    reason = UInt32(earlierAttempt.reason.rawValue)
+    status = earlierAttempt.status
+    if let imageUse = earlierAttempt.image { image = Reeve_V1_ImageUse(imageUse) }
   }
 }
 

@@ -2,14 +2,14 @@ import FoundationEssentials
 import ReeveModel
 
 extension Reeve_V1_SnapshotJobs {
-  init(_ all: [SnapshotJob]) {
+  init(_ snapshotJobs: [SnapshotJob]) {
     self.init()
-    jobs = all.map { Reeve_V1_JobSubmitted($0.job) }
-    endedMicros = all.map { $0.ended.microseconds }
-    states = all.map { Data($0.states.bytes) }
-    lastReasons = all.map { UInt32($0.lastEnd.reason.rawValue) }
-    lastStatuses = all.map(\.lastEnd.status)
-    for (index, job) in all.enumerated() {
+    jobs = snapshotJobs.map { Reeve_V1_JobSubmitted($0.job) }
+    endedMicros = snapshotJobs.map { $0.ended.microseconds }
+    states = snapshotJobs.map { Data($0.states.bytes) }
+    lastReasons = snapshotJobs.map { UInt32($0.lastEnd.reason.rawValue) }
+    lastStatuses = snapshotJobs.map(\.lastEnd.status)
+    for (index, job) in snapshotJobs.enumerated() {
       priorities += job.priorities.map { Reeve_V1_SnapshotPriority($0, of: index) }
       calledOff += job.unstartedEnds.map { Reeve_V1_SnapshotCalledOff($0, of: index) }
       memorySteps += job.memorySteps.map { Reeve_V1_SnapshotMemoryStep($0, of: index) }
@@ -22,15 +22,15 @@ extension Reeve_V1_SnapshotJobs {
 
 extension Array where Element == SnapshotJob {
   init(wire: Reeve_V1_SnapshotJobs) throws(WireError) {
-    let ended = try check("ended_micros", amounts: wire.endedMicros)
+    let endedMicros = try check("ended_micros", amounts: wire.endedMicros)
     let (states, reasons, statuses) = (wire.states, wire.lastReasons, wire.lastStatuses)
-    try check("ended_micros", length: ended.count, is: wire.jobs.count)
+    try check("ended_micros", length: endedMicros.count, is: wire.jobs.count)
     try check("states", length: states.count, is: wire.jobs.count)
     try check("last_reasons", length: reasons.count, is: wire.jobs.count)
     try check("last_statuses", length: statuses.count, is: wire.jobs.count)
     self = []
-    reserveCapacity(ended.count)
-    for i in ended.indices {
+    reserveCapacity(endedMicros.count)
+    for i in endedMicros.indices {
       do throws(WireError) {
         let job = try SubmittedJob(wire: wire.jobs[i])
         guard let states = TaskStates(bytes: [UInt8](states[i]), count: try job.spec.checkedCount()) else {
@@ -38,7 +38,7 @@ extension Array where Element == SnapshotJob {
         }
         let last = LastEnd(reason: try FailureReason("last_reasons", number: reasons[i]), status: statuses[i])
         append(
-          SnapshotJob(job: job, ended: WallTime(microseconds: ended[i]), states: states, lastEnd: last)
+          SnapshotJob(job: job, ended: WallTime(microseconds: endedMicros[i]), states: states, lastEnd: last)
         )
       } catch { throw error.inside("jobs[\(i)]") }
     }
@@ -65,10 +65,10 @@ extension Array where Element == SnapshotJob {
     }
     try check("reopened", indices: wire.reopened, of: count)
     for job in wire.reopened { self[Int(job)].wasReopened = true }
-    for closed in wire.closed {
-      try check("closed", indices: [closed.job], of: count)
-      self[Int(closed.job)].closed = try WallTime("closed.wall_micros", wire: closed.wallMicros)
-      self[Int(closed.job)].closedFor = try FailureReason("closed.reason", number: closed.reason)
+    for closedJob in wire.closed {
+      try check("closed", indices: [closedJob.job], of: count)
+      self[Int(closedJob.job)].closed = try WallTime("closed.wall_micros", wire: closedJob.wallMicros)
+      self[Int(closedJob.job)].closedFor = try FailureReason("closed.reason", number: closedJob.reason)
     }
   }
 }
@@ -137,11 +137,11 @@ extension Reeve_V1_SnapshotLocality {
 }
 
 extension Reeve_V1_SnapshotClosed {
-  fileprivate init(_ told: SnapshotJob, of index: Int) {
+  fileprivate init(_ snapshotJob: SnapshotJob, of index: Int) {
     self.init()
     job = UInt32(index)
-    wallMicros = told.closed.microseconds
-    reason = UInt32(told.closedFor.rawValue)
+    wallMicros = snapshotJob.closed.microseconds
+    reason = UInt32(snapshotJob.closedFor.rawValue)
   }
 }
 
@@ -156,8 +156,8 @@ extension Reeve_V1_SnapshotActive {
     nodes = rows.map { $0.value.node.rawValue }
     startedMicros = rows.map { $0.value.started.microseconds }
     ordered = rows.map { UInt32($0.value.ordered.rawValue) }
-    let known = Reeve_V1_PlacementColumns(rows) { $0.value.placement }
-    if !known.isNothing { placements = known }
+    let placementColumns = Reeve_V1_PlacementColumns(rows) { $0.value.placement }
+    if !placementColumns.isNothing { placements = placementColumns }
   }
 }
 
@@ -245,10 +245,10 @@ extension Array where Element == NumberedTask<RetryState> {
       retryState.preemptor = TaskNumber(entry(i, of: preemptors))
       return NumberedTask(task: TaskNumber(tasks[i]), value: retryState)
     }
-    for (i, known) in wire.past.enumerated() {
-      try check("past[\(i)].place", indices: [known.place], of: count)
-      self[Int(known.place)].value.past = try part("past[\(i)]") { () throws(WireError) in
-        try parts("attempts", known.attempts, PastAttempt.init(wire:))
+    for (i, pastAttempt) in wire.past.enumerated() {
+      try check("past[\(i)].place", indices: [pastAttempt.place], of: count)
+      self[Int(pastAttempt.place)].value.past = try part("past[\(i)]") { () throws(WireError) in
+        try parts("attempts", pastAttempt.attempts, PastAttempt.init(wire:))
       }
     }
   }

@@ -11,8 +11,8 @@ func sparse<Row, Number: FixedWidthInteger>(_ rows: [Row], _ value: (Row) -> Num
 }
 
 /// Returns a value of a column that was created by `sparse`.
-func entry<Number: FixedWidthInteger>(_ i: Int, of column: [Number]) -> Number {
-  column.isEmpty ? 0 : column[i]
+func entry<Number: FixedWidthInteger>(_ index: Int, of column: [Number]) -> Number {
+  column.isEmpty ? 0 : column[index]
 }
 
 /// Assigns an index to each distinct value, in order of appearance.

@@ -70,12 +70,12 @@ extension JobSpec {
 
   /// Appends the conditions of dependencies. There is one for each dependency, or none at all.
   private mutating func appendKinds(_ wire: Reeve_V1_TaskColumns) throws(WireError) {
-    let own = [UInt8](wire.dependencyKinds)
-    if !own.isEmpty { try check("dependency_kinds", length: own.count, is: wire.dependencies.count) }
-    try check("dependency_kinds", own, bits: 3)
-    if own.isEmpty && dependencyKinds.isEmpty { return }
+    let kindBytes = [UInt8](wire.dependencyKinds)
+    if !kindBytes.isEmpty { try check("dependency_kinds", length: kindBytes.count, is: wire.dependencies.count) }
+    try check("dependency_kinds", kindBytes, bits: 3)
+    if kindBytes.isEmpty && dependencyKinds.isEmpty { return }
     dependencyKinds += Array(repeating: 0, count: dependencies.count - dependencyKinds.count)
-    dependencyKinds += own.isEmpty ? Array(repeating: 0, count: wire.dependencies.count) : own
+    dependencyKinds += kindBytes.isEmpty ? Array(repeating: 0, count: wire.dependencies.count) : kindBytes
   }
 
   /// Throws if a column would become too long for 32-bit ends.

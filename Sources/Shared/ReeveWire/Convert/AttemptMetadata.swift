@@ -20,7 +20,7 @@ extension Reeve_V1_AttemptMetadata {
     if let rule = metadata.checkpoint { checkpoint = Reeve_V1_CheckpointRule(rule) }
     if metadata.outputFiles != .none { outputFiles = Reeve_V1_OutputFiles(metadata.outputFiles) }
     user = metadata.user
-    if let use = metadata.image { image = Reeve_V1_ImageUse(use) }
+    if let imageUse = metadata.image { image = Reeve_V1_ImageUse(imageUse) }
     if let counts = metadata.locality { locality = Reeve_V1_LocalityCounts(counts) }
     if let id = metadata.engineUser { engineUser = id }
   }

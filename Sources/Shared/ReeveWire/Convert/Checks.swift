@@ -36,9 +36,9 @@ func check(_ field: String, _ value: Int64, in bounds: ClosedRange<Int64>) throw
 @discardableResult
 func check(_ field: String, amounts column: [Int64]) throws(WireError) -> [Int64] {
   // A single pass of ORs has no branches. Columns are on the hot path.
-  var seen: Int64 = 0
-  for value in column { seen |= value }
-  guard !Limits.amounts.contains(seen), let index = column.firstIndex(where: { !Limits.amounts.contains($0) })
+  var combinedBits: Int64 = 0
+  for value in column { combinedBits |= value }
+  guard !Limits.amounts.contains(combinedBits), let index = column.firstIndex(where: { !Limits.amounts.contains($0) })
   else { return column }
   if OwnRecords.areRead { return column.map { $0.clamped(to: Limits.amounts) } }
   throw WireError(
@@ -61,9 +61,9 @@ func check(_ field: String, count: UInt64) throws(WireError) -> Int {
 
 /// Throws if a value in a column needs more than `bits` bits.
 func check<T: FixedWidthInteger>(_ field: String, _ column: [T], bits: Int) throws(WireError) {
-  var seen: T = 0
-  for value in column { seen |= value }
-  guard seen >> T(bits) != 0 else { return }
+  var combinedBits: T = 0
+  for value in column { combinedBits |= value }
+  guard combinedBits >> T(bits) != 0 else { return }
   let index = column.firstIndex { $0 >> T(bits) != 0 } ?? 0
   throw WireError("\(field)[\(index)]", "\(column[index]) is not between 0 and 2^\(bits)")
 }
@@ -94,10 +94,10 @@ func cases<Case: RawRepresentable<UInt8>>(_ field: String, _ bytes: Data) throws
   var cases: [Case] = []
   cases.reserveCapacity(bytes.count)
   for byte in bytes {
-    guard let known = Case(rawValue: byte) else {
+    guard let enumCase = Case(rawValue: byte) else {
       throw WireError("\(field)[\(cases.count)]", "unknown value \(byte)")
     }
-    cases.append(known)
+    cases.append(enumCase)
   }
   return cases
 }
@@ -115,8 +115,8 @@ func parts<Wire, Model>(
 ) throws(WireError) -> [Model] {
   var models: [Model] = []
   models.reserveCapacity(wire.count)
-  for (i, one) in wire.enumerated() {
-    do { models.append(try decode(one)) } catch { throw error.inside("\(field)[\(i)]") }
+  for (i, element) in wire.enumerated() {
+    do { models.append(try decode(element)) } catch { throw error.inside("\(field)[\(i)]") }
   }
   return models
 }

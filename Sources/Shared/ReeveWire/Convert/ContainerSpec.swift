@@ -35,9 +35,9 @@ extension ContainerSpec {
 }
 
 extension Reeve_V1_NodeImages {
-  init(_ all: [NodeImage]) {
+  init(_ nodeImages: [NodeImage]) {
     self.init()
-    images = all.map { image in
+    images = nodeImages.map { image in
       .with {
         ($0.name, $0.driver, $0.digest) = (image.name, image.driver, image.digest)
         ($0.bytes, $0.lastUsedMicros) = (image.bytes, image.lastUsed.microseconds)

@@ -6,8 +6,8 @@ extension Reeve_V1_NodeData {
     if !data.stored.isEmpty { stored = Reeve_V1_DataColumns(data.stored) }
     if !data.dropped.isEmpty { dropped = Reeve_V1_PackedStrings(data.dropped) }
     if !data.wanted.isEmpty { wanted = Reeve_V1_PackedStrings(data.wanted) }
-    if let changed = data.figures { figures = Reeve_V1_DataFigures(changed) }
-    if let changed = data.images { images = Reeve_V1_NodeImages(changed) }
+    if let newFigures = data.figures { figures = Reeve_V1_DataFigures(newFigures) }
+    if let newImages = data.images { images = Reeve_V1_NodeImages(newImages) }
   }
 }
 
@@ -36,10 +36,10 @@ extension Reeve_V1_NodeDataOrders {
 extension NodeDataCommands {
   init(_ field: String, wire: Reeve_V1_NodeDataOrders) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      var orders = NodeDataCommands()
-      orders.located = try [DataLocation]("located", wire: wire.located)
-      orders.superseded = try [DataName]("superseded", wire: wire.superseded)
-      return orders
+      var commands = NodeDataCommands()
+      commands.located = try [DataLocation]("located", wire: wire.located)
+      commands.superseded = try [DataName]("superseded", wire: wire.superseded)
+      return commands
     }
   }
 }
@@ -90,7 +90,7 @@ extension DataFigures {
     localBytes = wire.localBytes
     fetchedBytes = wire.fetchedBytes
     servedBytes = wire.servedBytes
-    let all = [files, bytes, cachedBytes, localBytes, fetchedBytes, servedBytes]
-    guard all.allSatisfy({ $0 >= 0 }) else { throw WireError(field, "negative count in \(all)") }
+    let amounts = [files, bytes, cachedBytes, localBytes, fetchedBytes, servedBytes]
+    guard amounts.allSatisfy({ $0 >= 0 }) else { throw WireError(field, "negative count in \(amounts)") }
   }
 }

@@ -1,9 +1,9 @@
 import ReeveModel
 
 extension Reeve_V1_ImageUse {
-  init(_ use: ImageUse) {
+  init(_ imageUse: ImageUse) {
     self.init()
-    (driver, digest) = (use.driver, use.digest)
+    (driver, digest) = (imageUse.driver, imageUse.digest)
   }
 }
 

@@ -40,15 +40,15 @@ extension JobSpec {
   }
 
   /// Returns the maximum number of bytes that a task takes on the wire.
-  private func bytes(of i: Int, indexBytes: Int) -> Int {
-    let own = arguments.range(i)
+  private func bytes(of taskIndex: Int, indexBytes: Int) -> Int {
+    let argumentRange = arguments.range(taskIndex)
     let ends = arguments.strings.ends
-    let start = own.lowerBound == 0 ? 0 : Int(ends[own.lowerBound - 1])
-    let end = own.isEmpty ? start : Int(ends[own.upperBound - 1])
+    let start = argumentRange.lowerBound == 0 ? 0 : Int(ends[argumentRange.lowerBound - 1])
+    let end = argumentRange.isEmpty ? start : Int(ends[argumentRange.upperBound - 1])
     // Four entries: the ends of the name, the arguments and the dependencies, and the template.
-    let edges = dependencyRange(i).count
-    let entries = 4 + own.count + edges
-    return taskNames.range(i).count + (end - start) + entries * indexBytes + edges
+    let edges = dependencyRange(taskIndex).count
+    let entries = 4 + argumentRange.count + edges
+    return taskNames.range(taskIndex).count + (end - start) + entries * indexBytes + edges
   }
 
   /// The maximum number of bytes of each array, by its entry.

@@ -45,9 +45,9 @@ extension Reeve_V1_Fact {
       nodePlaced.name = node.name
       nodePlaced.rack = rack.rawValue
       if node.since != .none { nodePlaced.since = Reeve_V1_Generation(node.since) }
-    case .nodeMarked(let node, let lost):
+    case .nodeMarked(let node, let isLost):
       nodeMarked.node = node.rawValue
-      nodeMarked.lost = lost
+      nodeMarked.lost = isLost
     case .nodeAwaited(let attempts): nodeAwaited = Reeve_V1_LostColumns(attempts)
     case .nodeReturned(let tasks): nodeReturned.tasks = tasks.map { $0.rawValue }
     case .nodeDrained(let node, let drain):
@@ -96,7 +96,7 @@ extension JournalEntry {
       self = .policySet(
         try part("policy_set") { () throws(WireError) in try PolicySetting(wire: set) }
       )
-    case .jobClosed(let closed): self = try JournalEntry(closed: closed)
+    case .jobClosed(let closedJob): self = try JournalEntry(closed: closedJob)
     case .frameworkSubscribed(let framework):
       self = .frameworkSubscribed(
         try part("framework_subscribed") { () throws(WireError) in try SubscribedFramework(wire: framework) }
@@ -112,7 +112,7 @@ extension JournalEntry {
     case .nodePlaced(let placed):
       let node = try part("node_placed") { () throws(WireError) in try RegisteredNode(placed: placed) }
       self = .nodePlaced(node, RackNumber(placed.rack))
-    case .nodeMarked(let marked): self = .nodeMarked(NodeNumber(marked.node), lost: marked.lost)
+    case .nodeMarked(let markedNode): self = .nodeMarked(NodeNumber(markedNode.node), lost: markedNode.lost)
     case .nodeAwaited(let columns): self = .nodeAwaited(try [LostAttempt]("node_awaited", wire: columns))
     case .nodeReturned(let list):
       self = .nodeReturned(try [TaskNumber]("node_returned.tasks", wire: list.tasks))
@@ -122,7 +122,7 @@ extension JournalEntry {
         try part("node_drained.drain") { () throws(WireError) in try Drain(wire: drained.drain) }
       )
     case .nodeResumed(let resumed): self = .nodeResumed(NodeNumber(resumed.node))
-    case .nodeKept(let kept): self = .nodeKept(NodeNumber(kept.node), kept.kept)
+    case .nodeKept(let keptNode): self = .nodeKept(NodeNumber(keptNode.node), keptNode.kept)
     case .nodeForgotten(let forgotten): self = .nodeForgotten(NodeNumber(forgotten.node))
     case .writesSettled(let row):
       self = .writesSettled(NodeNumber(row.node), try NodeWrites("writes_settled.writes", wire: row.writes))

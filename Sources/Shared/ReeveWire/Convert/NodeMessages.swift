@@ -8,16 +8,16 @@ extension Reeve_V1_NodeReport {
     if !report.ends.isEmpty { ends = Reeve_V1_EndColumns(report.ends) }
     if !report.refused.isEmpty { refused = Reeve_V1_AttemptColumns(report.refused) }
     if !report.data.isEmpty { data = Reeve_V1_NodeData(report.data) }
-    if let found = report.health { (health.problem, health.interruption) = found.wire }
-    if let found = report.use { use = Reeve_V1_NodeUse(found) }
+    if let reportedHealth = report.health { (health.problem, health.interruption) = reportedHealth.wire }
+    if let nodeUsage = report.use { use = Reeve_V1_NodeUse(nodeUsage) }
     resized = report.resized.map { Reeve_V1_ResizedAttempt($0) }
     sharedGpus = report.sharedGPUs.map { grant in
       .with { ($0.attempt, $0.device) = (grant.attempt.rawValue, UInt32(clamping: grant.device)) }
     }
-    if let all = report.attributes { attributes.attributes = all.map { Reeve_V1_Variable($0) } }
-    if let all = report.awaitingDriver { awaitingDriver.attempts = all.map(\.rawValue) }
+    if let allAttributes = report.attributes { attributes.attributes = allAttributes.map { Reeve_V1_Variable($0) } }
+    if let waitingAttempts = report.awaitingDriver { awaitingDriver.attempts = waitingAttempts.map(\.rawValue) }
     if let bytes = report.usableDisk { usableDisk = bytes }
-    if let known = report.writes { writes = Reeve_V1_NodeWrites(known) }
+    if let nodeWrites = report.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
   }
 }
 

@@ -3,28 +3,28 @@ import SwiftProtobuf
 
 extension Reeve_V1_NodeStatement {
   /// Encodes a registration. The caller must set the protocol version and the cluster.
-  package init(_ statement: NodeRegistration) {
+  package init(_ registration: NodeRegistration) {
     self.init()
-    node = statement.node.rawValue
-    name = statement.name
-    incarnation = statement.incarnation
-    serial = statement.serial
-    address = statement.address
-    total = Reeve_V1_Resources(statement.total)
-    attributes = statement.attributes.map { Reeve_V1_Variable($0) }
-    if !statement.running.isEmpty { running = Reeve_V1_StartColumns(statement.running.map(\.start)) }
-    held = statement.running.map { Reeve_V1_Resources($0.resources) }
-    units = statement.units.map { Reeve_V1_Units($0) }
-    claims = statement.running.enumerated().filter { $0.element.claim != .none }.map { index, held in
+    node = registration.node.rawValue
+    name = registration.name
+    incarnation = registration.incarnation
+    serial = registration.serial
+    address = registration.address
+    total = Reeve_V1_Resources(registration.total)
+    attributes = registration.attributes.map { Reeve_V1_Variable($0) }
+    if !registration.running.isEmpty { running = Reeve_V1_StartColumns(registration.running.map(\.start)) }
+    held = registration.running.map { Reeve_V1_Resources($0.resources) }
+    units = registration.units.map { Reeve_V1_Units($0) }
+    claims = registration.running.enumerated().filter { $0.element.claim != .none }.map { index, held in
       .with {
         ($0.place, $0.claim) = (UInt32(index), Reeve_V1_PlacementRequest(held.claim))
         if let device = held.sharedGPU { $0.sharedGpu = UInt32(clamping: device) }
       }
     }
-    if !statement.ends.isEmpty { ends = Reeve_V1_EndColumns(statement.ends) }
-    obeyed = Reeve_V1_Generation(statement.obeyed)
-    (problem, interruption) = statement.health.wire
-    if let known = statement.writes { writes = Reeve_V1_NodeWrites(known) }
+    if !registration.ends.isEmpty { ends = Reeve_V1_EndColumns(registration.ends) }
+    obeyed = Reeve_V1_Generation(registration.obeyed)
+    (problem, interruption) = registration.health.wire
+    if let nodeWrites = registration.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
   }
 }
 
@@ -61,8 +61,8 @@ extension NodeRegistration {
   private static func held(_ wire: Reeve_V1_NodeStatement) throws(WireError) -> [HeldAttempt] {
     let starts = try [TaskStart]("running", wire: wire.running)
     try check("held", length: wire.held.count, is: starts.count)
-    let held = try parts("held", wire.held) { one throws(WireError) in
-      try Resources(wire: one, in: Limits.nodeAmounts)
+    let held = try parts("held", wire.held) { wireClaim throws(WireError) in
+      try Resources(wire: wireClaim, in: Limits.nodeAmounts)
     }
     var attempts = zip(starts, held).map { HeldAttempt(start: $0, resources: $1) }
     for claim in wire.claims {

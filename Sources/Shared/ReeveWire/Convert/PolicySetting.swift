@@ -6,7 +6,7 @@ extension Reeve_V1_PolicySet {
     self.init()
     order = UInt32(setting.order.rawValue)
     backfill = setting.backfills
-    if let most = setting.reservationsMax { reservationsMax = Int64(most) }
+    if let reservationLimit = setting.reservationsMax { reservationsMax = Int64(reservationLimit) }
     preempt = setting.preempts
     if setting.criteria != .plain { criteria = Reeve_V1_PriorityCriteria(setting.criteria) }
     placement = setting.placement.number
@@ -15,11 +15,11 @@ extension Reeve_V1_PolicySet {
 
 extension PolicySetting {
   init(wire: Reeve_V1_PolicySet) throws(WireError) {
-    guard let order = UInt8(exactly: wire.order).flatMap(QueueOrder.init(rawValue:)) else {
+    guard let queueOrder = UInt8(exactly: wire.order).flatMap(QueueOrder.init(rawValue:)) else {
       throw WireError("order", "unknown queue order \(wire.order)")
     }
     self.init(
-      order,
+      queueOrder,
       backfills: wire.backfill,
       reservationsMax: wire.hasReservationsMax ? Int(wire.reservationsMax) : nil,
       preempts: wire.preempt,
@@ -64,8 +64,8 @@ extension Reeve_V1_PriorityTerm {
 extension PriorityCriteria.WeightedFactor {
   fileprivate init(wire: Reeve_V1_PriorityTerm) throws(WireError) {
     let factor: PriorityCriteria.Factor
-    if let known = PriorityCriteria.Factor.named.first(where: { $0.word == wire.factor }) {
-      factor = known
+    if let namedFactor = PriorityCriteria.Factor.named.first(where: { $0.word == wire.factor }) {
+      factor = namedFactor
     } else if wire.factor == "label" {
       let table = wire.values.map { PriorityCriteria.LabelValues.WordValue(word: $0.word, value: $0.value) }
         .sorted { $0.word < $1.word }

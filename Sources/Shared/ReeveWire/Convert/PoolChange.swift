@@ -7,7 +7,7 @@ extension Reeve_V1_PoolChange {
     case .poolSet(let record): poolSet = Reeve_V1_PoolRecord(record)
     case .poolDeleted(let name): poolDeleted = name
     case .limitSet(let limit): limitSet = Reeve_V1_PoolLimit(limit)
-    case .orderSet(let order): orderSet = Reeve_V1_MachineOrder(order)
+    case .orderSet(let machineOrder): orderSet = Reeve_V1_MachineOrder(machineOrder)
     case .orderClosed(let key): orderClosed = key
     case .machineSet(let machine): machineSet = Reeve_V1_PoolMachine(machine)
     case .machineGone(let pool, let id, let wall):
@@ -30,14 +30,14 @@ extension PoolChange {
       self = .poolSet(try part("pool_set") { () throws(WireError) in try PoolRecord(wire: record) })
     case .poolDeleted(let name): self = .poolDeleted(name)
     case .limitSet(let limit): self = .limitSet(try PoolLimit("limit_set", wire: limit))
-    case .orderSet(let order):
-      self = .orderSet(try part("order_set") { () throws(WireError) in try MachineOrder(wire: order) })
+    case .orderSet(let machineOrder):
+      self = .orderSet(try part("order_set") { () throws(WireError) in try MachineOrder(wire: machineOrder) })
     case .orderClosed(let key): self = .orderClosed(key: key)
     case .machineSet(let machine):
       self = .machineSet(try part("machine_set") { () throws(WireError) in try PoolMachine(wire: machine) })
-    case .machineGone(let gone):
-      let wall = try WallTime("machine_gone.wall_micros", wire: gone.wallMicros)
-      self = .machineGone(pool: gone.pool, id: gone.id, at: wall)
+    case .machineGone(let goneMachine):
+      let wall = try WallTime("machine_gone.wall_micros", wire: goneMachine.wallMicros)
+      self = .machineGone(pool: goneMachine.pool, id: goneMachine.id, at: wall)
     case .filesReleased(let released): self = .filesReleased(released.jobs.map { JobNumber($0) })
     case nil: throw WireError("change", "missing, or unknown to this version")
     }
@@ -101,13 +101,13 @@ extension PoolRecord {
 }
 
 extension Reeve_V1_MachineOrder {
-  fileprivate init(_ order: MachineOrder) {
+  fileprivate init(_ machineOrder: MachineOrder) {
     self.init()
-    (key, pool) = (order.key, order.pool)
-    count = UInt32(clamping: order.count)
-    expected = UInt32(clamping: order.expected)
-    orderedMicros = order.ordered.microseconds
-    accepted = order.isAccepted
+    (key, pool) = (machineOrder.key, machineOrder.pool)
+    count = UInt32(clamping: machineOrder.count)
+    expected = UInt32(clamping: machineOrder.expected)
+    orderedMicros = machineOrder.ordered.microseconds
+    accepted = machineOrder.isAccepted
   }
 }
 

@@ -19,9 +19,9 @@ extension Reeve_V1_RackOrders {
     arrivals = commands.arrivals.map { Reeve_V1_RosterNode($0) }
     departures = commands.departures.map(\.rawValue)
     removals = commands.removals.map(\.rawValue)
-    recordedPowerCuts = commands.recordedPowerCuts.map { cut in
+    recordedPowerCuts = commands.recordedPowerCuts.map { powerCut in
       var wire = Reeve_V1_RecordedPowerCut()
-      (wire.node, wire.epoch) = (cut.node.rawValue, cut.epoch.rawValue)
+      (wire.node, wire.epoch) = (powerCut.node.rawValue, powerCut.epoch.rawValue)
       return wire
     }
     placement = commands.placement.number

@@ -33,20 +33,20 @@ extension Reeve_V1_RackOffer {
     try check("lowest_priorities", length: lowestPriorities.count, is: roles.count)
   }
 
-  fileprivate func nodeOffer(at i: Int) throws(WireError) -> NodeOffer {
-    guard let availability = NodeOffer.Availability(rawValue: UInt8(clamping: availabilities[i])) else {
-      throw WireError("availabilities", "unknown availability \(availabilities[i])")
+  fileprivate func nodeOffer(at index: Int) throws(WireError) -> NodeOffer {
+    guard let availability = NodeOffer.Availability(rawValue: UInt8(clamping: availabilities[index])) else {
+      throw WireError("availabilities", "unknown availability \(availabilities[index])")
     }
     let free = Resources(
-      cpuMillis: try check("free_cpu_millis", freeCpuMillis[i], in: Limits.freeAmounts),
-      memory: try check("free_memory", freeMemory[i], in: Limits.freeAmounts),
-      disk: try check("free_disk", freeDisk[i], in: Limits.freeAmounts)
+      cpuMillis: try check("free_cpu_millis", freeCpuMillis[index], in: Limits.freeAmounts),
+      memory: try check("free_memory", freeMemory[index], in: Limits.freeAmounts),
+      disk: try check("free_disk", freeDisk[index], in: Limits.freeAmounts)
     )
     return NodeOffer(
-      node: NodeNumber(nodes[i]),
+      node: NodeNumber(nodes[index]),
       availability: availability,
       free: free,
-      occupants: Int(occupants[i])
+      occupants: Int(occupants[index])
     )
   }
 }

@@ -56,12 +56,12 @@ extension Reeve_V1_NodeState {
     address = status.address
     attributes = status.attributes.map { Reeve_V1_Variable($0) }
     if status.data != DataFigures() { data = Reeve_V1_DataFigures(status.data) }
-    if let changed = status.images { images = Reeve_V1_NodeImages(changed) }
-    if let found = status.use { use = Reeve_V1_NodeUse(found) }
+    if let newImages = status.images { images = Reeve_V1_NodeImages(newImages) }
+    if let nodeUsage = status.use { use = Reeve_V1_NodeUse(nodeUsage) }
     (problem, interruption) = status.health.wire
     doubt = status.doubt
     awaitingDriver = status.awaitingDriver.map(\.rawValue)
-    if let known = status.writes { writes = Reeve_V1_NodeWrites(known) }
+    if let nodeWrites = status.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
     units = status.units.map { Reeve_V1_Units($0) }
     unitsFree = status.unitsFree.map { Reeve_V1_Units($0) }
     gpuRemainders = status.gpuRemainders.map { UInt32(clamping: $0) }

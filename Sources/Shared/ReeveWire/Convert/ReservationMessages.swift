@@ -12,9 +12,9 @@ extension Reeve_V1_HoldRoom {
       wire.most = Reeve_V1_Resources(take.most)
       return wire
     }
-    guard let allowed = request.preemption else { return }
-    preemption.role = allowed.role.rawValue
-    preemption.below = allowed.below
+    guard let requestedPreemption = request.preemption else { return }
+    preemption.role = requestedPreemption.role.rawValue
+    preemption.below = requestedPreemption.below
   }
 }
 
@@ -37,32 +37,32 @@ extension ReservationRequest {
 }
 
 extension Reeve_V1_HoldUses {
-  init(_ uses: [ReservationClaim]) {
+  init(_ claims: [ReservationClaim]) {
     self.init()
-    attempts = uses.map(\.attempt.rawValue)
-    holds = uses.map(\.reservation.rawValue)
+    attempts = claims.map(\.attempt.rawValue)
+    holds = claims.map(\.reservation.rawValue)
   }
 }
 
 extension [ReservationClaim] {
   init(_ field: String, wire: Reeve_V1_HoldUses) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let (attempts, holds) = (wire.attempts, wire.holds)
-      try check("holds", length: holds.count, is: attempts.count)
-      try check("holds", holds, bits: Limits.numberBits)
+      let (attempts, reservationIDs) = (wire.attempts, wire.holds)
+      try check("holds", length: reservationIDs.count, is: attempts.count)
+      try check("holds", reservationIDs, bits: Limits.numberBits)
       return attempts.indices.map {
-        ReservationClaim(attempt: AttemptID(attempts[$0]), reservation: ReservationID(holds[$0]))
+        ReservationClaim(attempt: AttemptID(attempts[$0]), reservation: ReservationID(reservationIDs[$0]))
       }
     }
   }
 }
 
 extension Reeve_V1_KnownAttempts {
-  init(_ known: [AttemptFacts]) {
+  init(_ facts: [AttemptFacts]) {
     self.init()
-    attempts = known.map(\.attempt.rawValue)
-    roles = known.map(\.role.rawValue)
-    priorities = sparse(known) { $0.priority }
+    attempts = facts.map(\.attempt.rawValue)
+    roles = facts.map(\.role.rawValue)
+    priorities = sparse(facts) { $0.priority }
   }
 }
 
@@ -73,10 +73,10 @@ extension [AttemptFacts] {
       try check("roles", length: roles.count, is: attempts.count)
       let priorities = wire.priorities
       try check("priorities", sparse: priorities.count, is: attempts.count)
-      var known: [AttemptFacts] = []
-      known.reserveCapacity(attempts.count)
+      var facts: [AttemptFacts] = []
+      facts.reserveCapacity(attempts.count)
       for i in attempts.indices {
-        known.append(
+        facts.append(
           AttemptFacts(
             attempt: AttemptID(attempts[i]),
             role: RoleNumber(roles[i]),
@@ -84,27 +84,27 @@ extension [AttemptFacts] {
           )
         )
       }
-      return known
+      return facts
     }
   }
 }
 
 extension Reeve_V1_HeldColumns {
-  init(_ held: [GrantedReservation]) {
+  init(_ grantedReservations: [GrantedReservation]) {
     self.init()
-    holds = held.map(\.id.rawValue)
-    nodes = held.map(\.node.rawValue)
+    holds = grantedReservations.map(\.id.rawValue)
+    nodes = grantedReservations.map(\.node.rawValue)
   }
 }
 
 extension [GrantedReservation] {
   init(_ field: String, wire: Reeve_V1_HeldColumns) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let (holds, nodes) = (wire.holds, wire.nodes)
-      try check("nodes", length: nodes.count, is: holds.count)
-      try check("holds", holds, bits: Limits.numberBits)
-      return holds.indices.map {
-        GrantedReservation(id: ReservationID(holds[$0]), node: NodeNumber(nodes[$0]))
+      let (reservationIDs, nodes) = (wire.holds, wire.nodes)
+      try check("nodes", length: nodes.count, is: reservationIDs.count)
+      try check("holds", reservationIDs, bits: Limits.numberBits)
+      return reservationIDs.indices.map {
+        GrantedReservation(id: ReservationID(reservationIDs[$0]), node: NodeNumber(nodes[$0]))
       }
     }
   }
@@ -121,11 +121,11 @@ extension Reeve_V1_PreemptionColumns {
 extension [PreemptedAttempt] {
   init(_ field: String, wire: Reeve_V1_PreemptionColumns) throws(WireError) {
     self = try part(field) { () throws(WireError) in
-      let (attempts, holds) = (wire.attempts, wire.holds)
-      try check("holds", length: holds.count, is: attempts.count)
-      try check("holds", holds, bits: Limits.numberBits)
+      let (attempts, reservationIDs) = (wire.attempts, wire.holds)
+      try check("holds", length: reservationIDs.count, is: attempts.count)
+      try check("holds", reservationIDs, bits: Limits.numberBits)
       return attempts.indices.map {
-        PreemptedAttempt(attempt: AttemptID(attempts[$0]), for: ReservationID(holds[$0]))
+        PreemptedAttempt(attempt: AttemptID(attempts[$0]), for: ReservationID(reservationIDs[$0]))
       }
     }
   }

@@ -1,17 +1,17 @@
 package import ReeveModel
 
 extension Reeve_V1_NodeUse {
-  init(_ use: NodeUse) {
+  init(_ usage: NodeUse) {
     self.init()
-    cpuMillis = use.cpuMillis
-    memory = use.memory
-    diskFree = use.diskFree
-    load = use.load
-    cpuPressure = use.pressure.cpu
-    memoryPressure = use.pressure.memory
-    ioPressure = use.pressure.io
-    received = use.received
-    sent = use.sent
+    cpuMillis = usage.cpuMillis
+    memory = usage.memory
+    diskFree = usage.diskFree
+    load = usage.load
+    cpuPressure = usage.pressure.cpu
+    memoryPressure = usage.pressure.memory
+    ioPressure = usage.pressure.io
+    received = usage.received
+    sent = usage.sent
   }
 }
 
@@ -37,13 +37,13 @@ extension NodeUse {
 func shown(_ amount: Int64) -> Int64 { amount.clamped(to: Limits.amounts) }
 
 extension Reeve_V1_LiveUse {
-  init(_ use: LiveUse) {
+  init(_ usage: LiveUse) {
     self.init()
-    cpuMillis = use.cpuMillis
-    memory = use.memory
-    processes = UInt32(clamping: use.processes)
-    if let status = use.checkpoint { checkpoint = Reeve_V1_CheckpointStatus(status) }
-    guard let progress = use.progress else { return }
+    cpuMillis = usage.cpuMillis
+    memory = usage.memory
+    processes = UInt32(clamping: usage.processes)
+    if let status = usage.checkpoint { checkpoint = Reeve_V1_CheckpointStatus(status) }
+    guard let progress = usage.progress else { return }
     self.progress.fraction = progress.fraction
     self.progress.message = progress.message
   }
@@ -86,16 +86,16 @@ extension LiveUse {
 }
 
 extension Reeve_V1_AttemptUse {
-  package init(_ use: AttemptUse) {
+  package init(_ usage: AttemptUse) {
     self.init()
-    attempt = use.attempt.rawValue
-    cpuMicros = use.total.cpu.microseconds
-    memoryPeak = use.total.memoryPeak
-    readBytes = use.total.readBytes
-    writeBytes = use.total.writeBytes
-    live = Reeve_V1_LiveUse(use.live)
-    if let found = use.resources { resources = Reeve_V1_Resources(found) }
-    if let found = use.image { image = Reeve_V1_ImageUse(found) }
+    attempt = usage.attempt.rawValue
+    cpuMicros = usage.total.cpu.microseconds
+    memoryPeak = usage.total.memoryPeak
+    readBytes = usage.total.readBytes
+    writeBytes = usage.total.writeBytes
+    live = Reeve_V1_LiveUse(usage.live)
+    if let currentResources = usage.resources { resources = Reeve_V1_Resources(currentResources) }
+    if let imageUse = usage.image { image = Reeve_V1_ImageUse(imageUse) }
   }
 }
 

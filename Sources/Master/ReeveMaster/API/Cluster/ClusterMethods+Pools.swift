@@ -31,9 +31,9 @@ extension ClusterMethods {
   {
     let pools = try request.pools.enumerated().map { try MachinePool($1, field: "pools[\($0)]") }
     try await call.perform(.pools(.set(pools)), fields: Reeve_Api_V1_PoolSpec.fieldsByKey)
-    let found = try await poolsView(call).pools.filter { view in pools.contains { $0.name == view.pool.name }
+    let changedPools = try await poolsView(call).pools.filter { view in pools.contains { $0.name == view.pool.name }
     }
-    return .with { $0.pools = found.map { Reeve_Api_V1_Pool($0) } }
+    return .with { $0.pools = changedPools.map { Reeve_Api_V1_Pool($0) } }
   }
 
   private static func removePool(_ request: Reeve_Api_V1_RemovePoolRequest, _ call: UserCall) async throws

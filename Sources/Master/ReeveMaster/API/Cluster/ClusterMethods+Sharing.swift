@@ -64,8 +64,8 @@ extension ClusterMethods {
     -> Reeve_Api_V1_ListFrameworksResponse
   {
     let pager = try NamePager("frameworks", size: request.pageSize, token: request.pageToken, for: call)
-    let all = try await call.fetch(.frameworks) { if case .frameworks(let all) = $0 { all } else { nil } }
-    let page = pager.page(of: all, name: \.info.id.text)
+    let frameworkViews = try await call.fetch(.frameworks) { if case .frameworks(let frameworkViews) = $0 { frameworkViews } else { nil } }
+    let page = pager.page(of: frameworkViews, name: \.info.id.text)
     return .with {
       ($0.frameworks, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Framework($0) }, page.next)
     }

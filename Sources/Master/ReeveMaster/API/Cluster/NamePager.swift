@@ -32,11 +32,11 @@ struct NamePager {
       // The natural order doesn't distinguish `n1` from `n01`.
       return byName(a, b) || !byName(b, a) && a < b
     }
-    let rest = items.map { (name: name($0), item: $0) }
-      .filter { named in after.map { precedes($0, named.name) } ?? true }
+    let namedItems = items.map { (name: name($0), item: $0) }
+      .filter { namedItem in after.map { precedes($0, namedItem.name) } ?? true }
       .sorted { precedes($0.name, $1.name) }
-    let page = rest.prefix(size).map(\.item)
-    guard rest.count > size else { return (page, "") }
-    return (page, tokens.token(after: rest[size - 1].name, at: BootClock().now().wall))
+    let page = namedItems.prefix(size).map(\.item)
+    guard namedItems.count > size else { return (page, "") }
+    return (page, tokens.token(after: namedItems[size - 1].name, at: BootClock().now().wall))
   }
 }

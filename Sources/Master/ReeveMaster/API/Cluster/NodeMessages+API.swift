@@ -14,7 +14,7 @@ extension Reeve_Api_V1_Node {
     runningTaskCount = Int32(clamping: status.running)
     (total, free) = (Reeve_Api_V1_Resources(status.total), Reeve_Api_V1_Resources(status.free))
     attributes = status.attributes.joinedByName.byName
-    if let use = status.use { usage = Reeve_Api_V1_NodeUsage(use) }
+    if let nodeUsage = status.use { usage = Reeve_Api_V1_NodeUsage(nodeUsage) }
     data = Reeve_Api_V1_NodeDataStats(status.data)
     freeGpus = Double(status.freeGPUMillis) / 1_000
     for unit in status.units {
@@ -39,15 +39,15 @@ extension Reeve_Api_V1_NodeState {
 }
 
 extension Reeve_Api_V1_NodeUsage {
-  fileprivate init(_ use: NodeUse) {
+  fileprivate init(_ nodeUsage: NodeUse) {
     self.init()
-    cpus = Double(use.cpuMillis) / 1_000
-    (memoryBytes, diskAvailableBytes) = (use.memory, use.diskFree)
-    load = Double(use.load) / 1_000
-    cpuPressure = Double(use.pressure.cpu) / 1_000
-    memoryPressure = Double(use.pressure.memory) / 1_000
-    ioPressure = Double(use.pressure.io) / 1_000
-    (receiveByteRate, sendByteRate) = (use.received, use.sent)
+    cpus = Double(nodeUsage.cpuMillis) / 1_000
+    (memoryBytes, diskAvailableBytes) = (nodeUsage.memory, nodeUsage.diskFree)
+    load = Double(nodeUsage.load) / 1_000
+    cpuPressure = Double(nodeUsage.pressure.cpu) / 1_000
+    memoryPressure = Double(nodeUsage.pressure.memory) / 1_000
+    ioPressure = Double(nodeUsage.pressure.io) / 1_000
+    (receiveByteRate, sendByteRate) = (nodeUsage.received, nodeUsage.sent)
   }
 }
 

@@ -53,11 +53,11 @@ enum NodeMethods {
       token: request.pageToken,
       for: call
     )
-    let all: [NodeView] = try await call.fetch(.images) {
+    let allNodes: [NodeView] = try await call.fetch(.images) {
       if case .nodes(let nodes) = $0 { nodes } else { nil }
     }
-    let chosen = request.node.isEmpty ? all : [try node(request.node, among: all)]
-    let images = chosen.flatMap { node in
+    let chosenNodes = request.node.isEmpty ? allNodes : [try node(request.node, among: allNodes)]
+    let images = chosenNodes.flatMap { node in
       (node.status.images ?? []).map { Reeve_Api_V1_Image($0, on: node.status.name) }
     }
     let page = pager.page(of: images) { "\($0.node) \($0.name) \($0.driver) \($0.digest)" }
@@ -116,8 +116,8 @@ enum NodeMethods {
         ? Refusal.both("as_labelled", and: "rack")
         : Refusal.missing("rack", hint: "name a rack, or set as_labelled")
     }
-    let moved = try await call.perform(.moveNodes(request.nodes, to: request.asLabelled ? nil : request.rack))
-    return .with { $0.movedCount = Int32(clamping: moved) }
+    let movedCount = try await call.perform(.moveNodes(request.nodes, to: request.asLabelled ? nil : request.rack))
+    return .with { $0.movedCount = Int32(clamping: movedCount) }
   }
 
   private static func removeNode(_ request: Reeve_Api_V1_RemoveNodeRequest, _ call: UserCall) async throws
@@ -149,7 +149,7 @@ enum NodeMethods {
     guard !request.address.isEmpty else {
       throw Refusal.missing("address", hint: "use the address of a rack scheduler")
     }
-    let moved = try await call.perform(.moveRack(request.rack, to: request.address))
-    return .with { $0.moved = moved > 0 }
+    let movedCount = try await call.perform(.moveRack(request.rack, to: request.address))
+    return .with { $0.moved = movedCount > 0 }
   }
 }

@@ -6,7 +6,7 @@ extension Reeve_Api_V1_Policy {
   package init(_ setting: PolicySetting) {
     self.init()
     (order, backfill, preempt) = (Reeve_Api_V1_QueueOrder(setting.order), setting.backfills, setting.preempts)
-    if let most = setting.reservationsMax { maxReservations = Int32(clamping: most) }
+    if let reservationLimit = setting.reservationsMax { maxReservations = Int32(clamping: reservationLimit) }
     placement = Reeve_Api_V1_PlacementRule(setting.placement ?? .pack)
     terms = setting.criteria.terms.map { Reeve_Api_V1_PriorityTerm($0) }
     equalRanks = terms.isEmpty
@@ -22,7 +22,7 @@ extension OperatorCommand {
       self = .placement(rule)
       return
     }
-    guard let order = QueueOrder.allCases.first(where: { Reeve_Api_V1_QueueOrder($0) == policy.order }) else {
+    guard let queueOrder = QueueOrder.allCases.first(where: { Reeve_Api_V1_QueueOrder($0) == policy.order }) else {
       throw .missing("order", hint: "use a value such as QUEUE_ORDER_PRIORITY, or set only placement")
     }
     var terms: [PriorityCriteria.WeightedFactor] = []
@@ -41,16 +41,16 @@ extension OperatorCommand {
         PriorityCriteria.UserShare(user: $0.key, share: $0.value)
       }
     )
-    guard order == .priority || order == .fair || criteria == .plain else {
+    guard queueOrder == .priority || queueOrder == .fair || criteria == .plain else {
       throw Refusal(
         .invalid,
         field: criteria.shares.isEmpty ? "terms" : "user_shares",
-        "the order \(order.word) uses neither terms nor shares",
+        "the order \(queueOrder.word) uses neither terms nor shares",
         hint: "clear them, or use QUEUE_ORDER_PRIORITY or QUEUE_ORDER_FAIR"
       )
     }
     let setting = PolicySetting(
-      order,
+      queueOrder,
       backfills: policy.backfill,
       reservationsMax: policy.hasMaxReservations ? Int(policy.maxReservations) : nil,
       preempts: policy.preempt,
@@ -63,8 +63,8 @@ extension OperatorCommand {
 }
 
 extension Reeve_Api_V1_QueueOrder {
-  init(_ order: QueueOrder) {
-    switch order {
+  init(_ queueOrder: QueueOrder) {
+    switch queueOrder {
     case .priority: self = .priority
     case .fcfs: self = .fcfs
     case .sjf: self = .sjf

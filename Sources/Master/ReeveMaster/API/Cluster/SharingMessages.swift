@@ -42,15 +42,15 @@ extension Reeve_Api_V1_Quota {
 
 extension RoleChange.Quota {
   init(_ quota: Reeve_Api_V1_Quota, field: String) throws(Refusal) {
-    let named = try Resources(
+    let givenResources = try Resources(
       .with { ($0.cpus, $0.memoryBytes, $0.diskBytes) = (quota.cpus, quota.memoryBytes, quota.diskBytes) },
       in: Limits.amounts,
       field: field
     )
     let amounts = Resources(
-      cpuMillis: quota.hasCpus ? named.cpuMillis : .max,
-      memory: quota.hasMemoryBytes ? named.memory : .max,
-      disk: quota.hasDiskBytes ? named.disk : .max
+      cpuMillis: quota.hasCpus ? givenResources.cpuMillis : .max,
+      memory: quota.hasMemoryBytes ? givenResources.memory : .max,
+      disk: quota.hasDiskBytes ? givenResources.disk : .max
     )
     var custom: [String: Int64] = [:]
     for (name, amount) in quota.customResources.sorted(by: { $0.key < $1.key }) {

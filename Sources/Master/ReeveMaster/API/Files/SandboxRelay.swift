@@ -18,22 +18,22 @@ struct SandboxRelay: Sendable {
 
   /// Finds the attempt that the fields of a request name, if the caller may read it.
   init(jobID: String, taskID: String, attemptID: String, for call: UserCall) async throws(Refusal) {
-    let wanted = try AttemptID(requested: attemptID)
+    let requestedAttempt = try AttemptID(requested: attemptID)
     let selector = try await call.authorized(.readJob, jobID: jobID, taskID: taskID)
     runtime = call.runtime
     // Only earlier attempts need the details. For a running task, these cost a call to its node.
     let latest = try await call.task(selector, details: false)
-    if latest.started != .none, wanted == .none || wanted == latest.attempt {
+    if latest.started != .none, requestedAttempt == .none || requestedAttempt == latest.attempt {
       (task, attempt, node) = (latest, latest.attempt, latest.node)
       return
     }
     let detailed = try await call.task(selector, details: true)
     // The node finds a sandbox by its attempt alone, which could belong to another user's task.
-    let found = detailed.details?.attempts.last {
-      $0.started != .none && (wanted == .none || wanted == $0.attempt)
+    let startedAttempt = detailed.details?.attempts.last {
+      $0.started != .none && (requestedAttempt == .none || requestedAttempt == $0.attempt)
     }
-    guard let found else { throw Self.absence(of: wanted, in: detailed) }
-    (task, attempt, node) = (detailed, found.attempt, found.node)
+    guard let startedAttempt else { throw Self.absence(of: requestedAttempt, in: detailed) }
+    (task, attempt, node) = (detailed, startedAttempt.attempt, startedAttempt.node)
   }
 
   private static func absence(of attempt: AttemptID, in task: TaskView) -> Refusal {

@@ -88,8 +88,8 @@ extension Reeve_Api_V1_TaskFile {
     (path, sizeBytes, executable) = (file.path, file.size, file.isExecutable)
     (linkTarget, problem) = (file.target, file.problem)
     // Tasks can give their files times that protobuf's JSON can't express.
-    let valid = WallTime.validSeconds
+    let validSeconds = WallTime.validSeconds
     modifyTime = Google_Protobuf_Timestamp(file.modified)
-    modifyTime.seconds = min(max(modifyTime.seconds, valid.lowerBound), valid.upperBound)
+    modifyTime.seconds = min(max(modifyTime.seconds, validSeconds.lowerBound), validSeconds.upperBound)
   }
 }

@@ -25,13 +25,13 @@ extension UserCall {
     let part = Reeve_V1_WriteInputRequest.with {
       ($0.upload, $0.offset, $0.data) = (Reeve_V1_Upload(archive), UInt64(request.offset), request.data)
     }
-    let found = await runtime.ask(runtime.holders) {
+    let holders = await runtime.ask(runtime.holders) {
       .holdersSought($0, archive.seed, node: "")
     }.value
     var replies: [Reeve_V1_WriteInputReply] = []
     var mismatches: [Refusal] = []
     var problem = "no node is up to store the uploaded files"
-    for holder in found.holders where !holder.address.isEmpty {
+    for holder in holders.holders where !holder.address.isEmpty {
       do {
         let reply = try await runtime.nodes.call(holder.address) { node in
           try await node.writeInput(part, options: callOptions)

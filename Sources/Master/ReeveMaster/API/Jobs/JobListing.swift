@@ -77,14 +77,14 @@ struct JobListing: ListScan {
       copy.head == copy.number && (request.user.isEmpty || request.user == copy.user)
         && (label.map(copy.labels.contains) ?? true) && search.isIn(copy)
     }.map(\.number)
-    let all = await call.cluster.jobs(numbers)
-    let found = zip(numbers, all).filter { _, job in
+    let progresses = await call.cluster.jobs(numbers)
+    let matchingJobs = zip(numbers, progresses).filter { _, job in
       period.contains(job.submitted) && (states.isEmpty || states.contains(Reeve_Api_V1_JobState(job)))
         && (job.ended == .none || job.ended.microseconds >= earliestEnd)
     }
     let last = UInt64(copies.last?.number.rawValue ?? 0)
-    let isPastPeriod = all.last.map { $0.submitted < period.lowerBound } ?? false
-    return (found.map { (number: $0, progress: $1) }, last > 1 && !isPastPeriod ? last : nil)
+    let isPastPeriod = progresses.last.map { $0.submitted < period.lowerBound } ?? false
+    return (matchingJobs.map { (number: $0, progress: $1) }, last > 1 && !isPastPeriod ? last : nil)
   }
 
   func position(of item: (number: JobNumber, progress: JobProgress), in order: ListOrder) -> ListPosition {

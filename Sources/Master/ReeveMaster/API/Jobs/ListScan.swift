@@ -79,10 +79,10 @@ extension ListScan {
     if order == Self.naturalOrder {
       var cursor: UInt64? = start?.number ?? 0
       for _ in 0..<ListLimits.batchesMax {
-        guard let after = cursor, items.count < size else { break }
-        let found = try await batch(after: after, wanted: size - items.count)
-        items += found.items
-        cursor = found.next
+        guard let currentCursor = cursor, items.count < size else { break }
+        let listedBatch = try await batch(after: currentCursor, wanted: size - items.count)
+        items += listedBatch.items
+        cursor = listedBatch.next
       }
       next = cursor.map { ListPosition(number: $0) }
     } else {
@@ -104,10 +104,10 @@ extension ListScan {
       best = sorted.prefix(count).map { best[$0] }
     }
     var (cursor, total) = (UInt64?.some(0), 0)
-    while let after = cursor {
-      let found = try await batch(after: after, wanted: ListLimits.pageSizeMax)
-      cursor = found.next
-      total += found.items.count
+    while let currentCursor = cursor {
+      let listedBatch = try await batch(after: currentCursor, wanted: ListLimits.pageSizeMax)
+      cursor = listedBatch.next
+      total += listedBatch.items.count
       guard total <= ListLimits.sortedMax else {
         throw Refusal(
           .invalid,
@@ -116,7 +116,7 @@ extension ListScan {
           hint: "add a filter, or use the default order"
         )
       }
-      for item in found.items {
+      for item in listedBatch.items {
         let position = position(of: item, in: order)
         if start.map({ order.precedes($0, position) }) ?? true { best.append((position, item)) }
       }

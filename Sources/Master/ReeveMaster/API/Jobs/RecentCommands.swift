@@ -27,7 +27,7 @@ final class RecentCommands: Sendable {
     _ command: @escaping @Sendable () async throws(Refusal) -> Int
   ) async throws(Refusal) -> Int {
     let entry = byUser.withLock { byUser in
-      if let known = byUser[user]?.last(where: { $0.key == key }) { return known }
+      if let recentCommand = byUser[user]?.last(where: { $0.key == key }) { return recentCommand }
       let result = Task<Result<Int, Refusal>, Never> {
         do throws(Refusal) { return .success(try await command()) } catch { return .failure(error) }
       }

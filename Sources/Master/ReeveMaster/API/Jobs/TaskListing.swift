@@ -55,11 +55,11 @@ struct TaskListing: Sendable {
       if start == nil { return Reeve_Api_V1_ListTasksResponse() }
     }
     let (views, end) = try await scan.page(after: start, size: size, in: order)
-    let shown = try await call.firstPage(of: views, withDetails: hasDetails, withSettings: hasSettings)
-    let next = shown.count < views.count ? scan.position(of: views[shown.count - 1], in: order) : end
+    let pageViews = try await call.firstPage(of: views, withDetails: hasDetails, withSettings: hasSettings)
+    let next = pageViews.count < views.count ? scan.position(of: views[pageViews.count - 1], in: order) : end
     var response = Reeve_Api_V1_ListTasksResponse()
     // A task can change before its details are read.
-    response.tasks = (hasDetails ? shown.filter(scan.matches) : shown).map {
+    response.tasks = (hasDetails ? pageViews.filter(scan.matches) : pageViews).map {
       Reeve_Api_V1_Task($0, withSettings: hasSettings)
     }
     response.nextPageToken = next.map { tokens.token(for: $0, at: now) } ?? ""
@@ -93,17 +93,17 @@ extension UserCall {
     var (page, bytes) = ([TaskView](), 0)
     while page.count < views.count {
       // One query reads all tasks with consecutive numbers.
-      let (rest, first) = (views[page.count...], views[page.count].number.rawValue)
-      let count = zip(rest, first...).prefix { $0.number.rawValue == $1 }.count
+      let (laterViews, first) = (views[page.count...], views[page.count].number.rawValue)
+      let count = zip(laterViews, first...).prefix { $0.number.rawValue == $1 }.count
       let filter = Query.TaskFilter(
         what: TaskSelector(job: ""),
         after: first - 1,
         limit: count,
         details: true
       )
-      let found = try await tasks(filter).views
-      guard !found.isEmpty else { throw .unexpectedAnswer }
-      for view in found {
+      let matchingTasks = try await tasks(filter).views
+      guard !matchingTasks.isEmpty else { throw .unexpectedAnswer }
+      for view in matchingTasks {
         bytes += view.messageBytesMax
         if bytes > ListLimits.pageBytesMax, !page.isEmpty { return page }
         page.append(view)

@@ -50,9 +50,9 @@ struct TaskScan: ListScan {
 
   /// Converts the field `states`. Empty: all states.
   static func states(_ states: [Reeve_Api_V1_TaskState]) throws(Refusal) -> Set<TaskState> {
-    var all = Set(states.isEmpty ? TaskState.allCases : [])
-    for state in Set(states) { all.formUnion(try state.modelStates(field: "states")) }
-    return all
+    var matchingStates = Set(states.isEmpty ? TaskState.allCases : [])
+    for state in Set(states) { matchingStates.formUnion(try state.modelStates(field: "states")) }
+    return matchingStates
   }
 
   private func rejectContradictions() throws(Refusal) {
@@ -106,9 +106,9 @@ struct TaskScan: ListScan {
       job.isEmpty ? .after(TaskNumber(filter.after), limit: Self.batchSize) : .job(JobID(job))
     )
     let numbers = await onThread {
-      copies.reduce(into: [TaskNumber]()) { found, copy in
-        guard found.count < filter.limit else { return }
-        found += search.tasks(of: copy, after: filter.after, limit: filter.limit - found.count)
+      copies.reduce(into: [TaskNumber]()) { matchingTasks, copy in
+        guard matchingTasks.count < filter.limit else { return }
+        matchingTasks += search.tasks(of: copy, after: filter.after, limit: filter.limit - matchingTasks.count)
       }
     }
     var views = await call.cluster.views(of: numbers)

@@ -69,15 +69,15 @@ struct TaskWatch {
   }
 
   private func hasEnded(_ part: JobCopy) -> Bool {
-    let seen = known[part.number] ?? part.states
-    return indices(in: part).allSatisfy { $0.allSatisfy { seen[$0].isTerminal } }
+    let seenStates = known[part.number] ?? part.states
+    return indices(in: part).allSatisfy { $0.allSatisfy { seenStates[$0].isTerminal } }
   }
 
   private mutating func sendChanges(of part: JobCopy) async throws {
-    let old = known.updateValue(part.states, forKey: part.number)
+    let oldStates = known.updateValue(part.states, forKey: part.number)
     var batch: [TaskNumber] = []
     for range in indices(in: part) {
-      for index in part.states.changes(in: range, since: old, to: states).joined() {
+      for index in part.states.changes(in: range, since: oldStates, to: states).joined() {
         batch.append(TaskNumber(part.firstTask.rawValue + UInt64(index)))
         if batch.count == Self.batchSize {
           try await send(batch, of: part)
@@ -99,8 +99,8 @@ struct TaskWatch {
         known[part.number]?[index] = view.state
         known[part.number]?.setHeld(view.isHeld, at: index..<index + 1)
       }
-      let wanted = page.filter { [states] in states.contains($0.state) }
-      if !wanted.isEmpty { try await send(wanted) }
+      let matchingViews = page.filter { [states] in states.contains($0.state) }
+      if !matchingViews.isEmpty { try await send(matchingViews) }
     }
   }
 
@@ -113,18 +113,18 @@ struct TaskWatch {
 }
 
 extension TaskStates {
-  /// Finds the tasks in a wanted state whose state or hold flag differs from `old`. `nil`: all tasks are new.
-  fileprivate func changes(in range: Range<Int>, since old: TaskStates?, to wanted: Set<TaskState>) -> [Range<
+  /// Finds the tasks in a wanted state whose state or hold flag differs from `oldStates`. `nil`: all tasks are new.
+  fileprivate func changes(in range: Range<Int>, since oldStates: TaskStates?, to targetStates: Set<TaskState>) -> [Range<
     Int
   >] {
     var (changes, start) = ([Range<Int>](), range.lowerBound)
     while start < range.upperBound {
-      let new = run(in: start..<range.upperBound)
-      while start < new.indices.upperBound {
-        let before = old?.run(in: start..<new.indices.upperBound)
-        let indices = before?.indices ?? new.indices
-        let isSame = before?.state == new.state && before?.isHeld == new.isHeld
-        if !isSame, wanted.contains(new.state) { changes.append(indices) }
+      let newRange = run(in: start..<range.upperBound)
+      while start < newRange.indices.upperBound {
+        let previousRange = oldStates?.run(in: start..<newRange.indices.upperBound)
+        let indices = previousRange?.indices ?? newRange.indices
+        let isSame = previousRange?.state == newRange.state && previousRange?.isHeld == newRange.isHeld
+        if !isSame, targetStates.contains(newRange.state) { changes.append(indices) }
         start = indices.upperBound
       }
     }

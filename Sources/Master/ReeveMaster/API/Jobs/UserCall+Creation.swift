@@ -74,10 +74,10 @@ extension UserCall {
     }
     var spec = await onThread { [builder] in builder.finish() }
     (spec.id, spec.key) = (JobID(id), key)
-    let done = try await submit(spec) { refusal in
+    let submission = try await submit(spec) { refusal in
       refusal.field.hasPrefix("tasks") ? refusal.withSpecField : refusal.withSpecField.below("spec")
     }
-    return Reeve_Api_V1_Job(try await job(done.text))
+    return Reeve_Api_V1_Job(try await job(submission.text))
   }
 
   private static func check(

@@ -42,10 +42,10 @@ extension UserCall {
   }
 
   func explanation(of selector: TaskSelector) async throws(Refusal) -> Explanation {
-    guard case .explained(let found) = try await result(of: .explain(selector)) else {
+    guard case .explained(let explanation) = try await result(of: .explain(selector)) else {
       throw .unexpectedAnswer
     }
-    return found
+    return explanation
   }
 
   private func result(of query: Query) async throws(Refusal) -> Answer {

@@ -72,11 +72,11 @@ extension UserCall {
     guard case .nodes(let nodes) = await cluster.answer(.nodes),
       let total = nodes.first(where: { $0.status.name == task.node })?.status.total
     else { return }
-    let new = change.applied(to: task.resources)
+    let newResources = change.applied(to: task.resources)
     let excesses = [
-      ("cpus", new.cpuMillis > total.cpuMillis, "\(Quantity.text(cpuMillis: total.cpuMillis)) CPUs"),
-      ("memory_bytes", new.memory > total.memory, "\(Quantity.text(bytes: total.memory)) of memory"),
-      ("disk_bytes", new.disk > total.disk, "\(Quantity.text(bytes: total.disk)) of disk space"),
+      ("cpus", newResources.cpuMillis > total.cpuMillis, "\(Quantity.text(cpuMillis: total.cpuMillis)) CPUs"),
+      ("memory_bytes", newResources.memory > total.memory, "\(Quantity.text(bytes: total.memory)) of memory"),
+      ("disk_bytes", newResources.disk > total.disk, "\(Quantity.text(bytes: total.disk)) of disk space"),
     ]
     for (field, isExceeded, amount) in excesses where isExceeded {
       throw Refusal(
@@ -93,13 +93,13 @@ extension UserCall {
     _ request: Reeve_Api_V1_StreamLogsRequest,
     to writer: RPCWriter<Reeve_Api_V1_StreamLogsResponse>
   ) async throws {
-    var wanted = LogFollow(task: try await authorized(.readJob, jobID: request.jobID, taskID: request.taskID))
-    (wanted.stdout, wanted.stderr) = (request.stream != .stderr, request.stream != .stdout)
-    wanted.tail.lines = UInt64(try Refusal.check(request.tailLines, in: 0...Int32.max, field: "tail_lines"))
-    wanted.tail.bytes = UInt64(try Refusal.check(request.tailBytes, in: 0...Int64.max, field: "tail_bytes"))
+    var logRequest = LogFollow(task: try await authorized(.readJob, jobID: request.jobID, taskID: request.taskID))
+    (logRequest.stdout, logRequest.stderr) = (request.stream != .stderr, request.stream != .stdout)
+    logRequest.tail.lines = UInt64(try Refusal.check(request.tailLines, in: 0...Int32.max, field: "tail_lines"))
+    logRequest.tail.bytes = UInt64(try Refusal.check(request.tailBytes, in: 0...Int64.max, field: "tail_bytes"))
     if request.tailBytes > 0, request.tailLines > 0 { throw Refusal.both("tail_bytes", and: "tail_lines") }
-    wanted.attempt = try AttemptID(requested: request.attemptID)
-    let relay = LogRelay(runtime: runtime, wanted: wanted, follows: request.follow) {
+    logRequest.attempt = try AttemptID(requested: request.attemptID)
+    let relay = LogRelay(runtime: runtime, wanted: logRequest, follows: request.follow) {
       try await writer.write(Reeve_Api_V1_StreamLogsResponse($0))
     }
     do { try await relay.run() } catch let refusal as Refusal { throw refusal.withRequestField }
@@ -182,9 +182,9 @@ extension ResourceChange {
 }
 
 extension Reeve_Api_V1_StreamLogsResponse {
-  fileprivate init(_ news: LogNews) {
+  fileprivate init(_ event: LogNews) {
     self.init()
-    switch news {
+    switch event {
     case .pulse: break
     case .output(let isStderr, let piece):
       data = Data(piece.bytes)
@@ -192,10 +192,10 @@ extension Reeve_Api_V1_StreamLogsResponse {
       attemptID = piece.attempt.description
       offset = Int64(clamping: piece.offset)
       sizeBytes = Int64(clamping: piece.size)
-    case .ended(let view, let missing):
+    case .ended(let view, let missingOutput):
       task = Reeve_Api_V1_Task(view)
-      if let missing {
-        (warning, warningError) = (missing.text, Reeve_Api_V1_ApiError(missing.withRequestField))
+      if let missingOutput {
+        (warning, warningError) = (missingOutput.text, Reeve_Api_V1_ApiError(missingOutput.withRequestField))
       }
     }
   }

@@ -11,7 +11,7 @@ extension Reeve_Api_V1_JobGraph {
     self.init()
     // The first entry and the first task of the current part. Open jobs have several parts.
     var (first, from) = (0, 0)
-    var named: [String: Int] = [:]
+    var indexByName: [String: Int] = [:]
     for part in parts {
       let spec = part.spec
       for entry in 0..<spec.entryCount {
@@ -20,21 +20,21 @@ extension Reeve_Api_V1_JobGraph {
           break
         }
         let indices = part.layout.indices(ofEntry: entry)
-        var after =
+        var dependencies =
           spec.hasDependencies ? spec.dependencyRange(entry).map { Int(spec.dependencies[$0]) + first } : []
         // Tasks that were added later may depend on earlier parts.
-        after += spec.externalDependencies[spec.outerRange(entry)].compactMap {
-          $0.job == spec.id ? named[$0.task] : nil
+        dependencies += spec.externalDependencies[spec.outerRange(entry)].compactMap {
+          $0.job == spec.id ? indexByName[$0.task] : nil
         }
         var message = Reeve_Api_V1_JobGraphEntry()
         message.taskID = spec.taskNames[entry]
         message.startPosition = Int32(clamping: from + indices.lowerBound)
         message.taskCount = Int32(clamping: indices.count)
-        message.dependencies = after.filter { $0 < Self.entriesMax }.map { Int32($0) }
+        message.dependencies = dependencies.filter { $0 < Self.entriesMax }.map { Int32($0) }
         entries.append(message)
       }
       if parts.count > 1 {
-        for entry in 0..<spec.entryCount { named[spec.taskNames[entry]] = first + entry }
+        for entry in 0..<spec.entryCount { indexByName[spec.taskNames[entry]] = first + entry }
       }
       first += spec.entryCount
       from += part.layout.count

@@ -56,12 +56,12 @@ package struct JobSpecBuilder: Sendable {
     guard !dependencies.isEmpty else { return job }
     var job = job
     let index = NameIndex(of: job.taskNames)
-    var rest = dependencies[...]
+    var remainingDependencies = dependencies[...]
     job.dependencyEnds.removeAll()
     for entry in 0..<UInt32(job.entryCount) {
       job.dependencyEnds.append(UInt32(job.dependencies.count))
-      while let dependency = rest.first, dependency.entry == entry {
-        rest.removeFirst()
+      while let dependency = remainingDependencies.first, dependency.entry == entry {
+        remainingDependencies.removeFirst()
         if dependency.isOwn, let target = job.entry(named: dependency.task, index) {
           job.appendDependency(UInt32(target), dependency.kind)
         } else {
@@ -90,11 +90,11 @@ package struct JobSpecBuilder: Sendable {
     let path = "tasks[0]"
     var blank = TaskTemplate()
     blank.command = ["true"]
-    var own = blank
-    (own.resources, own.priority, own.retry) = (defaults.resources, defaults.priority, defaults.retry)
-    (own.environment, own.labels) = (defaults.environment, defaults.labels)
-    (own.directory, own.constraints) = (defaults.directory, defaults.constraints)
-    do throws(Refusal) { try own.validate(at: path) } catch {
+    var defaultsOnly = blank
+    (defaultsOnly.resources, defaultsOnly.priority, defaultsOnly.retry) = (defaults.resources, defaults.priority, defaults.retry)
+    (defaultsOnly.environment, defaultsOnly.labels) = (defaults.environment, defaults.labels)
+    (defaultsOnly.directory, defaultsOnly.constraints) = (defaults.directory, defaults.constraints)
+    do throws(Refusal) { try defaultsOnly.validate(at: path) } catch {
       throw error.at(String(error.withSpecField.field.dropFirst(path.count + 1)))
     }
     blank.inheritedEnvironment = defaults.inheritedEnvironment
@@ -139,7 +139,7 @@ package struct JobSpecBuilder: Sendable {
   private mutating func number(of template: TaskTemplate) -> UInt32 {
     // Most tasks have the template of the previous one, and comparing is cheaper than hashing.
     if let last = job.taskTemplates.last, job.templates[Int(last)] == template { return last }
-    if let known = templateNumbers[template] { return known }
+    if let existingNumber = templateNumbers[template] { return existingNumber }
     let number = UInt32(job.templates.count)
     bytes += template.wireBytesMax
     // The journal stores equal variables of neighbouring templates once.

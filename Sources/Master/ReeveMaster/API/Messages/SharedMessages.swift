@@ -7,9 +7,9 @@ package import SwiftProtobuf
 extension Google_Protobuf_Timestamp {
   package init(_ time: WallTime) {
     self.init()
-    let (whole, rest) = time.microseconds.quotientAndRemainder(dividingBy: 1_000_000)
-    seconds = rest < 0 ? whole - 1 : whole
-    nanos = Int32(rest < 0 ? rest + 1_000_000 : rest) * 1_000
+    let (wholeSeconds, remainder) = time.microseconds.quotientAndRemainder(dividingBy: 1_000_000)
+    seconds = remainder < 0 ? wholeSeconds - 1 : wholeSeconds
+    nanos = Int32(remainder < 0 ? remainder + 1_000_000 : remainder) * 1_000
   }
 }
 

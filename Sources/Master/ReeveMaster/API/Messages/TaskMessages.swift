@@ -111,7 +111,7 @@ extension Reeve_Api_V1_TaskDetails {
     }
     dependencies = details.after
     attempts = details.attempts.map { Reeve_Api_V1_Attempt($0) }
-    if let own = details.live?.progress { (progress, progressMessage) = (own.fraction, own.message) }
+    if let reportedProgress = details.live?.progress { (progress, progressMessage) = (reportedProgress.fraction, reportedProgress.message) }
     if let live = details.live { liveUsage = Reeve_Api_V1_LiveUsage(live) }
     if let status = details.live?.checkpoint { checkpoint = Reeve_Api_V1_CheckpointStatus(status) }
     powerCutMessage = view.powerCutNote ?? ""
@@ -152,7 +152,7 @@ extension Reeve_Api_V1_Attempt {
     if view.assigned != .none { assignTime = Google_Protobuf_Timestamp(view.assigned) }
     let sent = view.placement.sent(before: view.started)
     if sent != .none { sendTime = Google_Protobuf_Timestamp(sent) }
-    if let use = view.image { (driver, imageDigest) = (use.driver, use.digest) }
+    if let imageUse = view.image { (driver, imageDigest) = (imageUse.driver, imageUse.digest) }
     reason = Reeve_Api_V1_FailureReason(view.reason)
     let exit = ExitReport(view)
     if let code = exit.code { exitCode = code }
@@ -164,11 +164,11 @@ extension Reeve_Api_V1_Attempt {
   /// Explains the choice of the node to people.
   private static func why(_ placement: PlacementReason) -> String {
     let nodes = Int(placement.choices)
-    let most = Int(PlacementReason.choicesMax)
+    let choicesMax = Int(PlacementReason.choicesMax)
     return switch placement.cause {
     case .unknown: ""
     case .bestFit where nodes == 1: "the only node with enough free resources"
-    case .bestFit: "best fit of \(nodes)\(nodes == most ? " or more" : "") nodes with enough free resources"
+    case .bestFit: "best fit of \(nodes)\(nodes == choicesMax ? " or more" : "") nodes with enough free resources"
     case .beside: "backfilled: it ends before the node's reservation starts"
     case .ahead: "sent ahead to a node where a task was about to end"
     case .gathered: "resources were reserved for it"
@@ -176,7 +176,7 @@ extension Reeve_Api_V1_Attempt {
     case .nearData: "the node has most of its inputs, or its image"
     case .leastLoaded where nodes == 1: "the only node with enough free resources"
     case .leastLoaded:
-      "least loaded of \(nodes)\(nodes == most ? " or more" : "") nodes with enough free resources"
+      "least loaded of \(nodes)\(nodes == choicesMax ? " or more" : "") nodes with enough free resources"
     }
   }
 }

@@ -26,8 +26,8 @@ extension TaskTemplate {
     UInt32(try Refusal.check(umask, in: 0...Int32(umaskMax), field: field))
   }
 
-  private static func merge(_ own: [String: String], into variables: inout [Variable]) {
-    if !own.isEmpty { variables = [Variable](variables.byName.merging(own) { _, own in own }) }
+  private static func merge(_ overrides: [String: String], into variables: inout [Variable]) {
+    if !overrides.isEmpty { variables = [Variable](variables.byName.merging(overrides) { _, overrides in overrides }) }
   }
 
   private mutating func applyResources(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {
@@ -85,9 +85,9 @@ extension TaskTemplate {
 
   private mutating func applyPlacement(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {
     if !spec.constraints.isEmpty {
-      let named = Set(spec.constraints.map(\.attribute))
-      let others = constraints.filter { !named.contains($0.attribute) }
-      constraints = (others + spec.constraints.map { AttributeConstraint($0) }).normalised
+      let constrainedAttributes = Set(spec.constraints.map(\.attribute))
+      let otherConstraints = constraints.filter { !constrainedAttributes.contains($0.attribute) }
+      constraints = (otherConstraints + spec.constraints.map { AttributeConstraint($0) }).normalised
     }
     switch spec.placement {
     case .unspecified: break
@@ -124,8 +124,8 @@ extension TaskTemplate {
 
   /// Adds the names of uploaded archives to the inputs, unless the task has them.
   mutating func add(uploads: [String]) {
-    var known = Set(inputs)
-    inputs += uploads.filter { known.insert($0).inserted }
+    var knownInputs = Set(inputs)
+    inputs += uploads.filter { knownInputs.insert($0).inserted }
   }
 }
 

@@ -36,65 +36,65 @@ struct AWSOptions: Sendable {
   ///   - path: The start of the names of fields in errors, such as `pools[0].`.
   /// - Throws: A refusal for the first invalid option. Only AWS knows whether a valid one exists.
   init(of pool: MachinePool, at path: String = "") throws(Refusal) {
-    let given = try ProviderOptions(pool.options, keys: Self.keys, at: path)
-    region = try given.word("region", like: "eu-west-1", /[a-z]+(-[a-z]+)+-[0-9]+/)
-    profile = try given.word("profile", like: "default", /[!-~][ -~]*/)
-    types = try given.words("types", like: "c6i.4xlarge", /[a-z][a-z0-9-]*\.[a-z0-9-]+/)
-    subnets = try given.words("subnets", like: "subnet-0123456789abcdef0", /subnet-[0-9a-f]{8,17}/)
+    let providerOptions = try ProviderOptions(pool.options, keys: Self.keys, at: path)
+    region = try providerOptions.word("region", like: "eu-west-1", /[a-z]+(-[a-z]+)+-[0-9]+/)
+    profile = try providerOptions.word("profile", like: "default", /[!-~][ -~]*/)
+    types = try providerOptions.words("types", like: "c6i.4xlarge", /[a-z][a-z0-9-]*\.[a-z0-9-]+/)
+    subnets = try providerOptions.words("subnets", like: "subnet-0123456789abcdef0", /subnet-[0-9a-f]{8,17}/)
     let isNamedSpot = pool.attributes.contains(TaskTemplate.Variable(name: "lifecycle", value: "spot"))
-    isSpot = try given.flag("spot") ?? isNamedSpot
-    image = try given.word("image", like: "ami-0123456789abcdef0", /ami-[0-9a-f]{8,17}/)
-    volumeGiB = try Self.volumeGiB(given, for: pool)
-    securityGroups = try given.words("securityGroups", like: "sg-0123456789abcdef0", /sg-[0-9a-f]{8,17}/)
-    instanceProfile = try given.word("instanceProfile", like: "reeve-node", /[!-~]+/)
-    keyName = try given.word("keyName", like: "my-key", /[!-~][ -~]*/)
-    template = try given.word("template", like: "my-template", /[A-Za-z0-9().\/_-]{3,128}/)
-    let version = try given.word("templateVersion", like: "3 or $Latest", /[0-9]+|\$Latest|\$Default/)
+    isSpot = try providerOptions.flag("spot") ?? isNamedSpot
+    image = try providerOptions.word("image", like: "ami-0123456789abcdef0", /ami-[0-9a-f]{8,17}/)
+    volumeGiB = try Self.volumeGiB(providerOptions, for: pool)
+    securityGroups = try providerOptions.words("securityGroups", like: "sg-0123456789abcdef0", /sg-[0-9a-f]{8,17}/)
+    instanceProfile = try providerOptions.word("instanceProfile", like: "reeve-node", /[!-~]+/)
+    keyName = try providerOptions.word("keyName", like: "my-key", /[!-~][ -~]*/)
+    template = try providerOptions.word("template", like: "my-template", /[A-Za-z0-9().\/_-]{3,128}/)
+    let version = try providerOptions.word("templateVersion", like: "3 or $Latest", /[0-9]+|\$Latest|\$Default/)
     templateVersion = version ?? "$Default"
-    tags = try Self.tags(given)
-    setup = try given.text("setup")
-    try checkCombination(given, of: pool, at: path)
+    tags = try Self.tags(providerOptions)
+    setup = try providerOptions.text("setup")
+    try checkCombination(providerOptions, of: pool, at: path)
   }
 
   /// Rejects another region or profile while the pool has machines. They would run forever, because the
   /// master no longer finds them. Credentials that are denied can be replaced.
-  func checkAccount(replacing old: PoolView?, at path: String) throws(Refusal) {
-    guard let old, old.pool.provider == "aws", old.ordered > 0 || !old.machines.isEmpty,
-      let before = try? AWSOptions(of: old.pool),
-      before.region != region || (before.profile != profile && old.failure?.cause != .denied)
+  func checkAccount(replacing existingPool: PoolView?, at path: String) throws(Refusal) {
+    guard let existingPool, existingPool.pool.provider == "aws", existingPool.ordered > 0 || !existingPool.machines.isEmpty,
+      let previousOptions = try? AWSOptions(of: existingPool.pool),
+      previousOptions.region != region || (previousOptions.profile != profile && existingPool.failure?.cause != .denied)
     else { return }
-    let key = before.region == region ? "profile" : "region"
+    let key = previousOptions.region == region ? "profile" : "region"
     throw Refusal(
       .conflict,
       field: "\(path)options.\(key)",
-      "pool \(old.pool.name.quoted) still has machines, so its \(key) can't change",
+      "pool \(existingPool.pool.name.quoted) still has machines, so its \(key) can't change",
       hint: "add a pool with another name, and remove this one"
     )
   }
 
-  private func checkCombination(_ given: ProviderOptions, of pool: MachinePool, at path: String)
+  private func checkCombination(_ providerOptions: ProviderOptions, of pool: MachinePool, at path: String)
     throws(Refusal)
   {
-    if template != nil, let key = Self.machineKeys.first(where: given.has) {
-      throw given.invalid(
+    if template != nil, let key = Self.machineKeys.first(where: providerOptions.has) {
+      throw providerOptions.invalid(
         key,
         "\(key) can't be combined with a template",
         use: "the template for this setting"
       )
     }
-    if template == nil, given.has("templateVersion") {
-      throw given.invalid(
+    if template == nil, providerOptions.has("templateVersion") {
+      throw providerOptions.invalid(
         "templateVersion",
         "templateVersion needs a template",
         use: "the option template, too"
       )
     }
     if template == nil, types.isEmpty {
-      throw given.invalid("types", "the pool has no instance type", use: "options: {types: [c6i.4xlarge]}")
+      throw providerOptions.invalid("types", "the pool has no instance type", use: "options: {types: [c6i.4xlarge]}")
     }
     let choices = max(1, types.count) * max(1, subnets.count)
     guard choices <= Self.choicesMax else {
-      throw given.invalid(
+      throw providerOptions.invalid(
         "types",
         "\(choices) pairs of type and subnet given",
         use: "up to \(Self.choicesMax)"
@@ -102,7 +102,7 @@ struct AWSOptions: Sendable {
     }
     if let setup, setup.utf8.count > Self.setupBytesMax {
       let message = "setup has \(setup.utf8.count) bytes, but the limit is \(Self.setupBytesMax)"
-      throw given.invalid("setup", message, use: "a command that downloads a longer script")
+      throw providerOptions.invalid("setup", message, use: "a command that downloads a longer script")
     }
     guard template == nil, image == nil, setup == nil, pool.packageURL.isEmpty else { return }
     throw Refusal(
@@ -113,12 +113,12 @@ struct AWSOptions: Sendable {
     )
   }
 
-  private static func volumeGiB(_ given: ProviderOptions, for pool: MachinePool) throws(Refusal) -> Int64? {
-    guard let text = try given.text("volume") else { return nil }
-    let bytes = try Quantity.bytes(text, field: given.field("volume"))
+  private static func volumeGiB(_ providerOptions: ProviderOptions, for pool: MachinePool) throws(Refusal) -> Int64? {
+    guard let text = try providerOptions.text("volume") else { return nil }
+    let bytes = try Quantity.bytes(text, field: providerOptions.field("volume"))
     guard bytes > pool.resources.disk, bytes <= volumeGiBMax << 30 else {
       let range = "more than the pool's disk, and up to \(Quantity.text(bytes: volumeGiBMax << 30))"
-      throw given.invalid(
+      throw providerOptions.invalid(
         "volume",
         "the volume of \(Quantity.text(bytes: bytes)) is out of range",
         use: range
@@ -130,17 +130,17 @@ struct AWSOptions: Sendable {
   /// Rounds up, because EC2 has only volumes of whole GiB.
   static func wholeGiB(_ bytes: Int64) -> Int64 { (bytes + 1 << 30 - 1) >> 30 }
 
-  private static func tags(_ given: ProviderOptions) throws(Refusal) -> [String: String] {
-    let tags = try given.pairs("tags")
+  private static func tags(_ providerOptions: ProviderOptions) throws(Refusal) -> [String: String] {
+    let tags = try providerOptions.pairs("tags")
     guard tags.count <= tagsMax else {
-      throw given.invalid("tags", "\(tags.count) tags given", use: "up to \(tagsMax)")
+      throw providerOptions.invalid("tags", "\(tags.count) tags given", use: "up to \(tagsMax)")
     }
     for (key, value) in tags.sorted(by: <) {
       if key.lowercased().hasPrefix("aws:") || key.hasPrefix("reeve:") {
-        throw given.invalid("tags", "the tag \(key.quoted) is reserved", use: "a key without aws: or reeve:")
+        throw providerOptions.invalid("tags", "the tag \(key.quoted) is reserved", use: "a key without aws: or reeve:")
       }
       guard !(1...128).contains(key.utf16.count) || value.utf16.count > 256 else { continue }
-      throw given.invalid(
+      throw providerOptions.invalid(
         "tags",
         "invalid tag \(key.quoted)",
         use: "keys of 1 to 128 characters, and values of up to 256"

@@ -106,10 +106,10 @@ struct AWSProvider: MachineProvider {
       architecture: types.first?.architectures == ["arm64"] ? "arm64" : "x86_64"
     )
     if let id = options.image {
-      guard let found = try await client.image(id) else {
+      guard let machineImage = try await client.image(id) else {
         throw ProviderFailure(.invalid, "aws has no image \(id) for this account in \(await region)")
       }
-      image = found
+      image = machineImage
     }
     if let other = types.first(where: { !$0.architectures.contains(image.architecture) }) {
       throw ProviderFailure(
@@ -136,9 +136,9 @@ struct AWSProvider: MachineProvider {
         throw ProviderFailure(.invalid, "aws doesn't offer \(name) in \(region)")
       }
       guard type.cpus * 1_000 >= pool.resources.cpuMillis else {
-        let (has, needs) = (type.cpus * 1_000, pool.resources.cpuMillis)
+        let (offeredMillis, needs) = (type.cpus * 1_000, pool.resources.cpuMillis)
         let message =
-          "\(name) has \(Quantity.words(cpuMillis: has)), but the pool has \(Quantity.words(cpuMillis: needs))"
+          "\(name) has \(Quantity.words(cpuMillis: offeredMillis)), but the pool has \(Quantity.words(cpuMillis: needs))"
         throw ProviderFailure(.invalid, message)
       }
       guard type.memoryBytes > pool.resources.memory else {

@@ -18,8 +18,8 @@ extension ProviderFailure {
     case _ where code.hasSuffix("Exceeded"): self.init(.quota, "aws says: \(text)")
     case "UnauthorizedOperation", "AccessDenied", "SsmAccessDenied":
       // The message of EC2 names the account, and all users can read this one.
-      let named = error.message.firstMatch(of: /to perform: ([a-z0-9]+:[A-Za-z]+)/)?.output.1
-      let action = named ?? (code == "SsmAccessDenied" ? "ssm:GetParameters" : "this request")
+      let deniedAction = error.message.firstMatch(of: /to perform: ([a-z0-9]+:[A-Za-z]+)/)?.output.1
+      let action = deniedAction ?? (code == "SsmAccessDenied" ? "ssm:GetParameters" : "this request")
       self.init(.denied, "aws doesn't allow \(action); compare the master's IAM policy with the manual")
     case "AuthFailure.ServiceLinkedRoleCreationNotPermitted":
       let command = "aws iam create-service-linked-role --aws-service-name spot.amazonaws.com"

@@ -76,14 +76,14 @@ package struct SlurmPilot: Sendable {
     guard !text.hasPrefix("/") || text.utf8.contains(where: { $0 < 0x20 || "$%\\".utf8.contains($0) }) else {
       return text
     }
-    let right = "an absolute path without $, % and \\"
-    throw options.invalid(key, "invalid directory \(text.quoted) for the option \(key)", use: right)
+    let validForm = "an absolute path without $, % and \\"
+    throw options.invalid(key, "invalid directory \(text.quoted) for the option \(key)", use: validForm)
   }
 
   private mutating func add(_ argument: String, of options: ProviderOptions) throws(Refusal) {
     let name = String(argument.prefix { $0 != "=" })
-    func invalid(_ problem: String, use right: String) -> Refusal {
-      options.invalid("arguments", "the argument \(argument.quoted) of sbatch \(problem)", use: right)
+    func invalid(_ problem: String, use validForm: String) -> Refusal {
+      options.invalid("arguments", "the argument \(argument.quoted) of sbatch \(problem)", use: validForm)
     }
     guard name.hasPrefix("--"), name.count > 2, !name.contains(" "), !argument.utf8.contains(0) else {
       throw invalid("isn't a long option", use: "a list such as [--exclusive, --reservation=course]")

@@ -55,9 +55,9 @@ package struct CheckpointSchedule: Sendable {
   /// Saves a checkpoint now, because the program has written its state.
   package mutating func ask(_ attempt: AttemptID, at now: Instant) { save(attempt, from: now) }
 
-  private mutating func save(_ attempt: AttemptID, from due: Instant) {
+  private mutating func save(_ attempt: AttemptID, from dueAt: Instant) {
     guard let row = rows[attempt] else { return }
-    if row.step == .saving { rows[attempt]?.nextDue = due } else { plan(attempt, .warned, at: due) }
+    if row.step == .saving { rows[attempt]?.nextDue = dueAt } else { plan(attempt, .warned, at: dueAt) }
   }
 
   /// Plans the next step after a save, whether it succeeded or not.
@@ -93,7 +93,7 @@ package struct CheckpointSchedule: Sendable {
     guard let row = rows[attempt], let end = row.endDue else { return }
     rows[attempt]?.endDue = min(end, endBy)
     deadlines.insert(attempt, at: min(end, endBy))
-    if let due = row.step == .saving ? row.nextDue : row.due, saveBy < due { save(attempt, from: saveBy) }
+    if let dueAt = row.step == .saving ? row.nextDue : row.due, saveBy < dueAt { save(attempt, from: saveBy) }
   }
 
   /// Whether an attempt has a checkpoint rule.
@@ -115,7 +115,7 @@ package struct CheckpointSchedule: Sendable {
         rows[attempt] = nil
         return (attempt, .end)
       }
-      guard let due = row.due, due <= now else { return nil }
+      guard let dueAt = row.due, dueAt <= now else { return nil }
       if row.step == .idle, let warning = row.rule.warning {
         plan(attempt, .warned, at: now + warning.before)
         return (attempt, .warn(signal: warning.signal))
@@ -129,10 +129,10 @@ package struct CheckpointSchedule: Sendable {
 
   package var nextDeadline: Instant? { deadlines.next }
 
-  private mutating func plan(_ attempt: AttemptID, _ step: CheckpointStep, at due: Instant) {
+  private mutating func plan(_ attempt: AttemptID, _ step: CheckpointStep, at dueAt: Instant) {
     rows[attempt]?.step = step
-    rows[attempt]?.due = due
-    deadlines.insert(attempt, at: due)
+    rows[attempt]?.due = dueAt
+    deadlines.insert(attempt, at: dueAt)
   }
 
   /// Describes each attempt without a planned checkpoint. Empty: there is none.

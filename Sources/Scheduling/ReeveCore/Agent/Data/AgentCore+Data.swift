@@ -4,9 +4,9 @@ package import ReeveModel
 extension AgentCore {
   /// Starts a launch that has its resources, now or when its inputs have arrived.
   mutating func prepare(_ spawn: consuming AgentEffect.Spawn, at now: Now) {
-    if let unknown = spawn.outputs.first(where: { !$0.problem.isEmpty }) {
+    if let unresolvedOutput = spawn.outputs.first(where: { !$0.problem.isEmpty }) {
       // A retry or another node wouldn't help.
-      return abandon(spawn, .dependencyFailed, unknown.problem, at: now)
+      return abandon(spawn, .dependencyFailed, unresolvedOutput.problem, at: now)
     }
     if let container = spawn.shared.template.container, spawn.image == nil, settings.needsInputs {
       return prepareContainer(container, of: spawn, at: now)
@@ -29,11 +29,11 @@ extension AgentCore {
       spawn.inputs = spawn.inputs.filter { !$0.isObject } + objects.keys.sorted()
     }
     if spawn.inputsSoughtAt == nil { spawn.inputsSoughtAt = files.cache.uses }
-    let missing = files.cache.pin(spawn.inputs)
-    if missing.isEmpty {
+    let missingInputs = files.cache.pin(spawn.inputs)
+    if missingInputs.isEmpty {
       spawnPrepared(spawn)
     } else {
-      files.staging.add(spawn, missing: missing, at: now.boot)
+      files.staging.add(spawn, missing: missingInputs, at: now.boot)
     }
   }
 
@@ -69,10 +69,10 @@ extension AgentCore {
   }
 
   /// Adds a file of the store, and starts the launches that have waited for it.
-  mutating func stored(_ held: HeldData, from source: InputSource = .node) {
-    files.cache.add(held, from: source)
-    for _ in files.staging.waiting(for: held.item.name) { files.cache.pin(held.item.name) }
-    for spawn in files.staging.arrived(held.item.name) { spawnPrepared(spawn) }
+  mutating func stored(_ heldData: HeldData, from source: InputSource = .node) {
+    files.cache.add(heldData, from: source)
+    for _ in files.staging.waiting(for: heldData.item.name) { files.cache.pin(heldData.item.name) }
+    for spawn in files.staging.arrived(heldData.item.name) { spawnPrepared(spawn) }
   }
 
   mutating func lost(_ names: [DataName], at now: Instant) {
@@ -84,9 +84,9 @@ extension AgentCore {
 
   /// Starts fetches, and ends the launches whose inputs can't be fetched.
   mutating func fetchInputs(at now: Now) {
-    for gone in files.staging.takeHopeless(at: now.boot, after: settings.dataWait) {
-      unpin(gone.spawn)
-      abandon(gone.spawn, gone.reason, gone.message, at: now)
+    for abandoned in files.staging.takeHopeless(at: now.boot, after: settings.dataWait) {
+      unpin(abandoned.spawn)
+      abandon(abandoned.spawn, abandoned.reason, abandoned.message, at: now)
       startWaiting(at: now)
     }
     for (item, address) in files.staging.takeReady(most: settings.fetchesMax) {
@@ -96,9 +96,9 @@ extension AgentCore {
   }
 
   /// Searches the object storage for the wanted files that no node seems to have.
-  func searchStorage(for wanted: [DataName], into effects: inout [AgentEffect]) {
+  func searchStorage(for missingNames: [DataName], into effects: inout [AgentEffect]) {
     guard settings.searchesStorage else { return }
-    let names = wanted.filter(files.staging.isUnanswered)
+    let names = missingNames.filter(files.staging.isUnanswered)
     if !names.isEmpty { effects.append(.searchStorage(names)) }
   }
 

@@ -33,9 +33,9 @@ struct AgentFiles: Sendable {
     if cache.hasNews || images.isUnreported || imageStaging.isUnreported {
       return Instant(microseconds: .min)
     }
-    let asked = staging.nextQuestion
+    let nextQuestion = staging.nextQuestion
     let figures = cache.figures == reportedFigures ? nil : figuresReportedAt + figuresInterval
-    return [asked, figures, cleanUps.reportDue].compactMap(\.self).min()
+    return [nextQuestion, figures, cleanUps.reportDue].compactMap(\.self).min()
   }
 
   /// The attempts that wait for their drivers, sorted. `nil`: they haven't changed.

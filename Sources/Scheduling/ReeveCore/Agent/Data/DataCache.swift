@@ -30,11 +30,11 @@ package struct DataCache: Sendable {
 
   /// Creates the table of a store.
   /// - Parameters:
-  ///   - held: the files that the node already has.
+  ///   - heldData: the files that the node already has.
   ///   - cacheBytes: the maximum size of all fetched files.
-  package init(_ held: [HeldData], cacheBytes: Int64) {
+  package init(_ heldData: [HeldData], cacheBytes: Int64) {
     self.cacheBytes = cacheBytes
-    for one in held { add(one) }
+    for storedData in heldData { add(storedData) }
   }
 
   package subscript(name: DataName) -> DataItem? { rows[name]?.held.item }
@@ -43,14 +43,14 @@ package struct DataCache: Sendable {
   /// Adds a file, or replaces an older version of it.
   /// - Returns: `false` if the store has a version of a later attempt.
   @discardableResult
-  package mutating func add(_ held: HeldData, from source: InputSource = .node) -> Bool {
-    let name = held.item.name
-    if let known = rows[name]?.held.item, known.supersedes(held.item) { return false }
-    let held = held.replacing(rows[name]?.held)
+  package mutating func add(_ heldData: HeldData, from source: InputSource = .node) -> Bool {
+    let name = heldData.item.name
+    if let storedItem = rows[name]?.held.item, storedItem.supersedes(heldData.item) { return false }
+    let heldData = heldData.replacing(rows[name]?.held)
     let pins = remove(name)?.pins ?? 0
     uses += 1
-    rows[name] = CacheRow(held: held, pins: pins, usedAt: uses, addedAt: uses, source: source)
-    count(held, 1)
+    rows[name] = CacheRow(held: heldData, pins: pins, usedAt: uses, addedAt: uses, source: source)
+    count(heldData, 1)
     unreported.append(name)
     return true
   }
@@ -65,10 +65,10 @@ package struct DataCache: Sendable {
     return row
   }
 
-  private mutating func count(_ held: HeldData, _ sign: Int64) {
+  private mutating func count(_ heldData: HeldData, _ sign: Int64) {
     figures.files += sign
-    figures.bytes += sign * held.item.size
-    if held.isCopy { figures.cachedBytes += sign * held.item.size }
+    figures.bytes += sign * heldData.item.size
+    if heldData.isCopy { figures.cachedBytes += sign * heldData.item.size }
   }
 
   // MARK: Pins
@@ -127,10 +127,10 @@ package struct DataCache: Sendable {
       if source == .remote, !row.isCounted { counts.remoteBytes += row.held.item.size }
       rows[name]?.isCounted = true
     }
-    let most = bytes.values.max() ?? 0
-    if bytes[.remote] == most {
+    let mostLocalBytes = bytes.values.max() ?? 0
+    if bytes[.remote] == mostLocalBytes {
       counts.remote = 1
-    } else if bytes[.rack] == most {
+    } else if bytes[.rack] == mostLocalBytes {
       counts.rackLocal = 1
     } else {
       counts.nodeLocal = 1
@@ -149,13 +149,13 @@ package struct DataCache: Sendable {
     let goal = max(0, cacheBytes - cacheBytes / 10 - bytes)
     let idle = rows.filter { $0.value.held.isCopy && $0.value.pins == 0 }
       .sorted { $0.value.usedAt < $1.value.usedAt }
-    var gone: [DataName] = []
+    var removedNames: [DataName] = []
     for (name, _) in idle {
       guard figures.cachedBytes > goal else { break }
       drop(name)
-      gone.append(name)
+      removedNames.append(name)
     }
-    return gone
+    return removedNames
   }
 
   // MARK: Reports

@@ -61,13 +61,13 @@ package struct InputStaging: Sendable {
 
   /// Removes a launch that won't start.
   package mutating func remove(_ attempt: AttemptID) -> AgentEffect.Spawn? {
-    guard let gone = waiting.removeValue(forKey: attempt) else { return nil }
-    for name in gone.missing {
+    guard let removedSpawn = waiting.removeValue(forKey: attempt) else { return nil }
+    for name in removedSpawn.missing {
       fetches[name]?.attempts.removeAll { $0 == attempt }
       // A fetch in progress continues, because the file may be needed again.
       if let fetch = fetches[name], fetch.attempts.isEmpty, !fetch.isUnderWay { fetches[name] = nil }
     }
-    return gone.spawn
+    return removedSpawn.spawn
   }
 
   /// Notes that a file of the store is lost. Waiting launches that need it wait for another copy.
@@ -164,13 +164,13 @@ package struct InputStaging: Sendable {
 
   /// The files to ask the rack scheduler about now.
   package mutating func takeWanted(at now: Instant) -> [DataName] {
-    var wanted: [DataName] = []
+    var missingNames: [DataName] = []
     for (name, fetch) in fetches where fetch.isWanted && fetch.askAt <= now {
       fetches[name]?.askAt = now + fetch.pause
       fetches[name]?.pause = min(fetch.pause + fetch.pause, Self.longestPause)
-      wanted.append(name)
+      missingNames.append(name)
     }
-    return wanted
+    return missingNames
   }
 
   /// Asks about all files again, because a new session won't answer old requests.
@@ -186,7 +186,7 @@ package struct InputStaging: Sendable {
 
   /// Removes and returns the launches whose inputs are on no node, or can't be fetched.
   package mutating func takeHopeless(at now: Instant, after wait: TimeSpan) -> [GivenUp] {
-    var found: [GivenUp] = []
+    var abandonedLaunches: [GivenUp] = []
     for (name, fetch) in fetches where fetch.isWanted {
       guard fetch.failures >= Self.failuresMax || now >= fetch.missingSince + wait else { continue }
       let reason = fetch.failures > 0 ? FailureReason.dataUnavailable : .dataMissing
@@ -202,11 +202,11 @@ package struct InputStaging: Sendable {
       }
       for attempt in fetch.attempts {
         if let spawn = remove(attempt) {
-          found.append(GivenUp(spawn: spawn, reason: reason, message: message))
+          abandonedLaunches.append(GivenUp(spawn: spawn, reason: reason, message: message))
         }
       }
     }
-    return found
+    return abandonedLaunches
   }
 
   /// Uploaded files are deleted some time after the end of their job, which users can still retry.
@@ -222,13 +222,13 @@ package struct InputStaging: Sendable {
   }
 
   package func violations() -> [String] {
-    var found: [String] = []
-    for (attempt, one) in waiting {
-      if one.missing.isEmpty { found.append("attempt \(attempt) waits for no input") }
-      for name in one.missing where fetches[name]?.attempts.contains(attempt) != true {
-        found.append("attempt \(attempt) waits for \(name), which nobody fetches")
+    var violations: [String] = []
+    for (attempt, waitingSpawn) in waiting {
+      if waitingSpawn.missing.isEmpty { violations.append("attempt \(attempt) waits for no input") }
+      for name in waitingSpawn.missing where fetches[name]?.attempts.contains(attempt) != true {
+        violations.append("attempt \(attempt) waits for \(name), which nobody fetches")
       }
     }
-    return found.sorted()
+    return violations.sorted()
   }
 }

@@ -27,9 +27,9 @@ package struct ObjectInputRule: Hashable, Sendable {
     if allowed.contains("\(input.url)/") {
       return "The input \(input.url) names a prefix. End it with a slash."
     }
-    let others = allowed.isEmpty ? "" : " It allows \(allowed.joined(separator: ", "))."
+    let allowedText = allowed.isEmpty ? "" : " It allows \(allowed.joined(separator: ", "))."
     let parent = input.url.split(separator: "/", omittingEmptySubsequences: false).dropLast()
-    return "The node doesn't allow the input \(input.url).\(others) "
+    return "The node doesn't allow the input \(input.url).\(allowedText) "
       + "Add `--allow-input \(parent.joined(separator: "/"))` to `reeve agent`, to `reeve up`, "
       + "or to the agentArguments of the node's pool."
   }

@@ -6,8 +6,8 @@ extension AgentCore {
   private static let graceOnFullDisk = TimeSpan.seconds(1)
 
   mutating func measured(_ sample: DiskSample, at now: Now) {
-    var victims = sample.uses.filter { attempt, use in
-      attempts[attempt].map { $0.resources.disk > 0 && use.bytes > $0.resources.disk } ?? false
+    var victims = sample.uses.filter { attempt, usage in
+      attempts[attempt].map { $0.resources.disk > 0 && usage.bytes > $0.resources.disk } ?? false
     }.keys.sorted()
     // An attempt stays the largest consumer until it has ended, so that only one at a time is stopped.
     if let largest = sample.largestConsumer(request: { attempts[$0]?.resources.disk }) {

@@ -32,16 +32,16 @@ package struct DiskSample: Hashable, Sendable {
 
   /// How much an attempt contributes to the lack of space: its bytes beyond its request, or its files.
   /// - Returns: `nil` if space isn't low, or if the attempt's part is too small to matter.
-  package func blame(for use: DiskUse, requesting bytes: Int64) -> Int64? {
-    if let exhaustedInodes { return use.files > exhaustedInodes / Self.inodesPart ? use.files : nil }
-    let excess = use.bytes - bytes
+  package func blame(for usage: DiskUse, requesting bytes: Int64) -> Int64? {
+    if let exhaustedInodes { return usage.files > exhaustedInodes / Self.inodesPart ? usage.files : nil }
+    let excess = usage.bytes - bytes
     return isLow && excess >= max(reserve / Self.reservePart, Self.leastAmount) ? excess : nil
   }
 
   /// The attempt with the most blame. `request` returns its requested bytes, or `nil` if it has ended.
   package func largestConsumer(request: (AttemptID) -> Int64?) -> AttemptID? {
-    let blamed = uses.compactMap { attempt, use in
-      request(attempt).flatMap { blame(for: use, requesting: $0) }.map { ($0, attempt) }
+    let blamed = uses.compactMap { attempt, usage in
+      request(attempt).flatMap { blame(for: usage, requesting: $0) }.map { ($0, attempt) }
     }
     return blamed.max { $0 < $1 }?.1
   }

@@ -15,9 +15,9 @@ struct DiskTracker: Sendable {
   ///   - attempts: the attempts with their requests.
   mutating func note(_ sample: DiskSample, _ attempts: AttemptTable) {
     spare = sample.available - sample.reserve
-    for (attempt, use) in sample.uses {
+    for (attempt, usage) in sample.uses {
       guard let request = attempts[attempt]?.resources.disk, request > 0 else { continue }
-      filled[attempt] = min(request, use.bytes)
+      filled[attempt] = min(request, usage.bytes)
     }
   }
 
@@ -28,12 +28,12 @@ struct DiskTracker: Sendable {
   ///
   /// The unused part of a request stays reserved for its attempt.
   func usableBytes(for attempts: AttemptTable) -> Int64 {
-    let (most, current) = (attempts.total.disk, attempts.usableDisk)
+    let (totalDisk, current) = (attempts.total.disk, attempts.usableDisk)
     guard let spare else { return current }
-    let exact = min(most, filled.values.reduce(spare, +))
-    let step = exact == most ? 0 : max(0, exact) / Self.stepPart
+    let exact = min(totalDisk, filled.values.reduce(spare, +))
+    let step = exact == totalDisk ? 0 : max(0, exact) / Self.stepPart
     let usable = (exact - 2 * step...exact).contains(current) ? current : exact - step
     // Less than the running attempts have requested would also keep out tasks without a request.
-    return min(most, max(usable, current - attempts.free.disk))
+    return min(totalDisk, max(usable, current - attempts.free.disk))
   }
 }

@@ -5,11 +5,11 @@ extension AgentCore {
   mutating func take(_ event: DriverEvent, at now: Now) {
     switch event {
     case .checked(let name, let abilities):
-      let before = identity.announced
+      let previousAttributes = identity.announced
       identity.drivers.note(abilities, of: name, failuresMax: settings.healthFailures)
-      if identity.announced != before { outbox.note(attributes: identity.announced) }
+      if identity.announced != previousAttributes { outbox.note(attributes: identity.announced) }
       removeImages(at: now)
-    case .fetched(let key, let found): fetched(key, found, at: now)
+    case .fetched(let key, let fetchedImage): fetched(key, fetchedImage, at: now)
     case .fetchFailed(let key, let reason, let message): fetchFailed(key, reason, message, at: now)
     case .removed(let key):
       files.images.drop(key)
@@ -37,35 +37,35 @@ extension AgentCore {
     case .driver(let driver) where container.image.isEmpty:
       prepare(spawn, with: ImageUse(driver: driver), at: now)
     case .driver(let driver):
-      if container.pull != .always, let use = files.images.ready(key(driver), for: user, job: spawn.job) {
+      if container.pull != .always, let imageUse = files.images.ready(key(driver), for: user, job: spawn.job) {
         files.images.touch(key(driver), at: now.wall)
         storeImages()
-        return prepare(spawn, with: use, at: now)
+        return prepare(spawn, with: imageUse, at: now)
       }
       files.imageStaging.add(.init(spawn: spawn, user: user, pull: container.pull), for: key(driver))
       call(files.imageStaging.startFetch(key(driver)))
     }
   }
 
-  private mutating func prepare(_ spawn: AgentEffect.Spawn, with use: ImageUse, at now: Now) {
+  private mutating func prepare(_ spawn: AgentEffect.Spawn, with imageUse: ImageUse, at now: Now) {
     var spawn = spawn
-    spawn.image = use
-    files.images.pin(use, for: spawn.attempt)
+    spawn.image = imageUse
+    files.images.pin(imageUse, for: spawn.attempt)
     prepare(spawn, at: now)
   }
 
-  private mutating func fetched(_ key: ImageKey, _ found: FetchedImage, at now: Now) {
+  private mutating func fetched(_ key: ImageKey, _ fetchedImage: FetchedImage, at now: Now) {
     guard let fetch = files.imageStaging.endFetch(key) else { return }
-    let use = ImageUse(driver: key.driver, digest: found.digest)
-    let hasAskedRegistry = found.isNew || fetch.pull == .always || fetch.checksAccess
+    let imageUse = ImageUse(driver: key.driver, digest: fetchedImage.digest)
+    let hasAskedRegistry = fetchedImage.isNew || fetch.pull == .always || fetch.checksAccess
     if hasAskedRegistry || !settings.drivers.separatesUsers
-      || !files.images.isClosed(found, of: key.driver, to: fetch.user)
+      || !files.images.isClosed(fetchedImage, of: key.driver, to: fetch.user)
     {
-      files.images.add(found, as: key, for: fetch.user, job: fetch.job, at: now.wall)
-      let served = files.imageStaging.take(key) {
+      files.images.add(fetchedImage, as: key, for: fetch.user, job: fetch.job, at: now.wall)
+      let servedLaunches = files.imageStaging.take(key) {
         $0.user == fetch.user && ($0.pull != .always || fetch.pull == .always)
       }
-      for spawn in served { prepare(spawn, with: use, at: now) }
+      for spawn in servedLaunches { prepare(spawn, with: imageUse, at: now) }
       removeImages(at: now)
     } else if fetch.pull == .never {
       let message =

@@ -27,7 +27,7 @@ struct CleanUpTable: Sendable {
   /// Updates `slow`.
   /// - Returns: whether it has changed since the last call.
   mutating func takeChange(at now: Instant) -> Bool {
-    for (attempt, due) in recent where due <= now {
+    for (attempt, dueAt) in recent where dueAt <= now {
       (recent[attempt], hasChanged) = (nil, true)
       slow.insert(attempt)
     }

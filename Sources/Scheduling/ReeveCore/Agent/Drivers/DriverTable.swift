@@ -54,15 +54,15 @@ struct DriverTable: Sendable {
 
   /// Chooses the driver of a task. If several could run it, one that has the image is preferred.
   func choose(for container: ContainerSpec, hasImage: (String) -> Bool) -> DriverChoice {
-    let able = rows.filter { $0.takes(container) }
-    guard !able.isEmpty else {
-      let missing = container.driver.map { "working driver \($0.quoted)" } ?? "driver for this image"
+    let capableDrivers = rows.filter { $0.takes(container) }
+    guard !capableDrivers.isEmpty else {
+      let missingText = container.driver.map { "working driver \($0.quoted)" } ?? "driver for this image"
       return .impossible(
         .driverFailed,
-        "The node has no \(missing). List the drivers of all nodes with `reeve nodes -o wide`."
+        "The node has no \(missingText). List the drivers of all nodes with `reeve nodes -o wide`."
       )
     }
-    let healthy = able.filter(\.isHealthy)
+    let healthy = capableDrivers.filter(\.isHealthy)
     guard let row = healthy.first(where: { hasImage($0.name) }) ?? healthy.first else { return .lost }
     guard container.image.isEmpty || row.abilities?.kinds != [] else {
       return .impossible(

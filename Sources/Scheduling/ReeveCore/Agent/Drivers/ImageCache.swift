@@ -42,40 +42,40 @@ struct ImageCache: Sendable {
   /// Whether Reeve has pulled an image into a shared engine, but never with the logins of this user.
   ///
   /// IDs are compared, because an engine has several names and digests for each image.
-  func isClosed(_ found: FetchedImage, of driver: String, to user: String) -> Bool {
+  func isClosed(_ fetchedImage: FetchedImage, of driver: String, to user: String) -> Bool {
     guard DriverSettings.usesEngine(driver) else { return false }
-    let same = rows.values.map(\.image).filter { $0.key.driver == driver && $0.id == found.id }
-    return (found.wasPulled || same.contains(where: \.isFetched))
-      && !same.contains { $0.users.contains(user) }
+    let sameImages = rows.values.map(\.image).filter { $0.key.driver == driver && $0.id == fetchedImage.id }
+    return (fetchedImage.wasPulled || sameImages.contains(where: \.isFetched))
+      && !sameImages.contains { $0.users.contains(user) }
   }
 
-  mutating func add(_ found: FetchedImage, as key: ImageKey, for user: String, job: JobID, at now: WallTime) {
+  mutating func add(_ fetchedImage: FetchedImage, as key: ImageKey, for user: String, job: JobID, at now: WallTime) {
     var image = CachedImage(
       key: key,
-      digest: found.digest,
-      id: found.id,
-      bytes: found.bytes,
+      digest: fetchedImage.digest,
+      id: fetchedImage.id,
+      bytes: fetchedImage.bytes,
       lastUsed: now,
-      isFetched: found.isNew,
+      isFetched: fetchedImage.isNew,
       users: [user]
     )
-    if let old = rows[key]?.image, old.digest == found.digest {
-      image.isFetched = old.isFetched || found.isNew
-      image.users = old.users.contains(user) ? old.users : old.users + [user]
-      if found.bytes == 0 { image.bytes = old.bytes }
-    } else if var old = rows[key]?.image, old.isFetched, DriverSettings.usesEngine(key.driver) {
+    if let cachedImage = rows[key]?.image, cachedImage.digest == fetchedImage.digest {
+      image.isFetched = cachedImage.isFetched || fetchedImage.isNew
+      image.users = cachedImage.users.contains(user) ? cachedImage.users : cachedImage.users + [user]
+      if fetchedImage.bytes == 0 { image.bytes = cachedImage.bytes }
+    } else if var cachedImage = rows[key]?.image, cachedImage.isFetched, DriverSettings.usesEngine(key.driver) {
       // The engine keeps the replaced version without a name.
-      old.key.name = old.digest
-      if !old.digest.isEmpty { rows[old.key] = ImageCacheRow(image: old, publishedUse: old.lastUsed) }
+      cachedImage.key.name = cachedImage.digest
+      if !cachedImage.digest.isEmpty { rows[cachedImage.key] = ImageCacheRow(image: cachedImage, publishedUse: cachedImage.lastUsed) }
     }
-    var before = rows[key]
-    before?.image.lastUsed = now
-    rows[key] = ImageCacheRow(image: image, confirmedFor: job, publishedUse: before?.publishedUse ?? now)
-    if before?.image != image { noteChange() }
+    var previousRow = rows[key]
+    previousRow?.image.lastUsed = now
+    rows[key] = ImageCacheRow(image: image, confirmedFor: job, publishedUse: previousRow?.publishedUse ?? now)
+    if previousRow?.image != image { noteChange() }
   }
 
   /// Keeps an image for an attempt until its end.
-  mutating func pin(_ use: ImageUse, for attempt: AttemptID) { pins[attempt] = use }
+  mutating func pin(_ imageUse: ImageUse, for attempt: AttemptID) { pins[attempt] = imageUse }
 
   mutating func touch(_ key: ImageKey, at now: WallTime) {
     guard let published = rows[key]?.publishedUse else { return }
@@ -86,14 +86,14 @@ struct ImageCache: Sendable {
   }
 
   /// Lets the next task fetch an image again, because it may have been removed by hand.
-  mutating func distrust(_ use: ImageUse) {
-    for (key, row) in rows where row.image.use == use { rows[key]?.confirmedFor = nil }
+  mutating func distrust(_ imageUse: ImageUse) {
+    for (key, row) in rows where row.image.use == imageUse { rows[key]?.confirmedFor = nil }
   }
 
   /// Counts the images of attempts as used, and forgets the attempts that have ended.
   mutating func refreshPins(at now: WallTime, isHeld: (AttemptID) -> Bool) {
-    let used = Set(pins.values)
-    for (key, row) in rows where used.contains(row.image.use) { touch(key, at: now) }
+    let pinnedImages = Set(pins.values)
+    for (key, row) in rows where pinnedImages.contains(row.image.use) { touch(key, at: now) }
     pins = pins.filter { isHeld($0.key) }
   }
 
@@ -111,12 +111,12 @@ struct ImageCache: Sendable {
     at now: Now,
     isRemovable: (ImageKey) -> Bool
   ) -> [ImageKey] {
-    let used = Set(pins.values)
+    let pinnedImages = Set(pins.values)
     let sorted = rows.values.sorted { ($0.image.lastUsed, $0.image.key) < ($1.image.lastUsed, $1.image.key) }
     let fetched = sorted.map(\.image).filter(\.isFetched)
     var (bytes, count) = (fetched.reduce(0.0) { $0 + Double($1.bytes) }, rows.count)
     var removals: [ImageKey] = []
-    for row in sorted where !used.contains(row.image.use) && row.keptUntil.map({ $0 <= now.boot }) ?? true {
+    for row in sorted where !pinnedImages.contains(row.image.use) && row.keptUntil.map({ $0 <= now.boot }) ?? true {
       let image = row.image
       let isOld = now.wall.microseconds - image.lastUsed.microseconds >= settings.imageLifetime.microseconds
       // The newest image stays. Otherwise each task would fetch an image that exceeds the limit by itself.

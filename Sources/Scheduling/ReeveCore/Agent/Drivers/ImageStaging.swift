@@ -69,11 +69,11 @@ struct ImageStaging: Sendable {
 
   /// Removes and returns some of the launches that wait for an image.
   mutating func take(_ key: ImageKey, where isMeant: (WaitingLaunch) -> Bool) -> [AgentEffect.Spawn] {
-    let all = waiting[key] ?? []
-    let rest = all.filter { !isMeant($0) }
-    waiting[key] = rest.isEmpty ? nil : rest
-    if rest.count < all.count { isUnreported = true }
-    return all.filter(isMeant).map(\.spawn)
+    let waitingLaunches = waiting[key] ?? []
+    let stillWaiting = waitingLaunches.filter { !isMeant($0) }
+    waiting[key] = stillWaiting.isEmpty ? nil : stillWaiting
+    if stillWaiting.count < waitingLaunches.count { isUnreported = true }
+    return waitingLaunches.filter(isMeant).map(\.spawn)
   }
 
   mutating func remove(_ attempt: AttemptID) -> AgentEffect.Spawn? {

@@ -7,9 +7,9 @@ extension AgentCore {
   /// Plans the end of all attempts. A second notice counts only if its deadline is earlier.
   mutating func interrupt(_ cause: String, within time: TimeSpan, at now: Instant) {
     var schedule = InterruptionSchedule(cause, within: time, at: now)
-    if let earlier = record.interruption {
-      guard schedule.deadline < earlier.deadline else { return }
-      if earlier.step != .killed { schedule.step = earlier.step }
+    if let earlierInterruption = record.interruption {
+      guard schedule.deadline < earlierInterruption.deadline else { return }
+      if earlierInterruption.step != .killed { schedule.step = earlierInterruption.step }
     }
     record.interruption = schedule
     healthChanged()
@@ -64,7 +64,7 @@ extension AgentCore {
   }
 
   /// The grace period of an attempt that is stopped now.
-  func grace(_ wanted: TimeSpan, at now: Instant) -> TimeSpan {
-    record.interruption?.limit(grace: wanted, at: now) ?? wanted
+  func grace(_ requestedGrace: TimeSpan, at now: Instant) -> TimeSpan {
+    record.interruption?.limit(grace: requestedGrace, at: now) ?? requestedGrace
   }
 }

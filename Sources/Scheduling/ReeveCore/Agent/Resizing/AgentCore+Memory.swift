@@ -7,10 +7,10 @@ extension AgentCore {
   /// If the node has none left, an attempt with a checkpoint is stopped, so that its task continues on
   /// another node. Without a checkpoint it keeps running with its current memory.
   mutating func giveMemory(to attempt: AttemptID, using bytes: Int64, into effects: inout [AgentEffect]) {
-    guard let row = attempts[attempt], row.isStarted, row.kill == .none, let most = row.memoryMax else {
+    guard let row = attempts[attempt], row.isStarted, row.kill == .none, let memoryLimit = row.memoryMax else {
       return
     }
-    switch MemoryGrowth.next(having: row.resources.memory, using: bytes, upTo: most, of: attempts.free.memory)
+    switch MemoryGrowth.next(having: row.resources.memory, using: bytes, upTo: memoryLimit, of: attempts.free.memory)
     {
     case .nothing: break
     case .grow(let memory):
@@ -32,14 +32,14 @@ extension MemoryGrowth {
     case leave
   }
 
-  /// Grows memory by half when it is nearly full, up to `most` and within the node's free memory.
-  package static func next(having memory: Int64, using bytes: Int64, upTo most: Int64, of free: Int64)
+  /// Grows memory by half when it is nearly full, up to `memoryLimit` and within the node's free memory.
+  package static func next(having memory: Int64, using bytes: Int64, upTo memoryLimit: Int64, of free: Int64)
     -> GrowthStep
   {
-    guard memory < most, bytes >= nearlyFull(memory) else { return .nothing }
-    let more = min(memory / 2, most - memory, free)
+    guard memory < memoryLimit, bytes >= nearlyFull(memory) else { return .nothing }
+    let extraBytes = min(memory / 2, memoryLimit - memory, free)
     // A smaller step would soon be followed by the next one.
-    if more >= min(memory / 16, most - memory) { return .grow(memory + more) }
+    if extraBytes >= min(memory / 16, memoryLimit - memory) { return .grow(memory + extraBytes) }
     return bytes >= memory / 10 * 9 ? .leave : .nothing
   }
 }

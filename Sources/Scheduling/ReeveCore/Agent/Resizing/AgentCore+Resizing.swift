@@ -47,26 +47,26 @@ extension AgentCore {
     guard let row = attempts[request.attempt], row.isStarted, row.kill == .none else {
       throw Refusal(.conflict, "attempt \(request.attempt) isn't running or is being stopped")
     }
-    let new = request.change.applied(to: row.resources)
-    try new.validate(at: "")
-    let more = (new - row.resources).orZero
+    let newResources = request.change.applied(to: row.resources)
+    try newResources.validate(at: "")
+    let growth = (newResources - row.resources).orZero
     let free = attempts.free.orZero
-    if !more.fits(in: free) {
+    if !growth.fits(in: free) {
       throw Refusal(
         .unavailable,
-        "the task requests \(more.words) more, but its node has only \(free.words) free",
+        "the task requests \(growth.words) more, but its node has only \(free.words) free",
         hint: "request less, or try again when other tasks have ended"
       )
     }
-    if new.memory < row.resources.memory, new.memory > 0, new.memory < request.memoryUsed {
+    if newResources.memory < row.resources.memory, newResources.memory > 0, newResources.memory < request.memoryUsed {
       throw Refusal(
         .conflict,
         field: "memory",
-        "the new limit of \(Quantity.text(bytes: new.memory)) is less than the "
+        "the new limit of \(Quantity.text(bytes: newResources.memory)) is less than the "
           + "\(Quantity.text(bytes: request.memoryUsed)) that the task uses now",
         hint: "request at least \(Quantity.text(bytes: request.memoryUsed))"
       )
     }
-    return new
+    return newResources
   }
 }

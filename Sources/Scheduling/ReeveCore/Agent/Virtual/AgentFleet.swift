@@ -109,10 +109,10 @@ package struct AgentFleet: Core {
   }
 
   private mutating func watch(_ index: Int) {
-    let due = agents[index].nextDeadline
-    guard due != deadlineOf[index] else { return }
-    deadlineOf[index] = due
-    if let due { deadlines.insert(AgentDeadline(due: due, index: index)) }
+    let dueAt = agents[index].nextDeadline
+    guard dueAt != deadlineOf[index] else { return }
+    deadlineOf[index] = dueAt
+    if let dueAt { deadlines.insert(AgentDeadline(due: dueAt, index: index)) }
   }
 
   private mutating func pass(scratchOf index: Int, to effects: inout [Effect]) {

@@ -85,13 +85,13 @@ package struct VirtualTasks: Sendable {
 
   /// Removes and returns the attempts that have ended, in the order of their ends.
   package mutating func takeEnded(at now: Now) -> [Ended] {
-    var ended: [Ended] = []
+    var endedAttempts: [Ended] = []
     while let first = ends.min, first.due <= now.boot {
       ends.removeMin()
       guard let row = running.removeValue(forKey: first.attempt) else { continue }
-      ended.append(Ended(node: row.node, end: Self.end(of: first.attempt, row, at: now.wall)))
+      endedAttempts.append(Ended(node: row.node, end: Self.end(of: first.attempt, row, at: now.wall)))
     }
-    return ended
+    return endedAttempts
   }
 
   /// The number of SIGTERM.

@@ -6,14 +6,14 @@ extension AgentCore {
   ///
   /// After a power cut, the node accepts no tasks until the master has recorded it. Otherwise the rack could
   /// start tasks that depend on lost files.
-  package mutating func trackWrites(from stored: WriteRecord, at now: Now) {
-    files.writes = WriteTracker(stored, at: now.boot)
-    guard stored.writes.lost != nil else { return }
+  package mutating func trackWrites(from storedRecord: WriteRecord, at now: Now) {
+    files.writes = WriteTracker(storedRecord, at: now.boot)
+    guard storedRecord.writes.lost != nil else { return }
     _ = record.note(.powerCut, problem: "waiting for the master to record a power cut", settings)
   }
 
-  mutating func synced(_ stored: WriteRecord) {
-    files.writes?.synced(stored)
+  mutating func synced(_ storedRecord: WriteRecord) {
+    files.writes?.synced(storedRecord)
     reportWrites()
   }
 

@@ -35,9 +35,9 @@ package struct WriteRecord: Equatable, Sendable {
       // The master may not have heard of the previous power cut.
       next.writes.lost = (writes.lost ?? writes.unsynced).lowerBound...writes.unsynced.upperBound
     }
-    let (synced, doubted) = (Set(syncedResults), Set(doubtedResults))
+    let (synced, doubtedAttempts) = (Set(syncedResults), Set(doubtedResults))
     next.syncedResults = results.filter(synced.contains)
-    next.doubtedResults = results.filter { doubted.contains($0) || !isSameBoot && !synced.contains($0) }
+    next.doubtedResults = results.filter { doubtedAttempts.contains($0) || !isSameBoot && !synced.contains($0) }
     return next
   }
 }

@@ -53,10 +53,10 @@ package struct WriteTracker: Sendable {
     return Sync(record: next, hasFiles: due != nil)
   }
 
-  mutating func synced(_ stored: WriteRecord) {
-    let lost = record.writes.lost
-    (record, isSyncing) = (stored, false)
-    record.writes.lost = lost
+  mutating func synced(_ storedRecord: WriteRecord) {
+    let lostEpochs = record.writes.lost
+    (record, isSyncing) = (storedRecord, false)
+    record.writes.lost = lostEpochs
   }
 
   /// Notes that the master has journaled a power cut.

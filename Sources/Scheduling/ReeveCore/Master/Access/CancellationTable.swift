@@ -11,11 +11,11 @@ struct CancellationTable: Equatable, Sendable {
 
   /// The users that cancelled tasks of these parts of a job, each once.
   func users(of parts: some Sequence<JobNumber>) -> [String] {
-    var found: [String] = []
+    var userNames: [String] = []
     for part in parts {
-      for run in users[part]?.runs ?? [] where !found.contains(run.value) { found.append(run.value) }
+      for run in users[part]?.runs ?? [] where !userNames.contains(run.value) { userNames.append(run.value) }
     }
-    return found
+    return userNames
   }
 
   /// Sets the user of tasks. `nil`: the tasks begin a new round.

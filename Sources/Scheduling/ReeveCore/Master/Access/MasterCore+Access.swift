@@ -96,10 +96,10 @@ extension MasterCore {
     at wall: WallTime,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> CredentialRecord {
-    let known = cluster.state.credentials.record(ofNode: name)
-    if let known, known.purpose == record.purpose { return known }
+    let credential = cluster.state.credentials.record(ofNode: name)
+    if let credential, credential.purpose == record.purpose { return credential }
     let invitation = try invitation(afterUseOf: id, at: wall)
-    guard known == nil, cluster.state.registry.node(named: name) == nil else {
+    guard credential == nil, cluster.state.registry.node(named: name) == nil else {
       throw Refusal(
         .conflict,
         field: "name",
@@ -180,11 +180,11 @@ extension MasterCore {
   ///
   /// An attempt without a known start belongs to a rack. Only a node that has moved can bring it to another
   /// rack. Agents with the cluster token aren't checked, because they could also act as a rack scheduler.
-  @inline(__always) func isForged(_ known: ActiveTask, by node: NodeNumber, on rack: RackNumber) -> Bool {
-    guard known.hasStarted ? known.node != node : known.rack != rack else { return false }
+  @inline(__always) func isForged(_ activeTask: ActiveTask, by node: NodeNumber, on rack: RackNumber) -> Bool {
+    guard activeTask.hasStarted ? activeTask.node != node : activeTask.rack != rack else { return false }
     // A removed node has no record any more, and reports of it may still be in transit.
     guard cluster.state.registry.has(node) else { return cluster.state.registry.wasRemoved(node) }
     return cluster.state.credentials.record(ofNode: cluster.state.registry[node].name) != nil
-      && (known.hasStarted || cluster.state.registry[node].since == .none)
+      && (activeTask.hasStarted || cluster.state.registry[node].since == .none)
   }
 }

@@ -107,7 +107,7 @@ struct AllocationRound: Sendable {
 
   mutating func timeline(of node: Int, in cluster: inout Cluster) -> ReleaseTimeline {
     let revision = cluster.revision(of: node)
-    if let known = timelines[node], known.revision == revision { return known.timeline }
+    if let cached = timelines[node], cached.revision == revision { return cached.timeline }
     let timeline = ReleaseTimeline(
       of: cluster.nodes.rooms[node],
       with: cluster.occupants(of: node, at: now),

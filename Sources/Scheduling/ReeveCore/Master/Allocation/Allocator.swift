@@ -54,10 +54,10 @@ extension Allocator {
       sorter = shares
     }
     shares.begin(of: total)
-    for (place, number) in table.live.enumerated() {
-      let wants =
+    for (accountIndex, number) in table.live.enumerated() {
+      let hasDemand =
         number == .batch ? queueWants : sessions[number].wants(at: now) || !sessions[number].returned.isEmpty
-      shares.update(place, use: table[number].used + sessions[number].offered, wants: wants)
+      shares.update(accountIndex, use: table[number].used + sessions[number].offered, wants: hasDemand)
     }
     shares.open()
     return AllocationRound(shares: shares, at: now)

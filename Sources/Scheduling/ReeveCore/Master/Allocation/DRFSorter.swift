@@ -33,9 +33,9 @@ package struct DRFSorter: Sendable {
 
   /// Adds a framework without use or demand. Add each once, in the order of their numbers.
   package mutating func add(_ framework: FrameworkNumber, of role: Role) {
-    let place = roles.firstIndex { $0.role.name == role.name } ?? roles.count
-    if place == roles.count { roles.append(RoleAccount(role: role)) }
-    accounts.append(FrameworkShare(framework: framework, role: place, use: .zero, share: 0, isOpen: false))
+    let roleIndex = roles.firstIndex { $0.role.name == role.name } ?? roles.count
+    if roleIndex == roles.count { roles.append(RoleAccount(role: role)) }
+    accounts.append(FrameworkShare(framework: framework, role: roleIndex, use: .zero, share: 0, isOpen: false))
   }
 
   /// Begins a round without demand.
@@ -45,25 +45,25 @@ package struct DRFSorter: Sendable {
   }
 
   /// Sets the use and demand of a framework. Call `open` after the last update.
-  package mutating func update(_ place: Int, use: ResourceSet, wants: Bool) {
-    accounts[place].use = use
-    accounts[place].share = use.dominantShare(of: total)
-    accounts[place].isOpen = wants
-    roles[accounts[place].role].use += use
-    roles[accounts[place].role].openCount += wants ? 1 : 0
+  package mutating func update(_ roleIndex: Int, use: ResourceSet, wants: Bool) {
+    accounts[roleIndex].use = use
+    accounts[roleIndex].share = use.dominantShare(of: total)
+    accounts[roleIndex].isOpen = wants
+    roles[accounts[roleIndex].role].use += use
+    roles[accounts[roleIndex].role].openCount += wants ? 1 : 0
   }
 
   package mutating func open() { for i in roles.indices { reckon(i) } }
 
-  private mutating func reckon(_ place: Int) {
-    let (role, use) = (roles[place].role, roles[place].use)
-    roles[place].share = use.dominantShare(of: total) / role.weight
-    roles[place].isBelowGuarantee = role.isBelowGuarantee(use)
+  private mutating func reckon(_ roleIndex: Int) {
+    let (role, usage) = (roles[roleIndex].role, roles[roleIndex].use)
+    roles[roleIndex].share = usage.dominantShare(of: total) / role.weight
+    roles[roleIndex].isBelowGuarantee = role.isBelowGuarantee(usage)
   }
 
   private func place(of framework: FrameworkNumber) -> Int? {
-    let place = accounts.partitioningIndex { $0.framework >= framework }
-    return place < accounts.count && accounts[place].framework == framework ? place : nil
+    let accountIndex = accounts.partitioningIndex { $0.framework >= framework }
+    return accountIndex < accounts.count && accounts[accountIndex].framework == framework ? accountIndex : nil
   }
 
   /// The framework with demand that has the least of its fair share.
@@ -104,27 +104,27 @@ package struct DRFSorter: Sendable {
   /// The turn ends when its share exceeds the next one. Zero: the role has reached its limit.
   package func allowance(of framework: FrameworkNumber, for shape: ResourceSet) -> Int {
     guard let account = place(of: framework) else { return 0 }
-    let place = accounts[account].role
-    let role = roles[place].role
-    let most = role.countWithinLimit(of: shape, use: roles[place].use)
-    guard most > 0 else { return 0 }
+    let roleIndex = accounts[account].role
+    let role = roles[roleIndex].role
+    let countMax = role.countWithinLimit(of: shape, use: roles[roleIndex].use)
+    guard countMax > 0 else { return 0 }
     var turn = Int.max
-    if let next = firstAccount(of: place, besides: account) {
+    if let next = firstAccount(of: roleIndex, besides: account) {
       turn = Self.count(
         from: accounts[account].share,
         past: accounts[next].share,
         shape.dominantShare(of: total)
       )
     }
-    if let next = firstRole(besides: place) {
-      if roles[place].isBelowGuarantee {
-        turn = min(turn, max(1, role.countWithinGuarantee(of: shape, use: roles[place].use)))
+    if let next = firstRole(besides: roleIndex) {
+      if roles[roleIndex].isBelowGuarantee {
+        turn = min(turn, max(1, role.countWithinGuarantee(of: shape, use: roles[roleIndex].use)))
       } else {
         let step = shape.dominantShare(of: total) / role.weight
-        turn = min(turn, Self.count(from: roles[place].share, past: roles[next].share, step))
+        turn = min(turn, Self.count(from: roles[roleIndex].share, past: roles[next].share, step))
       }
     }
-    return min(most, turn)
+    return min(countMax, turn)
   }
 
   /// The number of tasks that level a framework's share with another's, if they take its resources.
@@ -132,19 +132,19 @@ package struct DRFSorter: Sendable {
   /// The result is at least 1, unless the limit of the role forbids that.
   func lead(of framework: FrameworkNumber, over other: FrameworkNumber, in shape: ResourceSet) -> Int {
     guard let first = place(of: framework), let second = place(of: other) else { return 0 }
-    let (own, rival) = (accounts[first].role, accounts[second].role)
-    let most = roles[own].role.countWithinLimit(of: shape, use: roles[own].use)
-    guard first != second else { return most }
+    let (firstRole, secondRole) = (accounts[first].role, accounts[second].role)
+    let countMax = roles[firstRole].role.countWithinLimit(of: shape, use: roles[firstRole].use)
+    guard first != second else { return countMax }
     let step = shape.dominantShare(of: total)
     let count =
-      own == rival
+      firstRole == secondRole
       ? Self.count(from: accounts[first].share, past: accounts[second].share, 2 * step)
       : Self.count(
-        from: roles[own].share,
-        past: roles[rival].share,
-        step / roles[own].role.weight + step / roles[rival].role.weight
+        from: roles[firstRole].share,
+        past: roles[secondRole].share,
+        step / roles[firstRole].role.weight + step / roles[secondRole].role.weight
       )
-    return min(most, count)
+    return min(countMax, count)
   }
 
   var hasGuarantees: Bool { roles.contains { $0.isBelowGuarantee } }

@@ -28,11 +28,11 @@ extension MasterCore {
     )
     reviewReservedNodes(in: &round)
     while let framework = round.shares.next {
-      let got =
+      let assignedCount =
         framework == .batch
         ? giveToQueue(in: &round, at: now, into: &effects)
         : give(to: framework, in: &round, at: now, into: &effects)
-      if !got { round.shares.close(framework) }
+      if !assignedCount { round.shares.close(framework) }
     }
     offer(round.slices, at: now.boot, into: &effects)
     allocator.endRound(round, countsWaits: frameworks.hasOthers || cluster.state.policy.preempts)
@@ -70,10 +70,10 @@ extension MasterCore {
           in: &round
         )
       else { continue }
-      var left = min(allowance, demand.open)
-      while left > 0, let (node, room) = bestNode(in: &search, &round) {
-        setAside(min(left, room), of: demand.wanted, on: node, in: &search, &round)
-        left -= min(left, room)
+      var remainingCount = min(allowance, demand.open)
+      while remainingCount > 0, let (node, room) = bestNode(in: &search, &round) {
+        setAside(min(remainingCount, room), of: demand.wanted, on: node, in: &search, &round)
+        remainingCount -= min(remainingCount, room)
       }
       return true
     }
@@ -104,9 +104,9 @@ extension MasterCore {
       shape: name.shape,
       rack: rack
     )
-    let before = round.slices[slices] ?? (count: 0, charges: allocator.offers.newChargeNumber())
-    round.slices[slices] = (before.count + count, before.charges)
-    _ = charge(count, to: node, for: .slices(before.charges), in: &search)
+    let previousSlices = round.slices[slices] ?? (count: 0, charges: allocator.offers.newChargeNumber())
+    round.slices[slices] = (previousSlices.count + count, previousSlices.charges)
+    _ = charge(count, to: node, for: .slices(previousSlices.charges), in: &search)
     frameworks[name.framework].offer(count, of: demand.key, name.shape, amounts)
   }
 

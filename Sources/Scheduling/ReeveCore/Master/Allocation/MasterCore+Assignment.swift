@@ -14,34 +14,34 @@ extension MasterCore {
     commit(.assigned(rack, first: first, tasks: tasks), into: &effects)
     var attempt = first
     var (job, start) = (JobNumber(0), 0)
-    var (own, template): (TemplateNumber?, TemplateNumber) = (nil, TemplateNumber(0))
+    var (jobTemplate, template): (TemplateNumber?, TemplateNumber) = (nil, TemplateNumber(0))
     var referred = ReferredValues()
-    var common: Int32?
+    var sharedPriority: Int32?
     // Launches of adjacent tasks with the same template. Their common values are looked up once.
     var run: [LaunchBatch.Launch] = []
     run.reserveCapacity(tasks.count)
     for task in tasks {
       let next = cluster.state.jobs.job(of: task, guess: job)
-      let place = cluster.state.jobs[next].place(task)
-      let its = cluster.state.launchTemplate(of: task, at: place, in: next, queue.suspicion)
-      if its != own || place != start + run.count {
+      let taskIndex = cluster.state.jobs[next].place(task)
+      let taskTemplate = cluster.state.launchTemplate(of: task, at: taskIndex, in: next, queue.suspicion)
+      if taskTemplate != jobTemplate || taskIndex != start + run.count {
         launch(run, from: start, of: job, on: rack, at: now, into: &effects)
         run.removeAll(keepingCapacity: true)
-        (job, start) = (next, place)
+        (job, start) = (next, taskIndex)
       }
-      if its != own {
-        own = its
-        template = carry(its, of: job, to: rack)
-        common = commonPriority(at: place, in: job)
+      if taskTemplate != jobTemplate {
+        jobTemplate = taskTemplate
+        template = carry(taskTemplate, of: job, to: rack)
+        sharedPriority = commonPriority(at: taskIndex, in: job)
       }
       var launch = LaunchBatch.Launch(attempt: attempt, task: task, template: template)
-      launch.priority = common ?? rackPriority(of: task, at: place, in: job)
+      launch.priority = sharedPriority ?? rackPriority(of: task, at: taskIndex, in: job)
       run.append(launch)
       if !cluster.state.jobs[job].references.isEmpty {
         self.launch(run, from: start, of: job, on: rack, at: now, into: &effects)
         run.removeAll(keepingCapacity: true)
-        start = place + 1
-        cluster.racks.attach(referred.values(of: place, in: job, cluster.state), on: rack)
+        start = taskIndex + 1
+        cluster.racks.attach(referred.values(of: taskIndex, in: job, cluster.state), on: rack)
       }
       attempt = attempt.advanced(by: 1)
     }
@@ -59,17 +59,17 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
-    var rest = launches[...]
-    while !rest.isEmpty {
+    var remainingLaunches = launches[...]
+    while !remainingLaunches.isEmpty {
       let count = cluster.racks.launch(
-        rest,
-        from: start + launches.count - rest.count,
+        remainingLaunches,
+        from: start + launches.count - remainingLaunches.count,
         of: cluster.state.jobs[job].spec,
         cluster.state.jobs[job].layout,
         on: rack
       )
-      rest = rest.dropFirst(count)
-      guard !rest.isEmpty else { break }
+      remainingLaunches = remainingLaunches.dropFirst(count)
+      guard !remainingLaunches.isEmpty else { break }
       let batch = cluster.racks[rack].nextBatch
       sendCommands(to: rack, at: now, into: &effects)
       // The charges include the rest, so they must last until the rack has counted that, too.
@@ -80,15 +80,15 @@ extension MasterCore {
   /// Adds a template to the next message to a rack, unless the rack has it.
   /// - Returns: the number under which the rack knows the template.
   private mutating func carry(
-    _ own: TemplateNumber,
+    _ jobTemplate: TemplateNumber,
     of job: JobNumber,
     to rack: RackNumber
   ) -> TemplateNumber {
-    let shared = cluster.sharedTemplate(own.submitted, of: job)
-    let template = own.isAlone ? shared.alone : shared
+    let sharedTemplate = cluster.sharedTemplate(jobTemplate.submitted, of: job)
+    let template = jobTemplate.isAlone ? sharedTemplate.alone : sharedTemplate
     guard cluster.racks[rack].mustCarry(template) else { return template }
-    cluster.define(cluster.shapes.number(of: cluster.state.shape(of: own)), on: rack)
-    let carried = NumberedTemplate(
+    cluster.define(cluster.shapes.number(of: cluster.state.shape(of: jobTemplate)), on: rack)
+    let numberedTemplate = NumberedTemplate(
       number: template,
       job: cluster.state.jobs[job].spec.id,
       role: cluster.roleNumber(of: job),
@@ -96,7 +96,7 @@ extension MasterCore {
       user: cluster.state.jobs[cluster.state.jobs[job].head].spec.user,
       template: cluster.state.launched(template)
     )
-    cluster.racks.carry(carried, to: rack)
+    cluster.racks.carry(numberedTemplate, to: rack)
     return template
   }
 }

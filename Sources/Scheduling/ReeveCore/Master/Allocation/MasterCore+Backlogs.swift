@@ -8,7 +8,7 @@ extension MasterCore {
   /// free. A task that has a reserved node or could preempt others stays in the queue, too.
   /// - Returns: whether any task has left the queue.
   mutating func joinBacklog(
-    _ most: Int,
+    _ countMax: Int,
     of request: AllocationRequest,
     _ run: ReadyQueue.LaneRun,
     in round: inout AllocationRound,
@@ -27,7 +27,7 @@ extension MasterCore {
     let sharingInputs = run.readsData ? data.windows[run.place]?.count(sharingInputsOf: run.front.first) : nil
     let tasks = queue.ready.accept(
       run,
-      count: min(most, choice.room, sharingInputs ?? .max),
+      count: min(countMax, choice.room, sharingInputs ?? .max),
       isReady: queue.readiness(as: run.shape, in: cluster).isReady
     )
     guard !tasks.isEmpty else { return true }
@@ -52,9 +52,9 @@ extension MasterCore {
     round.shortBacklogs = racks
     guard !racks.isEmpty else { return nil }
     let needs = cluster.shapes.needs(of: run.shape)
-    let near = run.readsData ? data.racks(near: run, in: cluster, at: now) : nil
+    let nearRacks = run.readsData ? data.racks(near: run, in: cluster, at: now) : nil
     var best: (rack: RackNumber, room: Int)?
-    for rack in racks where near?.contains(rack) ?? true {
+    for rack in racks where nearRacks?.contains(rack) ?? true {
       let room = backlogRoom(on: rack, at: now)
       guard room > best?.room ?? 0, cluster.racks[rack].mayWait(run.shape, needs, at: now),
         cluster.mayTake(run.shape, on: rack, besides: allocator.plan.nodes)

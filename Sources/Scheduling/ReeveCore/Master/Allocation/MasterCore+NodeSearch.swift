@@ -23,16 +23,16 @@ extension MasterCore {
   /// - Returns: `nil` if the tasks can start on no node now.
   mutating func searchNodes(for request: AllocationRequest, in round: inout AllocationRound) -> NodeSearch? {
     let rule = cluster.rule(for: request.shape)
-    var found = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: rule)
-    guard !found.isEmpty else { return nil }
+    var candidates = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: rule)
+    guard !candidates.isEmpty else { return nil }
     if !request.racks.isEmpty || cluster.shapes[request.shape].placement.rackAntiAffinity != nil {
-      found.removeAll { !cluster.isAllowed($0.index, for: request) }
-      guard !found.isEmpty else { return nil }
+      candidates.removeAll { !cluster.isAllowed($0.index, for: request) }
+      guard !candidates.isEmpty else { return nil }
     }
     if !round.unreserved.isEmpty {
       // A request that the present reservations already stop passes no other.
       guard
-        found.contains(where: {
+        candidates.contains(where: {
           !isBound(request, byReservationOn: $0.index, round)
             || backfillCount(of: request, on: $0.index, in: &round) > 0
         })
@@ -40,13 +40,13 @@ extension MasterCore {
       reserveNodes(before: request, in: &round)
     }
     if allocator.plan.count > 0 {
-      for index in found.indices { found[index].score += penalty(of: found[index].index, for: request) }
+      for index in candidates.indices { candidates[index].score += penalty(of: candidates[index].index, for: request) }
     }
     var search = NodeSearch(
       request: request,
       needs: cluster.shapes.needs(of: request.shape),
       rule: rule,
-      candidates: Heap(found)
+      candidates: Heap(candidates)
     )
     return bestNode(in: &search, &round) == nil ? nil : search
   }

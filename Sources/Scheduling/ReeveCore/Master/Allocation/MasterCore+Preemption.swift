@@ -24,16 +24,16 @@ extension MasterCore {
           at: round.now
         )
       {
-        let due = max(
+        let dueAt = max(
           since + settings.preemptAfter,
           retry,
           nodesLeft > 0 ? round.now : round.now + settings.preemptAfter
         )
-        if due <= round.now {
+        if dueAt <= round.now {
           nodesLeft -= preempt(for: request, run, preemption, besides: forbidden, round)
           allocator.plan.trim(request.key, to: waitingCount(of: request))
         } else {
-          allocator.scheduleRound(at: due)
+          allocator.scheduleRound(at: dueAt)
         }
       }
       for node in allocator.plan.nodes(of: request.key) { forbidden[node] = true }
@@ -89,22 +89,22 @@ extension MasterCore {
   }
 
   /// The first tasks of a lane that have no reservation yet, as far as the limit of their role allows.
-  private func preemptors(in run: ReadyQueue.LaneRun, withPriority least: Int32) -> [TaskNumber] {
-    let most = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? Self.preemptorsMax : 1
+  private func preemptors(in run: ReadyQueue.LaneRun, withPriority priorityMin: Int32) -> [TaskNumber] {
+    let countMax = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? Self.preemptorsMax : 1
     let pending = allocator.reservations.pendingCount(for: run.place)
-    guard pending < min(most, queue.ready.count(at: run.place)) else { return [] }
+    guard pending < min(countMax, queue.ready.count(at: run.place)) else { return [] }
     let (role, readiness) = (
       cluster.state.frameworks.role(of: .batch), queue.readiness(as: run.shape, in: cluster)
     )
-    let allowed = role.countWithinLimit(
+    let allowedCount = role.countWithinLimit(
       of: cluster.shapes.amounts(of: run.shape),
       use: frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
     )
-    var seen: Set<TaskNumber> = []
-    let tasks = queue.ready.tasks(at: run.place).firstTasks(most).filter {
-      readiness.isReady($0.first, $0) && priority(of: $0.first) >= least && seen.insert($0.first).inserted
+    var seenTasks: Set<TaskNumber> = []
+    let tasks = queue.ready.tasks(at: run.place).firstTasks(countMax).filter {
+      readiness.isReady($0.first, $0) && priority(of: $0.first) >= priorityMin && seenTasks.insert($0.first).inserted
     }
-    return tasks.dropFirst(pending).prefix(allowed).map(\.first)
+    return tasks.dropFirst(pending).prefix(allowedCount).map(\.first)
   }
 
   /// The maximum number of tasks of a lane that preempt others at the same time.
@@ -117,11 +117,11 @@ extension MasterCore {
     after pending: [ReservationTable.MasterReservation],
     at now: Instant
   ) -> PreemptionSite {
-    let earlier = pending.filter { $0.predictedNode == node }
+    let earlierRequests = pending.filter { $0.predictedNode == node }
     var (room, candidates) = (cluster.nodes.rooms[node], [VictimSelection.Preemptible]())
     for occupant in cluster.occupants(of: node, at: now) {
       guard let active = cluster.state.active[occupant.name.task] else { continue }
-      if active.ordered != .none || earlier.contains(where: { $0.victims.contains(active.attempt) }) {
+      if active.ordered != .none || earlierRequests.contains(where: { $0.victims.contains(active.attempt) }) {
         room.remove(occupant.needs)
         continue
       }
@@ -145,7 +145,7 @@ extension MasterCore {
         )
       )
     }
-    for row in earlier { room.add(cluster.shapes.needs(of: row.shape)) }
+    for row in earlierRequests { room.add(cluster.shapes.needs(of: row.shape)) }
     return PreemptionSite(node: node, room: room, candidates: candidates)
   }
 
@@ -195,32 +195,32 @@ extension MasterCore {
 
   /// Reports the priorities of active attempts to their racks, except 0.
   mutating func sendPriorities() {
-    for (task, known) in cluster.state.active.sorted(by: { $0.key < $1.key }) {
-      let place = cluster.state.jobs[known.job].place(task)
-      if rackPriority(of: task, at: place, in: known.job) != 0 {
-        sendKnownAttempts(task, known, to: known.rack)
+    for (task, activeTask) in cluster.state.active.sorted(by: { $0.key < $1.key }) {
+      let taskIndex = cluster.state.jobs[activeTask.job].place(task)
+      if rackPriority(of: task, at: taskIndex, in: activeTask.job) != 0 {
+        sendKnownAttempts(task, activeTask, to: activeTask.rack)
       }
     }
   }
 
   /// The priority reported to racks for all tasks with the same template as this one. `nil`: it can differ.
-  func commonPriority(at place: Int, in job: JobNumber) -> Int32? {
+  func commonPriority(at taskIndex: Int, in job: JobNumber) -> Int32? {
     guard cluster.state.policy.order == .priority else { return 0 }
     guard !cluster.state.policy.preempts || cluster.state.retryStates.isEmpty,
       cluster.state.jobs[job].priorities.isEmpty, !queue.factors.priorities.has(job)
     else { return nil }
-    return cluster.state.jobs[job].priority(at: place)
+    return cluster.state.jobs[job].priority(at: taskIndex)
   }
 
   /// The priority reported to racks. It is `.max` after `preemptionsMax` preemptions, so that the task is
   /// spared.
-  func rackPriority(of task: TaskNumber, at place: Int, in job: JobNumber) -> Int32 {
+  func rackPriority(of task: TaskNumber, at taskIndex: Int, in job: JobNumber) -> Int32 {
     if !cluster.state.retryStates.isEmpty, let retryState = cluster.state.retryStates[task],
       retryState.preemptions >= settings.preemptionsMax
     {
       return .max
     }
-    return urgency(at: place, of: job)
+    return urgency(at: taskIndex, of: job)
   }
 }
 
@@ -236,8 +236,8 @@ extension MasterCore {
       return "The task was preempted\(times)."
     }
     let job = cluster.state.jobs.job(of: retryState.preemptor)
-    let place = cluster.state.jobs[job].place(retryState.preemptor)
-    let name = "\(cluster.state.jobs[job].spec.id)/\(cluster.state.jobs[job].name(at: place))"
-    return "The task was preempted for \(name) (priority \(urgency(at: place, of: job)))\(times)."
+    let taskIndex = cluster.state.jobs[job].place(retryState.preemptor)
+    let name = "\(cluster.state.jobs[job].spec.id)/\(cluster.state.jobs[job].name(at: taskIndex))"
+    return "The task was preempted for \(name) (priority \(urgency(at: taskIndex, of: job)))\(times)."
   }
 }

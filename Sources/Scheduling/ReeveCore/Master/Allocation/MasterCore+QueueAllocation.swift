@@ -21,8 +21,8 @@ extension MasterCore {
           run: run
         )
         // Anti-affinity between racks is read from the state, so each task is committed before the next.
-        let most = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? min(allowance, run.most) : 1
-        if place(most, of: request, run, in: &round, at: now, into: &effects) { return true }
+        let countMax = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? min(allowance, run.most) : 1
+        if place(countMax, of: request, run, in: &round, at: now, into: &effects) { return true }
       }
       queue.ready.passOver(run)
       round.passedLaneCount += 1
@@ -30,10 +30,10 @@ extension MasterCore {
     return false
   }
 
-  /// Assigns up to `most` tasks of a run.
+  /// Assigns up to `countMax` tasks of a run.
   /// - Returns: whether any task has left the queue.
   private mutating func place(
-    _ most: Int,
+    _ countMax: Int,
     of request: AllocationRequest,
     _ run: ReadyQueue.LaneRun,
     in round: inout AllocationRound,
@@ -44,38 +44,38 @@ extension MasterCore {
     if wait != nil { data.extendWindow(of: run, in: &queue.ready, &cluster, at: now.boot) }
     if var search = searchNodes(for: request, in: &round) {
       if let wait {
-        return placeNearInputs(most, of: run, in: &search, waitingUpTo: wait, &round, at: now, into: &effects)
+        return placeNearInputs(countMax, of: run, in: &search, waitingUpTo: wait, &round, at: now, into: &effects)
       }
-      let (tasks, placements) = takeTasks(most, in: &search, &round)
+      let (tasks, placements) = takeTasks(countMax, in: &search, &round)
       assign(tasks, of: request, to: placements, in: &round, at: now, into: &effects)
       return true
     }
     if wait != nil { data.windows[run.place]?.noteFullCluster() }
-    if joinBacklog(most, of: request, run, in: &round, at: now, into: &effects) { return true }
+    if joinBacklog(countMax, of: request, run, in: &round, at: now, into: &effects) { return true }
     block(request, in: &round)
     return false
   }
 
-  /// Takes up to `most` ready tasks of a request, as far as they fit, and charges them to the best nodes.
+  /// Takes up to `countMax` ready tasks of a request, as far as they fit, and charges them to the best nodes.
   /// - Returns: the tasks in their order, and their placements grouped by rack.
-  mutating func takeTasks(_ most: Int, in search: inout NodeSearch, _ round: inout AllocationRound) -> (
+  mutating func takeTasks(_ countMax: Int, in search: inout NodeSearch, _ round: inout AllocationRound) -> (
     tasks: [TaskNumber], placements: [PredictedPlacement]
   ) {
     let (request, readiness) = (search.request, queue.readiness(as: search.request.shape, in: cluster))
     var (tasks, placements) = ([TaskNumber](), [PredictedPlacement]())
-    while tasks.count < most, let (node, room) = bestNode(in: &search, &round) {
+    while tasks.count < countMax, let (node, room) = bestNode(in: &search, &round) {
       // A task can be in the queue twice, and its state only changes with the commit.
-      let (count, last) = (min(room, most - tasks.count), tasks.last)
+      let (count, last) = (min(room, countMax - tasks.count), tasks.last)
       let isReady: (TaskNumber, ReadyTaskRange) -> Bool = { $0 != last && readiness.isReady($0, $1) }
-      let taken =
+      let takenTasks =
         if let run = request.run {
           queue.ready.accept(run, count: count, isReady: isReady)
         } else {
           frameworks[request.name.framework].returned.take(count, of: request.shape, isReady: isReady)
         }
-      guard !taken.isEmpty else { break }
-      tasks += taken
-      placements.append(charge(taken.count, to: node, in: &search))
+      guard !takenTasks.isEmpty else { break }
+      tasks += takenTasks
+      placements.append(charge(takenTasks.count, to: node, in: &search))
     }
     // The tasks are equal, so any of them can take any placement.
     return (tasks, placements.sorted { cluster.nodes.rows[$0.node].rack < cluster.nodes.rows[$1.node].rack })
@@ -90,10 +90,10 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
-    var (rest, unassigned) = (placements[...], tasks[...])
-    while let rack = rest.first.map({ cluster.nodes.rows[$0.node].rack }) {
-      let ofRack = rest.prefix { cluster.nodes.rows[$0.node].rack == rack }
-      rest = rest.dropFirst(ofRack.count)
+    var (remainingPlacements, unassigned) = (placements[...], tasks[...])
+    while let rack = remainingPlacements.first.map({ cluster.nodes.rows[$0.node].rack }) {
+      let ofRack = remainingPlacements.prefix { cluster.nodes.rows[$0.node].rack == rack }
+      remainingPlacements = remainingPlacements.dropFirst(ofRack.count)
       var attempt = cluster.state.firstFreeAttempt
       assign(Array(unassigned.prefix(ofRack.reduce(0) { $0 + $1.count })), to: rack, at: now, into: &effects)
       for placement in ofRack {

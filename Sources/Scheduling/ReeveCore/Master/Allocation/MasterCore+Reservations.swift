@@ -135,7 +135,7 @@ extension MasterCore {
     guard frameworks.hasOthers, round.shares.hasGuarantees,
       allocator.reservations.pending.allSatisfy(\.takes.isEmpty)
     else { return }
-    var due: [(request: AllocationRequest, count: Int)] = []
+    var dueRequests: [(request: AllocationRequest, count: Int)] = []
     for request in round.blocked.prefix(Allocator.shallowDepth) {
       let lacking = round.shares.countWithinGuarantee(
         of: request.name.framework,
@@ -144,17 +144,17 @@ extension MasterCore {
       let count = min(lacking, waitingCount(of: request), Self.reclaimedMax)
       guard count > 0, let since = allocator.starvation[request.name] else { continue }
       let time = max(since + settings.reclaimAfter, allocator.reclaims.next)
-      if time <= round.now { due.append((request, count)) } else { allocator.scheduleRound(at: time) }
+      if time <= round.now { dueRequests.append((request, count)) } else { allocator.scheduleRound(at: time) }
     }
-    guard !due.isEmpty else { return }
+    guard !dueRequests.isEmpty else { return }
     // Requests and racks take turns, because the surplus on one rack may be useless for one request.
     let turn = allocator.reclaims.count
     allocator.reclaims = (round.now + Self.reclaimInterval, turn + 1)
     allocator.scheduleRound(at: allocator.reclaims.next)
-    let (request, count) = due[turn % due.count]
+    let (request, count) = dueRequests[turn % dueRequests.count]
     var surplus = ReclaimableShares(
       in: cluster,
-      besides: Set(due.map { cluster.state.frameworks[$0.request.name.framework].info.role })
+      besides: Set(dueRequests.map { cluster.state.frameworks[$0.request.name.framework].info.role })
     )
     let racks = surplus.racks.filter {
       (request.racks.isEmpty || request.racks.contains($0)) && cluster.mayTake(request.shape, on: $0)
@@ -162,7 +162,7 @@ extension MasterCore {
     guard !racks.isEmpty else { return }
     var row = ReservationTable.MasterReservation(
       name: request.name,
-      rack: racks[turn / due.count % racks.count],
+      rack: racks[turn / dueRequests.count % racks.count],
       lane: request.run?.place
     )
     row.takes = surplus.takes(from: row.rack, &cluster.roleNumbers)

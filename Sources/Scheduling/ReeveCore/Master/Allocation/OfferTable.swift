@@ -54,9 +54,9 @@ struct OfferTable: Sendable {
   /// The creation time of the oldest open offer.
   var oldest: Instant? { made.first.flatMap { rows[$0]?.made } }
 
-  /// Open offers created at `then` or before, the oldest first.
-  func made(by then: Instant) -> [OfferID] {
-    made.lazy.prefix { id in rows[id].map { $0.made <= then } ?? true }.filter { rows[$0] != nil }
+  /// Open offers created at `cutoff` or before, the oldest first.
+  func made(by cutoff: Instant) -> [OfferID] {
+    made.lazy.prefix { id in rows[id].map { $0.made <= cutoff } ?? true }.filter { rows[$0] != nil }
   }
 
   /// Open offers that meet a condition, the oldest first.

@@ -10,28 +10,28 @@ struct ReclaimableShares: Sendable {
   /// Computes the surplus of all roles except `roles`, which reclaim resources.
   init(in cluster: Cluster, besides roles: Set<String>) {
     let (state, total) = (cluster.state, cluster.total)
-    var uses: [String: ResourceSet] = [:]
+    var usageByRole: [String: ResourceSet] = [:]
     for number in state.frameworks.live {
       let row = state.frameworks[number]
-      if !roles.contains(row.info.role) { uses[row.info.role, default: .zero] += row.used }
+      if !roles.contains(row.info.role) { usageByRole[row.info.role, default: .zero] += row.used }
     }
-    let names = uses.keys.sorted()
+    let names = usageByRole.keys.sorted()
     let guaranteed = roles.reduce(ResourceSet.zero) {
       $0 + (state.frameworks.role(named: $1).guarantee?.finite ?? .zero)
     }
     let claims = names.map {
-      FairDivision.WeightedDemand(weight: state.frameworks.role(named: $0).weight, wanted: uses[$0] ?? .zero)
+      FairDivision.WeightedDemand(weight: state.frameworks.role(named: $0).weight, wanted: usageByRole[$0] ?? .zero)
     }
     let shares = FairDivision.shares(of: total, available: total - guaranteed, among: claims)
     for ((name, claim), share) in zip(zip(names, claims), shares) {
-      let has = claim.wanted.dominantShare(of: total)
+      let demandedShare = claim.wanted.dominantShare(of: total)
       let guarantee = state.frameworks.role(named: name).guarantee?.finite ?? .zero
       // Racks take standard resources. A guarantee of a custom resource protects the same part of these.
-      let part = claim.wanted.custom.reduce(has > 0 ? share / has : 0) {
+      let part = claim.wanted.custom.reduce(demandedShare > 0 ? share / demandedShare : 0) {
         max($0, min(1, Double(guarantee[$1.name]) / Double($1.millis)))
       }
-      let use = claim.wanted.standard
-      left[name] = use - use.scaled(by: part).maximum(guarantee.standard).minimum(use)
+      let demanded = claim.wanted.standard
+      left[name] = demanded - demanded.scaled(by: part).maximum(guarantee.standard).minimum(demanded)
     }
     guard left.values.contains(where: { $0 != .zero }) else { return }
     for attempt in state.active.values {
@@ -55,14 +55,14 @@ struct ReclaimableShares: Sendable {
   /// All reservations on the rack share this amount. It isn't taken again on another rack.
   mutating func takes(from rack: RackNumber, _ roles: inout RoleNumbers) -> [ReservationRequest.Take] {
     if let granted = granted[rack] { return granted }
-    var takes: [ReservationRequest.Take] = []
+    var preemptionLimits: [ReservationRequest.Take] = []
     for (role, amount) in (used[rack] ?? [:]).sorted(by: { $0.key < $1.key }) {
-      let most = amount.minimum(left[role] ?? .zero)
-      guard most.cpuMillis > 0 || most.memory > 0 else { continue }
-      takes.append(ReservationRequest.Take(role: roles.number(of: role), most: most))
-      left[role, default: .zero] -= most
+      let preemptible = amount.minimum(left[role] ?? .zero)
+      guard preemptible.cpuMillis > 0 || preemptible.memory > 0 else { continue }
+      preemptionLimits.append(ReservationRequest.Take(role: roles.number(of: role), most: preemptible))
+      left[role, default: .zero] -= preemptible
     }
-    if !takes.isEmpty { granted[rack] = takes }
-    return takes
+    if !preemptionLimits.isEmpty { granted[rack] = preemptionLimits }
+    return preemptionLimits
   }
 }

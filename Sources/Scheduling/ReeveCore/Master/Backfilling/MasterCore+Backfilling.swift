@@ -9,16 +9,16 @@ extension MasterCore {
   private static let firstReview = TimeSpan.seconds(2)
 
   /// Reserves nodes for the blocked tasks that come before a request.
-  mutating func reserveNodes(before passer: AllocationRequest, in round: inout AllocationRound) {
+  mutating func reserveNodes(before overtaker: AllocationRequest, in round: inout AllocationRound) {
     guard !round.unreserved.isEmpty, round.bindingCount < cluster.nodes.rows.count else { return }
     var unreserved: [Int] = []
     for index in round.unreserved {
       let blocked = round.blocked[index]
       let isProtected =
-        blocked.run != nil && passer.run != nil
+        blocked.run != nil && overtaker.run != nil
         ? cluster.state.policy.backfills
         : allocator.starvation.hasWaited(blocked.name, for: settings.reserveAfter, at: round.now)
-      if !isProtected || reserveNodes(for: blocked, before: passer, in: &round) { unreserved.append(index) }
+      if !isProtected || reserveNodes(for: blocked, before: overtaker, in: &round) { unreserved.append(index) }
     }
     round.unreserved = unreserved
   }
@@ -27,7 +27,7 @@ extension MasterCore {
   /// - Returns: whether a still later request may need more reservations for it.
   private mutating func reserveNodes(
     for blocked: AllocationRequest,
-    before passer: AllocationRequest,
+    before overtaker: AllocationRequest,
     in round: inout AllocationRound
   ) -> Bool {
     let limit = blocked.run == nil ? .max : cluster.state.policy.reservationsMax ?? .max
@@ -35,25 +35,25 @@ extension MasterCore {
       return false
     }
     let waiting = waitingCount(of: blocked)
-    let wanted = min(waiting, count(of: blocked, before: passer, in: round))
-    let missing = min(wanted - allocator.plan.nodes(of: blocked.key).count, limit - round.bindingCount)
-    guard missing > 0 else { return wanted < waiting }
+    let reservationCount = min(waiting, count(of: blocked, before: overtaker, in: round))
+    let missingCount = min(reservationCount - allocator.plan.nodes(of: blocked.key).count, limit - round.bindingCount)
+    guard missingCount > 0 else { return reservationCount < waiting }
     let candidates = cluster.suitableNodes(for: blocked.shape).members(besides: round.binding).filter {
       !isBound(blocked, byReservationOn: $0, round) && cluster.isAllowed($0, for: blocked)
     }
-    let raisesShare = wanted < waiting && blocked.key.owner != passer.key.owner
+    let raisesShare = reservationCount < waiting && blocked.key.owner != overtaker.key.owner
     let best = rankForReservation(candidates, for: blocked.key, raisesShare: raisesShare, in: &round).prefix(
-      missing
+      missingCount
     )
     for forecast in best {
       if allocator.plan.count >= limit, !allocator.plan.nodes[forecast.node] {
         // An earlier task takes the reservation of a later one.
         guard
-          let later = allocator.plan.nodes.members().last(where: {
+          let laterNode = allocator.plan.nodes.members().last(where: {
             !isBound(blocked, byReservationOn: $0, round)
           })
         else { return false }
-        allocator.plan.release(later)
+        allocator.plan.release(laterNode)
       }
       allocator.plan.reserve(
         forecast.node,
@@ -61,7 +61,7 @@ extension MasterCore {
       )
       round.bind(forecast.node)
     }
-    return best.count == missing && wanted < waiting
+    return best.count == missingCount && reservationCount < waiting
   }
 
   /// Number of tasks of a request that still need a node. Preemptors have one.
@@ -75,17 +75,17 @@ extension MasterCore {
   /// Number of tasks of a blocked request that would start before a later request, if they fitted.
   private func count(
     of blocked: AllocationRequest,
-    before passer: AllocationRequest,
+    before overtaker: AllocationRequest,
     in round: AllocationRound
   ) -> Int {
     let framework = blocked.name.framework
     let byShares = round.shares.lead(
       of: framework,
-      over: passer.name.framework,
+      over: overtaker.name.framework,
       in: cluster.shapes.amounts(of: blocked.shape)
     )
-    guard let run = blocked.run, let later = passer.run else { return byShares }
-    return queue.ready.count(of: run, before: later, atMost: min(byShares, cluster.nodes.rows.count))
+    guard let run = blocked.run, let laterRun = overtaker.run else { return byShares }
+    return queue.ready.count(of: run, before: laterRun, atMost: min(byShares, cluster.nodes.rows.count))
   }
 
   /// Whether a request must respect the reservation of a node. Otherwise it comes first and may take the node.
@@ -134,7 +134,7 @@ extension MasterCore {
       cluster.state.jobs.user(of: $0.front.job)
     }
     let (needs, hopeless) = (cluster.shapes.needs(of: shape), allocator.plan.hopelessNodes(for: shape))
-    var found: [NodeForecast] = []
+    var forecasts: [NodeForecast] = []
     for node in nodes where !hopeless[node] && cluster.nodes.isDependable(node) {
       round.forecastsLeft -= 1
       let timeline = round.timeline(of: node, in: &cluster)
@@ -148,7 +148,7 @@ extension MasterCore {
           cluster.state.jobs[$0].framework == request.name.framework
             && (user == nil || cluster.state.jobs.user(of: $0) == user)
         }
-      found.append(
+      forecasts.append(
         NodeForecast(
           node: node,
           raisesShare: raisesShare && !isOwn,
@@ -158,7 +158,7 @@ extension MasterCore {
         )
       )
     }
-    return found.sorted {
+    return forecasts.sorted {
       $0.raisesShare != $1.raisesShare ? $0.raisesShare : ($0.wait, $0.shortage) < ($1.wait, $1.shortage)
     }
   }
@@ -188,10 +188,10 @@ extension MasterCore {
     // Half of the round's work is left for new reservations.
     if best.shortage >= row.shortage, round.forecastsLeft > AllocationRound.forecastsMax / 2 {
       let request = request(for: row.request.name, at: round.now)
-      let others = cluster.suitableNodes(for: request.shape).members(besides: allocator.plan.nodes).filter {
+      let otherNodes = cluster.suitableNodes(for: request.shape).members(besides: allocator.plan.nodes).filter {
         cluster.isAllowed($0, for: request)
       }
-      if let other = rankForReservation(others, for: row.request, raisesShare: best.raisesShare, in: &round)
+      if let other = rankForReservation(otherNodes, for: row.request, raisesShare: best.raisesShare, in: &round)
         .first,
         other.raisesShare == best.raisesShare,
         other.wait + other.wait < best.wait
@@ -267,8 +267,8 @@ private struct NodeForecast {
 extension NodeCapacity {
   /// The largest share of one of the node's resources that a task lacks.
   fileprivate func shortage(of needs: TaskNeeds) -> Double {
-    let missing = ((needs.isExclusive ? total : needs.resources) - free).orZero.dominantShare(of: total)
+    let missingShare = ((needs.isExclusive ? total : needs.resources) - free).orZero.dominantShare(of: total)
     return gpuCount > 0
-      ? max(missing, Double(needs.gpuMillis - largestGPURequest) / Double(gpuCount * 1_000)) : missing
+      ? max(missingShare, Double(needs.gpuMillis - largestGPURequest) / Double(gpuCount * 1_000)) : missingShare
   }
 }

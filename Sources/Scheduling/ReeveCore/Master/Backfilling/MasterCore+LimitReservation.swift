@@ -17,11 +17,11 @@ extension MasterCore {
   func countBesideReservedLimit(of amounts: ResourceSet) -> Int {
     guard let shape = allocator.limitedShape else { return .max }
     let role = cluster.state.frameworks.role(of: .batch)
-    var use =
+    var usage =
       frameworks.use(ofRole: role.name, in: cluster.state.frameworks) + cluster.shapes.amounts(of: shape)
     // A resource that is used up only stops the tasks that need it.
-    use.standard = use.standard.minimum(role.limit.standard)
-    return role.countWithinLimit(of: amounts, use: use)
+    usage.standard = usage.standard.minimum(role.limit.standard)
+    return role.countWithinLimit(of: amounts, use: usage)
   }
 
   private mutating func reserveLimit(for run: ReadyQueue.LaneRun, at now: Instant) {
@@ -39,16 +39,16 @@ extension MasterCore {
 
   /// The resources of a role's attempts for which no reservation waits.
   private mutating func endlessUse(ofRole role: String, at now: Instant) -> ResourceSet {
-    var use = ResourceSet.zero
+    var usage = ResourceSet.zero
     for node in cluster.nodes.rows.indices where cluster.nodes.rows[node].offer.availability != .absent {
       for occupant in cluster.occupants(of: node, at: now) {
         guard let endless = occupant.endlessFrom, endless <= now,
           cluster.state.role(ofJob: occupant.job) == role,
           let template = cluster.state.active[occupant.name.task]?.template
         else { continue }
-        use += cluster.state.shape(of: template).amounts
+        usage += cluster.state.shape(of: template).amounts
       }
     }
-    return use
+    return usage
   }
 }

@@ -17,18 +17,18 @@ struct ReleaseTimeline: Sendable {
   ///
   /// `nil`: an attempt in its way already does. A reservation would then keep the node idle for ever.
   func forecast(for needs: TaskNeeds) -> (wait: TimeSpan, validUntil: Instant?)? {
-    var (future, start, hasEndless) = (room, now, false)
+    var (futureRoom, start, hasEndless) = (room, now, false)
     var validUntil: Instant?
-    for index in occupants.indices where future.lacks(partOf: occupants[index].needs, for: needs) {
+    for index in occupants.indices where futureRoom.lacks(partOf: occupants[index].needs, for: needs) {
       if let endless = occupants[index].endlessFrom {
         hasEndless = hasEndless || endless <= now
         guard endless > now else { continue }
         validUntil = min(validUntil ?? endless, endless)
       }
-      future.remove(occupants[index].needs)
+      futureRoom.remove(occupants[index].needs)
       start = max(start, occupants[index].expectedEnd)
     }
-    if future.fits(needs) { return (start - now, validUntil) }
+    if futureRoom.fits(needs) { return (start - now, validUntil) }
     // Otherwise open offers, or launches that the rack has placed from its backlog, are in the way.
     return hasEndless ? nil : (start - now + Self.unknownWait, validUntil)
   }
@@ -49,29 +49,29 @@ struct ReleaseTimeline: Sendable {
     let limited = occupants.indices.compactMap { index in
       occupants[index].latestEnd.map { (end: $0, index: index) }
     }
-    var (future, start) = (room, now)
+    var (futureRoom, start) = (room, now)
     // Attempts that end at the same time count together.
-    for (end, index) in limited.sorted(by: { $0.end < $1.end }) where !future.fits(needs) || end <= start {
-      future.remove(occupants[index].needs)
+    for (end, index) in limited.sorted(by: { $0.end < $1.end }) where !futureRoom.fits(needs) || end <= start {
+      futureRoom.remove(occupants[index].needs)
       start = max(start, end)
     }
-    let isKnown = future.fits(needs)
+    let isKnown = futureRoom.fits(needs)
     // An attempt without a limit may end long before the others, and the master doesn't know the GPUs of fractions.
     if !isKnown || limited.count < occupants.count || !room.claimed.sharedGPUs.isEmpty {
-      future = leastRoom(fitting: needs)
+      futureRoom = leastRoom(fitting: needs)
     }
-    if needs.gpuMillis > future.largestGPURequest, isFractionFreedByAnyEnd(needs) {
-      future.add(needs)
-      future.claimed.sharedGPUs = room.claimed.sharedGPUs
-    } else if needs.gpuMillis > future.largestGPURequest {
-      (future.claimed.wholeGPUs, future.claimed.sharedGPUs) = (future.gpuCount, [])
-      future.add(needs)
-      future.claimed.sharedGPUs = []
+    if needs.gpuMillis > futureRoom.largestGPURequest, isFractionFreedByAnyEnd(needs) {
+      futureRoom.add(needs)
+      futureRoom.claimed.sharedGPUs = room.claimed.sharedGPUs
+    } else if needs.gpuMillis > futureRoom.largestGPURequest {
+      (futureRoom.claimed.wholeGPUs, futureRoom.claimed.sharedGPUs) = (futureRoom.gpuCount, [])
+      futureRoom.add(needs)
+      futureRoom.claimed.sharedGPUs = []
     } else {
-      future.add(needs)
+      futureRoom.add(needs)
     }
-    future.free = future.free.orZero
-    return BackfillWindow(start: isKnown ? start : nil, spare: future)
+    futureRoom.free = futureRoom.free.orZero
+    return BackfillWindow(start: isKnown ? start : nil, spare: futureRoom)
   }
 
   /// Whether each attempt on a GPU frees enough for a task's fraction. The free fractions are then spare.
@@ -82,21 +82,21 @@ struct ReleaseTimeline: Sendable {
 
   /// The resources that are certain to be free when a task fits, in whichever order the attempts end.
   private func leastRoom(fitting needs: TaskNeeds) -> NodeCapacity {
-    var future = room
-    let missing = needs.resources - room.free
+    var futureRoom = room
+    let shortfall = needs.resources - room.free
     let freed = Resources(
-      cpuMillis: leastRelease(of: missing.cpuMillis) { $0.resources.cpuMillis },
-      memory: leastRelease(of: missing.memory) { $0.resources.memory },
-      disk: leastRelease(of: missing.disk) { $0.resources.disk }
+      cpuMillis: leastRelease(of: shortfall.cpuMillis) { $0.resources.cpuMillis },
+      memory: leastRelease(of: shortfall.memory) { $0.resources.memory },
+      disk: leastRelease(of: shortfall.disk) { $0.resources.disk }
     )
     // At least one of the attempts in the way ends, and frees its other resources, too.
     var smallest: Resources?
     for index in occupants.indices where room.lacks(partOf: occupants[index].needs, for: needs) {
       smallest = occupants[index].needs.resources.minimum(smallest ?? occupants[index].needs.resources)
     }
-    future.free += freed.maximum(smallest ?? .zero)
+    futureRoom.free += freed.maximum(smallest ?? .zero)
     if room.claimed.sharedGPUs.isEmpty {
-      future.claimed.wholeGPUs -= leastRelease(of: needs.gpuMillis / 1_000 - room.idleGPUs) {
+      futureRoom.claimed.wholeGPUs -= leastRelease(of: needs.gpuMillis / 1_000 - room.idleGPUs) {
         $0.gpuMillis / 1_000
       }
     }
@@ -104,25 +104,25 @@ struct ReleaseTimeline: Sendable {
       let count = leastRelease(of: unit.count - room.idleUnits(of: unit.name)) {
         $0.units[unit.name]?.count ?? 0
       }
-      future.addUse(-count, of: unit.name)
+      futureRoom.addUse(-count, of: unit.name)
     }
-    return future
+    return futureRoom
   }
 
   /// The smallest sum of the attempts' amounts that covers a shortage, or a lower bound (subset sum).
   private func leastRelease(of shortage: Int64, _ amount: (TaskNeeds) -> Int64) -> Int64 {
     guard shortage > 0 else { return 0 }
     guard occupants.count >= room.occupants else { return shortage }
-    var (sums, least): ([Int64], Int64?) = ([0], nil)
+    var (sums, smallestSum): ([Int64], Int64?) = ([0], nil)
     for index in occupants.indices {
-      let own = amount(occupants[index].needs)
-      for known in sums.indices where own > 0 {
-        let sum = sums[known].saturatingAdd(own)
-        if sum >= shortage { least = min(least ?? sum, sum) } else if !sums.contains(sum) { sums.append(sum) }
+      let occupantAmount = amount(occupants[index].needs)
+      for sumIndex in sums.indices where occupantAmount > 0 {
+        let sum = sums[sumIndex].saturatingAdd(occupantAmount)
+        if sum >= shortage { smallestSum = min(smallestSum ?? sum, sum) } else if !sums.contains(sum) { sums.append(sum) }
       }
-      if least == shortage || sums.count > Self.sumsMax { return shortage }
+      if smallestSum == shortage || sums.count > Self.sumsMax { return shortage }
     }
-    return least ?? shortage
+    return smallestSum ?? shortage
   }
 
   /// With more partial sums than this, one of them comes close to the shortage anyway.

@@ -27,8 +27,8 @@ extension Cluster {
   mutating func roleNumber(of job: JobNumber) -> RoleNumber { roleNumbers.number(of: state.role(ofJob: job)) }
 
   /// The number of the template that is sent to racks. Equal templates of an open job share one.
-  mutating func sharedTemplate(_ own: TemplateNumber, of job: JobNumber) -> TemplateNumber {
-    guard state.jobs[job].isOfOpenJob else { return own }
-    return templateInterner.shared(own, state.templates[own.index], of: state.jobs[job].head)
+  mutating func sharedTemplate(_ jobTemplate: TemplateNumber, of job: JobNumber) -> TemplateNumber {
+    guard state.jobs[job].isOfOpenJob else { return jobTemplate }
+    return templateInterner.shared(jobTemplate, state.templates[jobTemplate.index], of: state.jobs[job].head)
   }
 }

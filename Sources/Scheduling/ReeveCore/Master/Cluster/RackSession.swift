@@ -93,8 +93,8 @@ struct RackSession: Sendable {
   mutating func noteProgress() { refusalCount = 0 }
 
   mutating func noteAnswers(upTo id: UInt64) {
-    guard let open = openQueries, id >= open.lowerBound else { return }
-    openQueries = id < open.upperBound ? (id + 1)...open.upperBound : nil
+    guard let queryRange = openQueries, id >= queryRange.lowerBound else { return }
+    openQueries = id < queryRange.upperBound ? (id + 1)...queryRange.upperBound : nil
   }
 
   /// Whether a task would start soon in the backlog, because the attempts that end free its CPUs and claims.
@@ -126,10 +126,10 @@ struct RackSession: Sendable {
   mutating func store(_ offer: RackOffer, countedIn batch: UInt64, at now: Instant) {
     self.offer = offer
     (self.offer.nodes, hasOffered) = ([], true)
-    if let (sent, at) = timed, sent <= batch {
+    if let (sent, sentAt) = timed, sent <= batch {
       // The estimate rises at once and falls slowly. Otherwise a single short trip would lower it too much.
-      let (trip, usual) = (min((now - at).microseconds, Self.tripMax), roundTrip.microseconds)
-      roundTrip = TimeSpan(microseconds: trip > usual ? trip : usual - (usual - trip) / 8)
+      let (trip, averageTrip) = (min((now - sentAt).microseconds, Self.tripMax), roundTrip.microseconds)
+      roundTrip = TimeSpan(microseconds: trip > averageTrip ? trip : averageTrip - (averageTrip - trip) / 8)
       timed = nil
     }
   }
@@ -161,9 +161,9 @@ struct RackSession: Sendable {
   mutating func takeCommands(at now: Instant, acknowledgeWithin: TimeSpan) -> RackCommands? {
     guard isSynchronized, !commands.isEmpty else { return nil }
     if commands.isOnlyAcknowledgements, commands.acknowledged.count < Self.acknowledgementsMax {
-      let due = acknowledgementsDue ?? now + acknowledgeWithin
-      acknowledgementsDue = due
-      guard now >= due else { return nil }
+      let dueAt = acknowledgementsDue ?? now + acknowledgeWithin
+      acknowledgementsDue = dueAt
+      guard now >= dueAt else { return nil }
     }
     acknowledgementsDue = nil
     if !commands.launches.isEmpty || !commands.reservations.isEmpty {

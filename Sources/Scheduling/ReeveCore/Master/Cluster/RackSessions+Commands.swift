@@ -17,8 +17,8 @@ extension RackSessions {
   }
 
   /// Confirms that the power cut of a node is journaled.
-  mutating func acknowledge(_ cut: RecordedPowerCut, on rack: RackNumber) {
-    self[rack].commands.recordedPowerCuts.append(cut)
+  mutating func acknowledge(_ powerCut: RecordedPowerCut, on rack: RackNumber) {
+    self[rack].commands.recordedPowerCuts.append(powerCut)
   }
 
   /// Sends values of an attempt that the rack scheduler hasn't launched itself, or that have changed.
@@ -35,19 +35,19 @@ extension RackSessions {
   /// Launches neighbouring tasks of a shape, until the next message is full.
   /// - Parameters:
   ///   - launches: the launches. Their template was carried before.
-  ///   - place: index of the first task in its job.
+  ///   - firstIndex: index of the first task in its job.
   ///   - spec: the job.
   ///   - layout: the layout of the job.
   ///   - rack: rack of the tasks.
   /// - Returns: The number of tasks in the message.
   mutating func launch(
     _ launches: ArraySlice<LaunchBatch.Launch>,
-    from place: Int,
+    from firstIndex: Int,
     of spec: JobSpec,
     _ layout: TaskLayout,
     on rack: RackNumber
   ) -> Int {
-    self[rack].commands.launches.append(launches, from: place, of: spec, layout)
+    self[rack].commands.launches.append(launches, from: firstIndex, of: spec, layout)
   }
 
   /// Sends a template before the first launch with it.

@@ -44,8 +44,8 @@ struct RackSessions: Sendable {
   mutating func takeStandby() -> StandbyScheduler? {
     let loads = loads
     let counts = standbys.map { loads[$0.hello.address] ?? 0 }
-    guard let least = counts.min(), let place = counts.firstIndex(of: least) else { return nil }
-    return standbys.remove(at: place)
+    guard let lowestCount = counts.min(), let emptiestIndex = counts.firstIndex(of: lowestCount) else { return nil }
+    return standbys.remove(at: emptiestIndex)
   }
 
   /// Takes the longest waiting standby scheduler at an address.
@@ -71,8 +71,8 @@ struct RackSessions: Sendable {
   /// - Returns: The session that it replaces.
   mutating func open(_ session: SessionNumber, rack: RackNumber, _ hello: RackHello) -> SessionNumber? {
     mayBeUneven = true
-    let older = self[rack].session
-    if let older { bySession[older] = nil }
+    let olderSession = self[rack].session
+    if let olderSession { bySession[olderSession] = nil }
     let nodes = self[rack].nodes
     self[rack] = RackSession()
     self[rack].session = session
@@ -80,7 +80,7 @@ struct RackSessions: Sendable {
     self[rack].address = hello.address
     self[rack].nodes = nodes
     bySession[session] = rack
-    return older
+    return olderSession
   }
 
   mutating func close(_ session: SessionNumber, disconnectedSince time: Instant) {

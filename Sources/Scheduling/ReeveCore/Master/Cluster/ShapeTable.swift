@@ -14,7 +14,7 @@ package struct ShapeTable: Sendable {
   package init() {}
 
   package mutating func number(of shape: Shape) -> ShapeNumber {
-    if let known = numbers[shape] { return known }
+    if let existingNumber = numbers[shape] { return existingNumber }
     let number = ShapeNumber(UInt32(shapes.count))
     numbers[shape] = number
     shapes.append(shape)

@@ -17,18 +17,18 @@ struct TemplateInterner: Sendable {
 
   /// Finds the first template that equals this one.
   /// - Parameters:
-  ///   - own: number of the template.
+  ///   - jobTemplate: number of the template.
   ///   - template: its content.
   ///   - head: job that it belongs to.
-  /// - Returns: The number of the first equal template in the same job. `own`: there is none.
-  mutating func shared(_ own: TemplateNumber, _ template: TaskTemplate, of head: JobNumber) -> TemplateNumber
+  /// - Returns: The number of the first equal template in the same job. `jobTemplate`: there is none.
+  mutating func shared(_ jobTemplate: TemplateNumber, _ template: TaskTemplate, of head: JobNumber) -> TemplateNumber
   {
-    if let last, last.own == own { return last.shared }
+    if let last, last.own == jobTemplate { return last.shared }
     if first.count >= Self.countMax { first.removeAll(keepingCapacity: true) }
     let key = TemplateKey(job: head, template: template)
-    let shared = first[key] ?? own
-    first[key] = shared
-    last = (own, shared)
-    return shared
+    let sharedTemplate = first[key] ?? jobTemplate
+    first[key] = sharedTemplate
+    last = (jobTemplate, sharedTemplate)
+    return sharedTemplate
   }
 }

@@ -94,12 +94,12 @@ struct DataLocality: Sendable {
     while min(room.inRound, room.inMemory) > 0 || window.groupOf[run.front.first] == nil,
       let task = ready.extendWindow(at: run.place, to: target)
     {
-      let (inputs, before) = (names.inputs(of: task, in: cluster.state), window.size)
+      let (inputs, sizeBefore) = (names.inputs(of: task, in: cluster.state), window.size)
       if window.add(task, reading: inputs, as: lastQuery + 1, at: now) {
         lastQuery += 1
         if !inputs.isEmpty { queries.append(InputQuery(id: lastQuery, names: inputs)) }
       }
-      room = (room.inRound - (window.size - before), room.inMemory - (window.size - before))
+      room = (room.inRound - (window.size - sizeBefore), room.inMemory - (window.size - sizeBefore))
     }
     if room.inRound <= 0 { wake(at: now + .microseconds(1)) }
     guard !queries.isEmpty else { return }
@@ -147,8 +147,8 @@ private struct InputNames {
 
   /// Invalid names are left out. The node reports them.
   mutating func inputs(of task: ReadyTaskRange, in state: ClusterState) -> [DataName] {
-    let place = state.jobs[task.job].place(task.first)
-    let number = state.jobs[task.job].template(at: place)
+    let taskIndex = state.jobs[task.job].place(task.first)
+    let number = state.jobs[task.job].template(at: taskIndex)
     if let shared, shared.template == number { return shared.names }
     let (texts, job) = (state.templates[number.index].inputs.prefix(limit), state.jobs[task.job].spec.id)
     guard texts.contains(where: { $0.utf8.contains(UInt8(ascii: "%")) }) else {
@@ -160,13 +160,13 @@ private struct InputNames {
     let (spec, layout) = (state.jobs[task.job].spec, state.jobs[task.job].layout)
     let placeholders = Placeholders(
       job: job,
-      task: spec.taskName(at: place, layout),
+      task: spec.taskName(at: taskIndex, layout),
       attempt: .none,
-      index: spec.arrayIndex(at: place, layout),
-      value: layout.array(at: place).flatMap {
-        spec.arrays[$0].values.isEmpty ? nil : spec.arrays[$0].values[place - layout.arrays[$0].start]
+      index: spec.arrayIndex(at: taskIndex, layout),
+      value: layout.array(at: taskIndex).flatMap {
+        spec.arrays[$0].values.isEmpty ? nil : spec.arrays[$0].values[taskIndex - layout.arrays[$0].start]
       },
-      outputs: state.jobs[task.job].references.isEmpty ? [] : referred.values(of: place, in: task.job, state)
+      outputs: state.jobs[task.job].references.isEmpty ? [] : referred.values(of: taskIndex, in: task.job, state)
     )
     return texts.compactMap { try? DataName(parsing: placeholders.expand($0), of: job) }
   }

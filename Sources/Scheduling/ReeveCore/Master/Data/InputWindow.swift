@@ -89,13 +89,13 @@ struct InputWindow: Sendable {
 
   /// The first task that has most of its inputs on a node.
   mutating func firstTask(near node: Int) -> (task: ReadyTaskRange, group: UInt64)? {
-    while let held = heldBy[node]?.min {
-      guard groups[held.id]?.isNear(held.bytes) == true, let task = groups[held.id]?.tasks.min else {
+    while let heldGroup = heldBy[node]?.min {
+      guard groups[heldGroup.id]?.isNear(heldGroup.bytes) == true, let task = groups[heldGroup.id]?.tasks.min else {
         heldBy[node]?.removeMin()
         continue
       }
-      guard held.position < task.place else { return (task, held.id) }
-      heldBy[node]?.replaceMin(with: HeldGroup(position: task.place, id: held.id, bytes: held.bytes))
+      guard heldGroup.position < task.place else { return (task, heldGroup.id) }
+      heldBy[node]?.replaceMin(with: HeldGroup(position: task.place, id: heldGroup.id, bytes: heldGroup.bytes))
     }
     return nil
   }

@@ -30,24 +30,24 @@ extension MasterCore {
   private static let keptForRetry = TimeSpan.seconds(7 * 86_400)
 
   func holders(of task: TaskNumber, for asker: String) -> CheckpointHolders {
-    let own = cluster.state.registry.node(named: asker)
+    let askerNode = cluster.state.registry.node(named: asker)
     let ranked = rankedNodes(for: task)
     // Nodes of earlier attempts are included, because the last checkpoint may not have been copied.
     let former = (cluster.state.retryStates[task]?.past ?? []).map(\.node).filter { isExpected($0) }
-    let rack = own.map { cluster.state.registry[$0].rack }
+    let rack = askerNode.map { cluster.state.registry[$0].rack }
     // Nodes of other racks come first, then the asking node's rack, then drained and interrupted nodes.
     let steps = ranked.map { node in
       let isDrained = cluster.state.registry.drains[node] != nil || cluster.interruption(of: node) != nil
       return (node, isDrained ? 2 : cluster.state.registry[node].rack == rack ? 1 : 0)
     }
     let ordered = (0...2).flatMap { step in steps.filter { $0.1 == step }.map(\.0) }
-    var known: Set<NodeNumber> = own.map { [$0] } ?? []
+    var holderNodes: Set<NodeNumber> = askerNode.map { [$0] } ?? []
     return CheckpointHolders(
-      holders: (ordered + former).filter { known.insert($0).inserted }.map { node in
-        let place = cluster.state.registry[node]
+      holders: (ordered + former).filter { holderNodes.insert($0).inserted }.map { node in
+        let nodeEntry = cluster.state.registry[node]
         return CheckpointHolders.Holder(
-          node: place.name,
-          address: cluster.racks[place.rack].nodes[node]?.address ?? ""
+          node: nodeEntry.name,
+          address: cluster.racks[nodeEntry.rack].nodes[node]?.address ?? ""
         )
       },
       mayHaveSome: cluster.state.retryStates[task] != nil || wasReopened(task),
@@ -78,10 +78,10 @@ extension MasterCore {
       var weight = SeededRandom(seed ^ UInt64(node.rawValue))
       return (node: node, weight: weight.next())
     }
-    let near = weights.heaviest(Self.holdersMax)
-    guard let first = near.first else { return [] }
+    let nearNodes = weights.heaviest(Self.holdersMax)
+    guard let first = nearNodes.first else { return [] }
     let rack = cluster.state.registry[first].rack
-    return near
+    return nearNodes
       + weights.filter { cluster.state.registry[$0.node].rack != rack }.heaviest(Self.farHoldersMax)
   }
 
@@ -98,11 +98,11 @@ extension MasterCore {
 extension Sequence<(node: NodeNumber, weight: UInt64)> {
   /// Nodes with the highest weights, found in one pass.
   fileprivate func heaviest(_ count: Int) -> [NodeNumber] {
-    var found: [(node: NodeNumber, weight: UInt64)] = []
-    for one in self where found.count < count || found[count - 1].weight < one.weight {
-      found.insert(one, at: found.firstIndex { $0.weight < one.weight } ?? found.count)
-      if found.count > count { found.removeLast() }
+    var heaviestNodes: [(node: NodeNumber, weight: UInt64)] = []
+    for candidate in self where heaviestNodes.count < count || heaviestNodes[count - 1].weight < candidate.weight {
+      heaviestNodes.insert(candidate, at: heaviestNodes.firstIndex { $0.weight < candidate.weight } ?? heaviestNodes.count)
+      if heaviestNodes.count > count { heaviestNodes.removeLast() }
     }
-    return found.map(\.node)
+    return heaviestNodes.map(\.node)
   }
 }

@@ -24,10 +24,10 @@ extension MasterCore {
     var hasProgress = false
   }
 
-  /// Assigns up to `most` tasks from the window of a lane.
+  /// Assigns up to `countMax` tasks from the window of a lane.
   /// - Returns: whether any task has left the queue. Otherwise the lane waits for its inputs.
   mutating func placeNearInputs(
-    _ most: Int,
+    _ countMax: Int,
     of run: ReadyQueue.LaneRun,
     in search: inout NodeSearch,
     waitingUpTo wait: TimeSpan,
@@ -37,7 +37,7 @@ extension MasterCore {
   ) -> Bool {
     var matching = LaneMatching(
       run: run,
-      most: most,
+      most: countMax,
       window: data.windows.removeValue(forKey: run.place) ?? InputWindow(shape: run.shape)
     )
     for node in search.nodes { matching.isFree[node] = true }
@@ -66,7 +66,7 @@ extension MasterCore {
     round.postponed.insert(search.request.key)
     // Tasks of the same rank may use the idle nodes, as in the paper. Less urgent ones must not take them.
     if run.nextRank.map({ $0 > run.front.rank || delay?.reason == .locatingData }) ?? false {
-      var count = min(most, queue.ready.count(at: run.place))
+      var count = min(countMax, queue.ready.count(at: run.place))
       while count > 0, let (node, room) = bestNode(in: &search, &round) {
         count -= charge(min(count, room), to: node, for: .round, in: &search).count
       }
@@ -84,23 +84,23 @@ extension MasterCore {
     let (run, readiness) = (matching.run, queue.readiness(as: matching.run.shape, in: cluster))
     var hasPassed = false
     while matching.placed.count < matching.most, let best = bestNode(in: &search, &round),
-      let front = queue.ready.run(at: run.place)?.front, run.before.map({ front.place < $0 }) ?? true,
-      let id = matching.window.groupOf[front.first], let askedAt = matching.window.groups[id]?.askedAt
+      let frontRange = queue.ready.run(at: run.place)?.front, run.before.map({ frontRange.place < $0 }) ?? true,
+      let id = matching.window.groupOf[frontRange.first], let askedAt = matching.window.groups[id]?.askedAt
     {
       guard data.isLocated(id, in: matching.window, at: round.now) else {
         return (.locatingData, askedAt + DataLocality.timeout)
       }
-      let near = (matching.window.groups[id]?.nearNodes ?? []).filter(cluster.nodes.isDependable)
+      let nearNodes = (matching.window.groups[id]?.nearNodes ?? []).filter(cluster.nodes.isDependable)
       // Spreading leaves each node room for the tasks whose inputs only it has.
       let rule = matching.window.groups.count > 1 ? .spread : search.rule
-      if let node = bestNode(among: near, by: rule, matching, in: &search, &round) {
-        place(front, on: node, isNear: true, &matching, readiness, in: &search)
-      } else if near.isEmpty || matching.window.groups[id]?.names.first?.isImage == true {
+      if let node = bestNode(among: nearNodes, by: rule, matching, in: &search, &round) {
+        place(frontRange, on: node, isNear: true, &matching, readiness, in: &search)
+      } else if nearNodes.isEmpty || matching.window.groups[id]?.names.first?.isImage == true {
         // No task waits for a node with its image, because a pull serves all later tasks, too.
-        place(front, on: best.node, isNear: false, &matching, readiness, in: &search)
+        place(frontRange, on: best.node, isNear: false, &matching, readiness, in: &search)
       } else if !hasPassed {
         hasPassed = true
-        fillNodes(passing: front, &matching, readiness, in: &search, &round)
+        fillNodes(passing: frontRange, &matching, readiness, in: &search, &round)
       } else {
         let since = matching.window.idleSince ?? round.now
         matching.window.idleSince = since
@@ -108,7 +108,7 @@ extension MasterCore {
           since
           + (matching.window.groups[id]?.count ?? 0 < Self.manyReaders ? wait : min(wait, Self.briefWait))
         guard deadline <= round.now else { return (.localityWait, deadline) }
-        let (task, node) = nearestPair(front, id, best: best.node, &matching, in: &search, &round)
+        let (task, node) = nearestPair(frontRange, id, best: best.node, &matching, in: &search, &round)
         place(task, on: node, isNear: false, &matching, readiness, in: &search)
       }
     }
@@ -117,7 +117,7 @@ extension MasterCore {
 
   /// Gives each free node in turn a later task whose inputs it has.
   private mutating func fillNodes(
-    passing front: ReadyTaskRange,
+    passing frontRange: ReadyTaskRange,
     _ matching: inout LaneMatching,
     _ readiness: ReadyCheck,
     in search: inout NodeSearch,
@@ -127,7 +127,7 @@ extension MasterCore {
     while !nodes.isEmpty {
       nodes = nodes.filter { node in
         guard matching.placed.count < matching.most, room(on: node, in: &search, &round) > 0,
-          let task = task(near: node, passing: front, in: &matching.window, at: round.now)
+          let task = task(near: node, passing: frontRange, in: &matching.window, at: round.now)
         else { return false }
         place(task, on: node, isNear: true, &matching, readiness, in: &search)
         return true
@@ -140,22 +140,22 @@ extension MasterCore {
   /// Tasks of one job with equal chains have no order that matters, so they pass each other freely.
   private func task(
     near node: Int,
-    passing front: ReadyTaskRange,
+    passing frontRange: ReadyTaskRange,
     in window: inout InputWindow,
     at now: Instant
   ) -> ReadyTaskRange? {
-    guard let (task, id) = window.firstTask(near: node), task.rank <= front.rank,
+    guard let (task, id) = window.firstTask(near: node), task.rank <= frontRange.rank,
       data.isLocated(id, in: window, at: now)
     else { return nil }
-    guard task.place.order > front.place.order else { return task }
-    let since = window.passed.flatMap { $0.order == front.place.order ? $0.since : nil } ?? now
-    window.passed = (front.place.order, since)
+    guard task.place.order > frontRange.place.order else { return task }
+    let since = window.passed.flatMap { $0.order == frontRange.place.order ? $0.since : nil } ?? now
+    window.passed = (frontRange.place.order, since)
     return now < since + Self.passingMax ? task : nil
   }
 
   /// A task and a free node in a rack with its inputs, or else the first task and the best node.
   private mutating func nearestPair(
-    _ front: ReadyTaskRange,
+    _ frontRange: ReadyTaskRange,
     _ id: UInt64,
     best: Int,
     _ matching: inout LaneMatching,
@@ -175,13 +175,13 @@ extension MasterCore {
         in: &search,
         &round
       ) {
-        return (front, node)
+        return (frontRange, node)
       }
     }
     let inRack = cluster.nodes.nodes(of: cluster.nodes.rows[best].rack).compactMap {
-      task(near: $0, passing: front, in: &matching.window, at: round.now)
+      task(near: $0, passing: frontRange, in: &matching.window, at: round.now)
     }
-    return (inRack.min() ?? front, best)
+    return (inRack.min() ?? frontRange, best)
   }
 
   private mutating func bestNode(

@@ -47,22 +47,22 @@ struct FrameworkSession: Sendable {
   /// Replaces all demands. An unchanged or smaller demand keeps its pause. A new or larger one has its turn
   /// at once.
   mutating func demand(_ shapes: [(ShapeDemand, ShapeNumber)], at now: Instant) {
-    let new = shapes.map { wanted, shape in
-      var demand = OpenDemand(wanted: wanted, shape: shape, since: now)
-      guard let place = place(of: wanted.key, shape) else { return demand }
-      let old = demands[place]
-      demand.since = old.since
-      demand.offered = old.offered
-      if wanted.count <= old.wanted.count { (demand.declines, demand.rests) = (old.declines, old.rests) }
+    let newDemands = shapes.map { frameworkDemand, shape in
+      var demand = OpenDemand(wanted: frameworkDemand, shape: shape, since: now)
+      guard let demandIndex = place(of: frameworkDemand.key, shape) else { return demand }
+      let oldDemand = demands[demandIndex]
+      demand.since = oldDemand.since
+      demand.offered = oldDemand.offered
+      if frameworkDemand.count <= oldDemand.wanted.count { (demand.declines, demand.rests) = (oldDemand.declines, oldDemand.rests) }
       return demand
     }
-    demands = new
-    places = Dictionary(new.indices.map { (new[$0].wanted.key, $0) }) { first, _ in first }
+    demands = newDemands
+    places = Dictionary(newDemands.indices.map { (newDemands[$0].wanted.key, $0) }) { first, _ in first }
   }
 
   private func place(of key: UInt32, _ shape: ShapeNumber) -> Int? {
-    guard let place = places[key], demands[place].shape == shape else { return nil }
-    return place
+    guard let demandIndex = places[key], demands[demandIndex].shape == shape else { return nil }
+    return demandIndex
   }
 
   func demand(named name: StarvationTable.Name) -> OpenDemand? {
@@ -75,7 +75,7 @@ struct FrameworkSession: Sendable {
   }
 
   mutating func changeDemand(_ key: UInt32, _ shape: ShapeNumber, _ body: (inout OpenDemand) -> Void) {
-    if let place = place(of: key, shape) { body(&demands[place]) }
+    if let demandIndex = place(of: key, shape) { body(&demands[demandIndex]) }
   }
 
   /// Counts `count` slices of a demand, or of ready tasks without one, as offered. Negative: they are offered
@@ -165,24 +165,24 @@ struct ReturnedTasks: Sendable {
     isReady: (TaskNumber, ReadyTaskRange) -> Bool
   ) -> [TaskNumber] {
     guard let i = queues.firstIndex(where: { $0.shape == shape }) else { return [] }
-    var taken: [TaskNumber] = []
+    var takenTasks: [TaskNumber] = []
     // A task can be in two ranges after a user's command.
     var last = TaskNumber(0)
-    while taken.count < count, let run = queues[i].tasks.pop(count - taken.count, before: nil) {
+    while takenTasks.count < count, let run = queues[i].tasks.pop(count - takenTasks.count, before: nil) {
       for number in run.first.rawValue..<run.first.rawValue + UInt64(run.count) {
         let task = TaskNumber(number)
         guard task > last, isReady(task, run) else { continue }
-        taken.append(task)
+        takenTasks.append(task)
         last = task
       }
     }
     if queues[i].tasks.isEmpty { queues.remove(at: i) }
-    return taken
+    return takenTasks
   }
 
   /// Removes tasks, which must be in ascending order.
-  mutating func remove(_ gone: [TaskRange]) {
-    for i in queues.indices { _ = queues[i].tasks.remove(gone) }
+  mutating func remove(_ removedRanges: [TaskRange]) {
+    for i in queues.indices { _ = queues[i].tasks.remove(removedRanges) }
     queues.removeAll { $0.tasks.isEmpty }
   }
 }
@@ -222,8 +222,8 @@ struct FrameworkSessions: Sendable {
   mutating func clearReturned() { for i in rows.indices { rows[i].returned = ReturnedTasks() } }
 
   /// Removes returned tasks, which must be in ascending order.
-  mutating func removeReturned(_ gone: [TaskRange]) {
-    for i in rows.indices where !rows[i].returned.isEmpty { rows[i].returned.remove(gone) }
+  mutating func removeReturned(_ removedRanges: [TaskRange]) {
+    for i in rows.indices where !rows[i].returned.isEmpty { rows[i].returned.remove(removedRanges) }
   }
 
   func framework(of session: SessionNumber) -> FrameworkNumber? { bySession[session] }
@@ -231,11 +231,11 @@ struct FrameworkSessions: Sendable {
   /// Opens the session of a framework.
   /// - Returns: the older session that it replaces.
   mutating func open(_ session: SessionNumber, _ number: FrameworkNumber) -> SessionNumber? {
-    let older = self[number].session
-    if let older { bySession[older] = nil }
+    let olderSession = self[number].session
+    if let olderSession { bySession[olderSession] = nil }
     self[number].beginStream(session)
     bySession[session] = number
-    return older
+    return olderSession
   }
 
   /// Closes a session.

@@ -10,20 +10,20 @@ extension MasterCore {
   ) {
     do throws(Refusal) {
       try checkOwner(of: info.id, is: info.user, field: "framework")
-      let known = cluster.state.frameworks[info.id]
+      let registered = cluster.state.frameworks[info.id]
       let number: FrameworkNumber
-      if let known {
-        number = known
-        try resubscribe(info, known, into: &effects)
+      if let registered {
+        number = registered
+        try resubscribe(info, registered, into: &effects)
       } else {
         number = try begin(info, at: now, into: &effects)
       }
       frameworks.grow(to: cluster.state.frameworks.rows.count, disconnectedSince: now.boot)
       takeOffersBack(from: number)
-      if let older = frameworks.open(session, number) {
-        effects.append(.refuseFramework(older, Self.superseded(info.id)))
+      if let olderSession = frameworks.open(session, number) {
+        effects.append(.refuseFramework(olderSession, Self.superseded(info.id)))
       }
-      let welcome = FrameworkWelcome(framework: info.id, term: cluster.state.term, isResumed: known != nil)
+      let welcome = FrameworkWelcome(framework: info.id, term: cluster.state.term, isResumed: registered != nil)
       effects.append(.welcomed(session, welcome))
     } catch { effects.append(.refuseFramework(session, error)) }
   }
@@ -203,9 +203,9 @@ extension MasterCore {
   /// The next deadline of a framework or an offer.
   var frameworkDeadline: Instant? {
     guard frameworks.hasOthers else { return nil }
-    let live = cluster.state.frameworks.live
+    let liveFrameworks = cluster.state.frameworks.live
     return [
-      live.compactMap(leaves).min(), live.compactMap { frameworks[$0].nextTurn }.min(),
+      liveFrameworks.compactMap(leaves).min(), liveFrameworks.compactMap { frameworks[$0].nextTurn }.min(),
       allocator.offersDeadline,
     ].compactMap { $0 }.min()
   }
@@ -225,19 +225,19 @@ extension MasterCore {
     guard frameworks.hasOthers else { return }
     for number in cluster.state.frameworks.live where number != .batch {
       guard let session = frameworks[number].session else { continue }
-      let changed = frameworks[number].takeChanged(in: cluster.state.term)
-      guard !changed.isEmpty else { continue }
-      effects.append(.updated(session, changed.map { update($0.task, $0.id) }))
+      let changedTasks = frameworks[number].takeChanged(in: cluster.state.term)
+      guard !changedTasks.isEmpty else { continue }
+      effects.append(.updated(session, changedTasks.map { update($0.task, $0.id) }))
     }
   }
 
   private func update(_ task: TaskNumber, _ id: UInt64) -> TaskUpdate {
     let job = cluster.state.jobs.job(of: task)
-    let place = cluster.state.jobs[job].place(task)
+    let taskIndex = cluster.state.jobs[job].place(task)
     var update = TaskUpdate(
       id: id,
-      task: cluster.state.jobs[job].name(at: place),
-      state: cluster.state.jobs[job].states[place]
+      task: cluster.state.jobs[job].name(at: taskIndex),
+      state: cluster.state.jobs[job].states[taskIndex]
     )
     var node = NodeNumber(0)
     if let end = cluster.state.frameworks.unacknowledged[task] {
@@ -256,10 +256,10 @@ extension MasterCore {
     by framework: FrameworkNumber,
     into effects: inout [MasterEffect]
   ) {
-    let ended = frameworks[framework].acknowledge(updates).filter {
+    let endedTasks = frameworks[framework].acknowledge(updates).filter {
       cluster.state.frameworks.unacknowledged[$0] != nil
     }
-    if !ended.isEmpty { commit(.endsAcknowledged(ended.sorted()), into: &effects) }
+    if !endedTasks.isEmpty { commit(.endsAcknowledged(endedTasks.sorted()), into: &effects) }
   }
 
   /// Sends the latest state of the named tasks again. No names: of all tasks that haven't ended or have an
@@ -277,12 +277,12 @@ extension MasterCore {
           !state.isTerminal
         }
       }
-      let ended = cluster.state.frameworks.unacknowledged.keys.filter {
+      let endedTasks = cluster.state.frameworks.unacknowledged.keys.filter {
         cluster.state.jobs[cluster.state.jobs.job(of: $0)].framework == framework
       }
       tasks =
         unended.flatMap { run in (run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) } }
-        + ended.sorted()
+        + endedTasks.sorted()
     } else {
       tasks = try self.tasks(names, of: framework, into: &effects)
     }
@@ -320,19 +320,19 @@ extension MasterCore {
       )
     }
     let job = cluster.state.frameworks[framework].info.id.text
-    var found: Set<TaskNumber> = []
-    var unknown: [TaskUpdate] = []
+    var matchingTasks: Set<TaskNumber> = []
+    var unknownTasks: [TaskUpdate] = []
     var finder = EntryFinder()
     for name in names {
       if case .success(let runs) = select(TaskSelector(job: job, task: name), &finder), !runs.isEmpty {
-        for run in runs { found.formUnion((run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) }) }
+        for run in runs { matchingTasks.formUnion((run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) }) }
       } else {
-        unknown.append(TaskUpdate(id: 0, task: name, state: nil))
+        unknownTasks.append(TaskUpdate(id: 0, task: name, state: nil))
       }
     }
-    if !unknown.isEmpty, let session = frameworks[framework].session {
-      effects.append(.updated(session, unknown))
+    if !unknownTasks.isEmpty, let session = frameworks[framework].session {
+      effects.append(.updated(session, unknownTasks))
     }
-    return found.sorted()
+    return matchingTasks.sorted()
   }
 }

@@ -18,11 +18,11 @@ extension MasterCore {
     var nodes = NodeFeasibility(of: cluster)
     for (i, shape) in shapes.enumerated() {
       if let refusal = neverFits(shape.shape, field: "shapes[\(i)]", &nodes) { throw refusal }
-      if let unknown = shape.racks.first(where: { cluster.state.registry.rack(named: $0) == nil }) {
+      if let unknownRack = shape.racks.first(where: { cluster.state.registry.rack(named: $0) == nil }) {
         throw Refusal(
           .notFound,
           field: "shapes[\(i)].racks",
-          "rack \(unknown.quoted) not found",
+          "rack \(unknownRack.quoted) not found",
           hint: "list all racks with `reeve racks`"
         )
       }
@@ -32,20 +32,20 @@ extension MasterCore {
   /// Rescinds offers and drops reservations that no longer match a demand.
   private mutating func forgetUndemanded(from framework: FrameworkNumber, into effects: inout [MasterEffect])
   {
-    let wanted = Set(
+    let demandedShapes = Set(
       frameworks[framework].demands.map {
         StarvationTable.Name(framework: framework, key: $0.wanted.key, shape: $0.shape)
       }
     )
     func isUndemanded(_ name: StarvationTable.Name) -> Bool {
-      name.framework == framework && name.key != nil && !wanted.contains(name)
+      name.framework == framework && name.key != nil && !demandedShapes.contains(name)
     }
     let pinned = Set(frameworks[framework].demands.lazy.filter(\.wanted.isPinned).map(\.wanted.key))
     // If a demand is now pinned, its offers without a node no longer match it.
-    let void = allocator.offers.all {
+    let voidOffers = allocator.offers.all {
       isUndemanded($0.name) || $0.framework == framework && $0.node == nil && pinned.contains($0.key)
     }
-    rescind(void, for: .notDemanded, into: &effects)
+    rescind(voidOffers, for: .notDemanded, into: &effects)
     dropReservations { isUndemanded($0.name) }
   }
 
@@ -55,7 +55,7 @@ extension MasterCore {
     at now: Instant,
     into effects: inout [MasterEffect]
   ) {
-    var made: [FrameworkNumber: [FrameworkOffer]] = [:]
+    var newOffers: [FrameworkNumber: [FrameworkOffer]] = [:]
     let inOrder = slices.sorted {
       ($0.key.framework, $0.key.key, $0.key.shape, $0.key.rack)
         < ($1.key.framework, $1.key.key, $1.key.shape, $1.key.rack)
@@ -72,9 +72,9 @@ extension MasterCore {
         charges: charges,
         made: now
       )
-      made[slice.framework, default: []].append(makeOffer(row))
+      newOffers[slice.framework, default: []].append(makeOffer(row))
     }
-    for (framework, list) in made.sorted(by: { $0.key < $1.key }) {
+    for (framework, list) in newOffers.sorted(by: { $0.key < $1.key }) {
       if let session = frameworks[framework].session { effects.append(.offered(session, list)) }
     }
   }
@@ -155,9 +155,9 @@ extension MasterCore {
       guard let row = allocator.offers[id],
         names.insert(UInt64(row.framework.rawValue) << 32 | UInt64(row.key)).inserted
       else { continue }
-      let (first, most) = (settings.declineRest.microseconds, settings.declineRestMax.microseconds)
+      let (first, pauseMax) = (settings.declineRest.microseconds, settings.declineRestMax.microseconds)
       frameworks[row.framework].changeDemand(row.key, row.shape) { demand in
-        demand.rests = now + TimeSpan(microseconds: min(most, first << min(demand.declines, 16)))
+        demand.rests = now + TimeSpan(microseconds: min(pauseMax, first << min(demand.declines, 16)))
         demand.declines += 1
       }
     }
@@ -241,23 +241,23 @@ extension MasterCore {
     to rows: [OfferTable.OutstandingOffer],
     _ packing: SlicePacking
   ) {
-    var places: [Resources: [Int]] = [:]
-    for place in (0..<cluster.state.jobs[job].count).reversed() {
-      let template = cluster.state.jobs[job].template(at: place)
-      places[cluster.state.templates[template.index].resources, default: []].append(place)
+    var indicesBySize: [Resources: [Int]] = [:]
+    for taskIndex in (0..<cluster.state.jobs[job].count).reversed() {
+      let template = cluster.state.jobs[job].template(at: taskIndex)
+      indicesBySize[cluster.state.templates[template.index].resources, default: []].append(taskIndex)
     }
-    var uses: [ReservationClaim] = []
+    var claims: [ReservationClaim] = []
     for (row, contents) in zip(rows, packing.contents) {
       for (size, count) in contents {
         for _ in 0..<count {
-          guard let place = places[size]?.popLast(), let reservation = row.reservations.first else {
+          guard let pinIndex = indicesBySize[size]?.popLast(), let reservation = row.reservations.first else {
             continue
           }
-          uses.append(ReservationClaim(attempt: first.advanced(by: place), reservation: reservation))
+          claims.append(ReservationClaim(attempt: first.advanced(by: pinIndex), reservation: reservation))
         }
       }
     }
-    cluster.racks.claim(uses.sorted { $0.attempt < $1.attempt }, on: rows[0].rack)
+    cluster.racks.claim(claims.sorted { $0.attempt < $1.attempt }, on: rows[0].rack)
   }
 
   private func rows(_ ids: [OfferID], of framework: FrameworkNumber) throws(Refusal) -> [OfferTable
@@ -267,9 +267,9 @@ extension MasterCore {
       throw Refusal(.invalid, field: "offers", "no offer given", hint: "name at least one open offer")
     }
     var rows: [OfferTable.OutstandingOffer] = []
-    var named: Set<OfferID> = []
+    var seenOffers: Set<OfferID> = []
     for (i, id) in ids.enumerated() {
-      guard named.insert(id).inserted else {
+      guard seenOffers.insert(id).inserted else {
         throw Refusal(
           .duplicate,
           field: "offers[\(i)]",
@@ -358,20 +358,20 @@ extension MasterCore {
         hint: "request all of the memory"
       )
     }
-    let waits = "the tasks of an accept start at once, so send only tasks that are ready"
-    if spec.isHeld { throw Refusal(.invalid, field: "held", "the tasks are held", hint: waits) }
+    let readinessHint = "the tasks of an accept start at once, so send only tasks that are ready"
+    if spec.isHeld { throw Refusal(.invalid, field: "held", "the tasks are held", hint: readinessHint) }
     if spec.templates.contains(where: { $0.beginTime != nil }) {
-      throw Refusal(.invalid, field: "begin", "a task has a begin time", hint: waits)
+      throw Refusal(.invalid, field: "begin", "a task has a begin time", hint: readinessHint)
     }
     if spec.hasDependencies {
-      throw Refusal(.invalid, field: "dependencies", "the tasks have dependencies", hint: waits)
+      throw Refusal(.invalid, field: "dependencies", "the tasks have dependencies", hint: readinessHint)
     }
     if let array = spec.arrays.firstIndex(where: { $0.parallel > 0 }) {
       throw Refusal(
         .invalid,
         field: "arrays[\(array)].parallel",
         "the array limits its running tasks",
-        hint: waits
+        hint: readinessHint
       )
     }
   }
@@ -382,13 +382,13 @@ extension MasterCore {
     for array in spec.arrays { counts[spec.taskTemplates[Int(array.entry)], default: 0] += array.count - 1 }
     let tasks = counts.map { (size: spec.templates[Int($0.key)].resources, count: $0.value) }
     var packing = SlicePacking(rows.map { ($0.resources, $0.count) })
-    guard let left = packing.put(tasks) else { return packing }
-    let template = spec.templates.firstIndex { $0.resources == left } ?? 0
+    guard let unplacedTasks = packing.put(tasks) else { return packing }
+    let template = spec.templates.firstIndex { $0.resources == unplacedTasks } ?? 0
     let task = spec.taskTemplates.firstIndex(of: UInt32(template)) ?? 0
     throw Refusal(
       .tooLarge,
       field: "tasks[\(task)]",
-      "the tasks request more than the offers hold: \(spec.taskNames[task].quoted) (\(left.words)) "
+      "the tasks request more than the offers hold: \(spec.taskNames[task].quoted) (\(unplacedTasks.words)) "
         + "doesn't fit next to the others in "
         + "\(rows.map { "\($0.count) x \($0.resources.words)" }.joined(separator: " and "))",
       hint: "accept with fewer or smaller tasks"

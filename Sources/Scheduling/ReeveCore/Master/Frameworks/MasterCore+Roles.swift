@@ -25,7 +25,7 @@ extension MasterCore {
   /// Refuses guarantees that exceed the cluster, and a limit below the role's guarantee.
   private func check(_ role: Role) throws(Refusal) {
     guard let guarantee = role.guarantee else { return }
-    for (name, least, most) in Self.amounts(guarantee.finite, role.limit) where least > most {
+    for (name, minimum, maximum) in Self.amounts(guarantee.finite, role.limit) where minimum > maximum {
       throw Refusal(
         .invalid,
         field: "guarantee",
@@ -35,15 +35,15 @@ extension MasterCore {
     }
     let total = cluster.total
     guard total != .zero else { return }
-    let others = cluster.state.frameworks.roles.values.filter { $0.name != role.name }.compactMap(\.guarantee)
-    let all = (others + [guarantee]).reduce(ResourceSet.zero) { $0 + $1.finite }
+    let otherGuarantees = cluster.state.frameworks.roles.values.filter { $0.name != role.name }.compactMap(\.guarantee)
+    let totalGuarantee = (otherGuarantees + [guarantee]).reduce(ResourceSet.zero) { $0 + $1.finite }
     let custom = guarantee.custom.keys.reduce(into: [String: Int64]()) { $0[$1] = total[$1] }
-    for (name, wanted, there) in Self.amounts(all, ResourceQuota(total.standard, custom: custom))
-    where wanted > there {
+    for (name, guaranteed, available) in Self.amounts(totalGuarantee, ResourceQuota(total.standard, custom: custom))
+    where guaranteed > available {
       throw Refusal(
         .invalid,
         field: "guarantee",
-        "not enough \(name) for all guarantees: they add up to \(all.words), but the cluster has "
+        "not enough \(name) for all guarantees: they add up to \(totalGuarantee.words), but the cluster has "
           + "\(total.words)",
         hint: "lower a guarantee"
       )

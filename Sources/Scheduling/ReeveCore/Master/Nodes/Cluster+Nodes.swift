@@ -14,7 +14,7 @@ extension Cluster {
     if !racks[rack].hasOffered { nodes.forget(rack) }
     racks[rack].store(offer, countedIn: batch, at: now)
     nodes.store(offer.nodes, of: rack, named: state.registry[rack].name)
-    nodes.removeCharges(of: rack) { if case .batch(let own) = $0 { own <= batch } else { false } }
+    nodes.removeCharges(of: rack) { if case .batch(let chargedBatch) = $0 { chargedBatch <= batch } else { false } }
   }
 
   /// Brings the room of all nodes up to date with the sessions, offers and charges.
@@ -73,12 +73,12 @@ extension Cluster {
   }
 
   mutating func occupants(of node: Int, at now: Instant) -> [NodeOccupant] {
-    var found = occupancy.occupants(of: nodes.rooms[node].number, state, at: now)
+    var nodeOccupants = occupancy.occupants(of: nodes.rooms[node].number, state, at: now)
     // A task that has lost several nodes runs alone, although its template doesn't say so.
-    if found.count == 1, nodes.rooms[node].occupants == 1, nodes.rooms[node].claimed.exclusiveCount > 0 {
-      found[0].needs.makeExclusive()
+    if nodeOccupants.count == 1, nodes.rooms[node].occupants == 1, nodes.rooms[node].claimed.exclusiveCount > 0 {
+      nodeOccupants[0].needs.makeExclusive()
     }
-    return found
+    return nodeOccupants
   }
 
   /// Adds attempts to their nodes, after their starts were committed.
@@ -99,20 +99,20 @@ extension Cluster {
   /// Learns from ends, before they are committed. Backlogs depend on short attempts, reservations on long ones.
   mutating func noteRunTimes(of ends: [TaskEnd], on rack: RackNumber, at now: Instant) {
     let (ends, shortRunTime) = (ends.span, racks[rack].shortRunTime)
-    var short = (count: 0, last: TaskNumber(0))
+    var shortAttempts = (count: 0, last: TaskNumber(0))
     for index in ends.indices {
       let time = TimeSpan.microseconds(
         ends[index].ended.microseconds.saturatingSubtract(ends[index].started.microseconds)
       )
       if ends[index].started == .none || time < shortRunTime {
-        short = (short.count + 1, ends[index].task)
+        shortAttempts = (shortAttempts.count + 1, ends[index].task)
       } else if ends[index].reason == .none || ends[index].reason == .exitCode {
         occupancy.noteRunTime(time, on: ends[index].node, at: now)
       }
     }
-    guard let template = state.active[short.last]?.template.index else { return }
+    guard let template = state.active[shortAttempts.last]?.template.index else { return }
     racks[rack].counted(
-      ends: short.count,
+      ends: shortAttempts.count,
       freeing: TaskNeeds(state.templates[template].resources, state.templates[template].placement),
       at: now
     )
@@ -144,14 +144,14 @@ extension Cluster {
     -> [PredictedPlacement]
   {
     guard let number = offer.charges else { return [] }
-    var (left, placements) = (usedSlices, [PredictedPlacement]())
-    for var charge in nodes.removeCharges(of: offer.rack, where: { $0 == .slices(number) }) where left > 0 {
-      (charge.owner, charge.count) = (.batch(racks[offer.rack].nextBatch), min(left, charge.count))
+    var (remainingSlices, placements) = (usedSlices, [PredictedPlacement]())
+    for var charge in nodes.removeCharges(of: offer.rack, where: { $0 == .slices(number) }) where remainingSlices > 0 {
+      (charge.owner, charge.count) = (.batch(racks[offer.rack].nextBatch), min(remainingSlices, charge.count))
       nodes.charge(charge, shapes.needs(of: charge.shape), to: offer.rack)
       if let node = charge.node {
         placements.append(PredictedPlacement(node: node, count: charge.count, cause: .beside))
       }
-      left -= charge.count
+      remainingSlices -= charge.count
     }
     return placements
   }

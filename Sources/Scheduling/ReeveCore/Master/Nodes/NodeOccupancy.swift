@@ -82,11 +82,11 @@ struct NodeOccupancy: Sendable {
 
   private mutating func prune(_ node: NodeNumber, _ state: borrowing ClusterState) {
     let (mayRepeat, active) = (nodes[node.index].mayRepeat, state.active)
-    var seen: Set<AttemptID> = []
+    var seenAttempts: Set<AttemptID> = []
     nodes[node.index].entries.removeAll { entry in
-      guard let known = active[entry.name.task], known.attempt == entry.name.attempt else { return true }
-      return (entry.isPredicted ? known.hasStarted : known.node != node)
-        || mayRepeat && !seen.insert(known.attempt).inserted
+      guard let activeTask = active[entry.name.task], activeTask.attempt == entry.name.attempt else { return true }
+      return (entry.isPredicted ? activeTask.hasStarted : activeTask.node != node)
+        || mayRepeat && !seenAttempts.insert(activeTask.attempt).inserted
     }
     nodes[node.index].mayRepeat = false
     nodes[node.index].pruneAt = 2 * nodes[node.index].entries.count + 32
@@ -98,17 +98,17 @@ struct NodeOccupancy: Sendable {
   {
     guard node.index < nodes.count else { return [] }
     prune(node, state)
-    let patience = patience(on: node, at: now)
-    var found: [NodeOccupant] = []
-    found.reserveCapacity(nodes[node.index].entries.count)
+    let waitLimit = patience(on: node, at: now)
+    var nodeOccupants: [NodeOccupant] = []
+    nodeOccupants.reserveCapacity(nodes[node.index].entries.count)
     for entry in nodes[node.index].entries {
       guard let active = state.active[entry.name.task] else { continue }
       let template = active.template
-      let usual = state.runTimes[state.kind(of: template)].map { min($0, Limits.timeLimit) } ?? .zero
+      let expectedRunTime = state.runTimes[state.kind(of: template)].map { min($0, Limits.timeLimit) } ?? .zero
       let latestEnd = state.templates[template.index].timeLimit.map { entry.since + $0 }
       // An attempt about which nothing is known is expected to run as long again as it has.
-      let guess = entry.since + usual > now ? entry.since + usual : latestEnd ?? now + (now - entry.since)
-      found.append(
+      let guess = entry.since + expectedRunTime > now ? entry.since + expectedRunTime : latestEnd ?? now + (now - entry.since)
+      nodeOccupants.append(
         NodeOccupant(
           name: entry.name,
           job: active.job,
@@ -119,11 +119,11 @@ struct NodeOccupancy: Sendable {
           since: entry.since,
           expectedEnd: min(guess, latestEnd ?? guess),
           latestEnd: latestEnd,
-          endlessFrom: latestEnd == nil ? entry.since + max(patience, usual + usual) : nil
+          endlessFrom: latestEnd == nil ? entry.since + max(waitLimit, expectedRunTime + expectedRunTime) : nil
         )
       )
     }
-    return found
+    return nodeOccupants
   }
 }
 

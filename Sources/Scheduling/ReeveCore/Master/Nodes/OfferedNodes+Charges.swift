@@ -30,13 +30,13 @@ extension OfferedNodes {
 
   mutating func moveCharges(
     of rack: RackNumber,
-    from old: NodeCharge.ChargeOwner,
-    to new: NodeCharge.ChargeOwner
+    from oldOwner: NodeCharge.ChargeOwner,
+    to newOwner: NodeCharge.ChargeOwner
   ) {
     guard rack.index <= racks.count else { return }
-    for index in racks[rack.index - 1].charges.indices where racks[rack.index - 1].charges[index].owner == old
+    for index in racks[rack.index - 1].charges.indices where racks[rack.index - 1].charges[index].owner == oldOwner
     {
-      racks[rack.index - 1].charges[index].owner = new
+      racks[rack.index - 1].charges[index].owner = newOwner
     }
   }
 
@@ -73,15 +73,15 @@ extension OfferedNodes {
       if let node = charge.node { chargePart(of: &charge, shapes.needs(of: charge.shape), to: node) }
       if charge.count > 0 { displaced.append(charge) }
     }
-    var full: ShapeNumber?
+    var fullShape: ShapeNumber?
     for var charge in displaced {
       let (needs, rule) = (shapes.needs(of: charge.shape), shapes[charge.shape].placement.rule ?? rule)
       let matching = matchingNodes(for: charge.shape, in: shapes)
-      while charge.count > 0, charge.shape != full {
+      while charge.count > 0, charge.shape != fullShape {
         let best = bestNode(among: nodes(of: rack), for: needs, by: rule) {
           !reserved[$0] && matching?[$0] ?? true
         }
-        if let best { chargePart(of: &charge, needs, to: best) } else { full = charge.shape }
+        if let best { chargePart(of: &charge, needs, to: best) } else { fullShape = charge.shape }
       }
       charge.node = nil
       if charge.count > 0 { racks[rack.index - 1].charges.append(charge) }
@@ -89,15 +89,15 @@ extension OfferedNodes {
   }
 
   /// Moves as many tasks of a charge to a node as fit there.
-  private mutating func chargePart(of whole: inout NodeCharge, _ needs: TaskNeeds, to node: Int) {
-    let count = limit(min(whole.count, rooms[node].count(of: needs)), on: node)
+  private mutating func chargePart(of totalCharge: inout NodeCharge, _ needs: TaskNeeds, to node: Int) {
+    let count = limit(min(totalCharge.count, rooms[node].count(of: needs)), on: node)
     guard count > 0 else { return }
     charge(
-      NodeCharge(owner: whole.owner, shape: whole.shape, count: count, node: node),
+      NodeCharge(owner: totalCharge.owner, shape: totalCharge.shape, count: count, node: node),
       needs,
       to: rows[node].rack
     )
-    whole.count -= count
+    totalCharge.count -= count
   }
 
   private mutating func resetRoom(of node: Int) {

@@ -76,13 +76,13 @@ extension OfferedNodes {
     while suitability.failedAt.count <= shape.index { suitability.failedAt.append(0) }
     guard suitability.failedAt[shape.index] < rooms.growth else { return [] }
     let (matching, needs) = (matchingNodes(for: shape, in: shapes), shapes.needs(of: shape))
-    var found: [ScoredNode] = []
+    var candidates: [ScoredNode] = []
     rooms.forEachNode(fitting: needs, failedAt: suitability.failedAt[shape.index]) { node, room in
       guard matching?[node] ?? true else { return }
-      found.append(ScoredNode(score: room.score(for: needs, by: rule), number: room.number, index: node))
+      candidates.append(ScoredNode(score: room.score(for: needs, by: rule), number: room.number, index: node))
     }
-    for i in found.indices { found[i].rack = tieBreakingRack(of: found[i].index, by: rule) }
-    if found.isEmpty { suitability.failedAt[shape.index] = rooms.growth }
-    return found
+    for i in candidates.indices { candidates[i].rack = tieBreakingRack(of: candidates[i].index, by: rule) }
+    if candidates.isEmpty { suitability.failedAt[shape.index] = rooms.growth }
+    return candidates
   }
 }

@@ -35,15 +35,15 @@ extension MasterCore {
   }
 
   mutating func openFollow(
-    _ what: TaskSelector,
+    _ selector: TaskSelector,
     for request: RequestNumber,
     into effects: inout [MasterEffect]
   ) {
-    switch select(what) {
+    switch select(selector) {
     case .failure(let refusal): effects.append(.followRefused(request, refusal))
     case .success(let runs):
       guard runs.taskCount == 1 else {
-        return effects.append(.followRefused(request, severalTasks(what, runs)))
+        return effects.append(.followRefused(request, severalTasks(selector, runs)))
       }
       let task = runs[0].first
       if !notifyFollowers(of: task, [request], into: &effects) { subscriptions.follow(task, for: request) }
@@ -55,12 +55,12 @@ extension MasterCore {
     for (task, requests) in subscriptions.takeChangedTasks() {
       if notifyFollowers(of: task, requests, into: &effects) { subscriptions.endFollow(task) }
     }
-    let changed = subscriptions.takeChangedJobs(
+    let changedJobs = subscriptions.takeChangedJobs(
       at: now.boot,
       interval: settings.progressInterval,
       in: cluster.state.jobs
     )
-    for (job, requests) in changed {
+    for (job, requests) in changedJobs {
       let progress = progress(of: job)
       for request in requests {
         effects.append(.progress(request, progress))

@@ -56,10 +56,10 @@ struct FileSaves: Sendable {
   ///   - idle: the idle nodes of pools.
   ///   - keepers: the nodes that still keep the data that they have taken.
   mutating func review(_ idle: [NodeStatus], keepers: Set<NodeNumber>) {
-    let old = rows
+    let oldRows = rows
     rows = [:]
     for status in idle {
-      guard var row = old[status.number], row.keeper.map(keepers.contains) ?? true else { continue }
+      guard var row = oldRows[status.number], row.keeper.map(keepers.contains) ?? true else { continue }
       if status.state != .up {
         row.wasAway = true
       } else if row.wasAway || row.bytes != status.ownBytes {

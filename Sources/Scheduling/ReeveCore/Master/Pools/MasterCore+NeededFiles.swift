@@ -79,9 +79,9 @@ extension MasterCore {
     {
       effects.append(.saveFiles(request))
     }
-    guard let asked = membership.observer.saves.keeper(of: status.number) else { return "" }
+    guard let fileSave = membership.observer.saves.keeper(of: status.number) else { return "" }
     let (name, problem) = (
-      cluster.state.registry[asked].name, membership.observer.saves.problem(of: status.number)
+      cluster.state.registry[fileSave].name, membership.observer.saves.problem(of: status.number)
     )
     return problem.isEmpty
       ? ", and is copying them to node \(name.quoted)"
@@ -124,8 +124,8 @@ extension MasterCore {
   private func needsFiles(_ job: JobNumber, keptFor time: TimeSpan, _ inputs: Set<String>?, at now: WallTime)
     -> Bool
   {
-    let ended = cluster.state.jobs.ended(job)
-    return ended == .none || ended.microseconds + time.microseconds > now.microseconds
+    let endedAt = cluster.state.jobs.ended(job)
+    return endedAt == .none || endedAt.microseconds + time.microseconds > now.microseconds
       || (inputs?.contains(cluster.state.jobs[job].spec.id.text) ?? true)
   }
 
@@ -134,7 +134,7 @@ extension MasterCore {
   /// A checkpoint is on the node that saved it. If that node isn't up or is interrupted, each possible
   /// holder of a copy stays.
   private func checkpointsOfWaitingTasks(at now: WallTime) -> [NodeNumber: JobNumber] {
-    var found: [NodeNumber: JobNumber] = [:]
+    var jobsByNode: [NodeNumber: JobNumber] = [:]
     for (task, retryState) in cluster.state.retryStates {
       let job = cluster.state.jobs.job(of: task)
       let template = cluster.state.jobs[job].template(at: cluster.state.jobs[job].place(task))
@@ -150,15 +150,15 @@ extension MasterCore {
       }) {
         nodes += rankedNodes(for: task)
       }
-      for node in nodes { found[node] = min(job, found[node] ?? job) }
+      for node in nodes { jobsByNode[node] = min(job, jobsByNode[node] ?? job) }
     }
-    return found
+    return jobsByNode
   }
 
   /// Notes that a user has deleted the files of jobs.
-  mutating func releaseFiles(of what: [TaskSelector], into effects: inout [MasterEffect]) {
+  mutating func releaseFiles(of selectors: [TaskSelector], into effects: inout [MasterEffect]) {
     let jobs = cluster.state.pools.files.jobs.intersection(
-      what.compactMap { cluster.state.jobs[JobID($0.job)] }
+      selectors.compactMap { cluster.state.jobs[JobID($0.job)] }
     )
     if !jobs.isEmpty { commit(.poolChanged(.filesReleased(jobs.sorted())), into: &effects) }
   }

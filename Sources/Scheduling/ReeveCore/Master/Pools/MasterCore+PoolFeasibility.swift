@@ -17,8 +17,8 @@ extension MasterCore {
     if table.canRun(shape) { return nil }
     var refusal: Refusal
     if table.isEmpty || cluster.state.registry.racks.contains(where: { $0.nodeCount > 0 }) {
-      guard let found = nodes.neverFits(shape, field: field) else { return nil }
-      refusal = found
+      guard let nodeRefusal = nodes.neverFits(shape, field: field) else { return nil }
+      refusal = nodeRefusal
       if !table.isEmpty { refusal.message += ", and no pool has such machines" }
     } else {
       refusal = noPoolOffers(shape, field: field)
@@ -27,7 +27,7 @@ extension MasterCore {
     if let largest = sizes.max(by: { $0.resources.cpuMillis < $1.resources.cpuMillis }) {
       refusal.message += " (pool \(largest.name.quoted) has \(largest.resources.words))"
     }
-    guard let needed = shape.constraints.first(where: \.isAboutTimeLeft)?.values.first else { return refusal }
+    guard let neededTime = shape.constraints.first(where: \.isAboutTimeLeft)?.values.first else { return refusal }
     let timeless = shape.withoutTimeLeft
     if let other = neverFits(timeless, field: field, &nodes) { return other }
     let longest = table.pools(thatCanRun: timeless).compactMap(\.lifetime).max()
@@ -35,7 +35,7 @@ extension MasterCore {
     return Refusal(
       .noMatchingNode,
       field: field,
-      "the task needs \(needed), but no node has that much time left\(offer ?? "")",
+      "the task needs \(neededTime), but no node has that much time left\(offer ?? "")",
       hint: "lower --time, or let a task with checkpoints start with less, as in --constraint time-left=10m"
     )
   }
@@ -55,9 +55,9 @@ extension MasterCore {
   /// The reason to reject a task that a pool could run if it listed the attribute for its container.
   /// - Returns: `nil` if the pools lack more than that.
   func poolLacks(_ constraint: AttributeConstraint, of shape: Shape, field: String) -> Refusal? {
-    var plain = shape
-    plain.constraints.removeAll { $0 == constraint }
-    guard let pool = cluster.state.pools.table.pools(thatCanRun: plain).first else { return nil }
+    var unconstrainedShape = shape
+    unconstrainedShape.constraints.removeAll { $0 == constraint }
+    guard let pool = cluster.state.pools.table.pools(thatCanRun: unconstrainedShape).first else { return nil }
     return Refusal(
       .noMatchingNode,
       field: field,

@@ -9,20 +9,20 @@ extension MasterCore {
     observation.nodes = membership.observer.observe(cluster, at: now.wall)
     noteNeededFiles(on: &observation.nodes, at: now, into: &effects)
     if !leadership.isDiskLow { observation.demands = backlogDemands() + queueDemands() + frameworkDemands() }
-    var decided: [ScalerEffect] = []
-    membership.scaler.handle(.observed(observation), at: now, into: &decided)
-    membership.scaler.decide(at: now, into: &decided)
-    perform(decided, at: now, into: &effects)
+    var scalerEffects: [ScalerEffect] = []
+    membership.scaler.handle(.observed(observation), at: now, into: &scalerEffects)
+    membership.scaler.decide(at: now, into: &scalerEffects)
+    perform(scalerEffects, at: now, into: &effects)
   }
 
   mutating func tellScaler(_ event: ScalerEvent, at now: Now, into effects: inout [MasterEffect]) {
-    var decided: [ScalerEffect] = []
-    membership.scaler.handle(event, at: now, into: &decided)
-    perform(decided, at: now, into: &effects)
+    var scalerEffects: [ScalerEffect] = []
+    membership.scaler.handle(event, at: now, into: &scalerEffects)
+    perform(scalerEffects, at: now, into: &effects)
   }
 
-  private mutating func perform(_ decided: [ScalerEffect], at now: Now, into effects: inout [MasterEffect]) {
-    for effect in decided {
+  private mutating func perform(_ scalerEffects: [ScalerEffect], at now: Now, into effects: inout [MasterEffect]) {
+    for effect in scalerEffects {
       switch effect {
       case .record(let change): commit(.poolChanged(change), into: &effects)
       case .call(let call): effects.append(.provider(call))
@@ -83,12 +83,12 @@ extension MasterCore {
       sums[run.shape] = (sum.count + lane.count, sum.seconds + lane.seconds)
     }
     let role = cluster.state.frameworks.role(of: .batch)
-    var use = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+    var usage = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
     return shapes.compactMap { number in
       let (shape, sum) = (cluster.shapes[number], sums[number] ?? (count: 0, seconds: 0))
-      let count = min(sum.count, role.countWithinLimit(of: shape.amounts, use: use), countMax(of: shape))
+      let count = min(sum.count, role.countWithinLimit(of: shape.amounts, use: usage), countMax(of: shape))
       guard count > 0 else { return nil }
-      use += shape.amounts * count
+      usage += shape.amounts * count
       return MachineDemand(
         shape,
         count: count,
@@ -101,19 +101,19 @@ extension MasterCore {
   ///
   /// A demand whose last offer was declined doesn't count, because a new machine would be declined, too.
   private func frameworkDemands() -> [MachineDemand] {
-    var (demands, uses) = ([MachineDemand](), [String: ResourceSet]())
+    var (demands, usageByRole) = ([MachineDemand](), [String: ResourceSet]())
     for number in cluster.state.frameworks.live where number != .batch {
       let role = cluster.state.frameworks.role(of: number)
-      var use =
-        uses[role.name] ?? frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+      var usage =
+        usageByRole[role.name] ?? frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
       for demand in frameworks[number].demands where demand.declines == 0 && demands.count < Self.demandsMax {
         let shape = cluster.shapes[demand.shape]
-        let count = min(demand.open, role.countWithinLimit(of: shape.amounts, use: use))
+        let count = min(demand.open, role.countWithinLimit(of: shape.amounts, use: usage))
         guard count > 0, cluster.state.pools.table.canRun(shape) else { continue }
-        use += shape.amounts * count
+        usage += shape.amounts * count
         demands.append(MachineDemand(shape, count: count, time: NodeObserver.unknownRunTime))
       }
-      uses[role.name] = use
+      usageByRole[role.name] = usage
     }
     return demands
   }

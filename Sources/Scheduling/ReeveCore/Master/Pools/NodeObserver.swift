@@ -50,19 +50,19 @@ struct NodeObserver: Sendable {
       uniqueKeysWithValues: cluster.state.registry.drains.keys.map { ($0, fences[$0] ?? next) }
     )
     var nodes: [ObservedNode] = []
-    for (i, known) in cluster.state.registry.nodes.enumerated() where !known.isForgotten {
+    for (i, nodeEntry) in cluster.state.registry.nodes.enumerated() where !nodeEntry.isForgotten {
       let number = NodeNumber(UInt32(i) + 1)
-      var node = ObservedNode(cluster.status(of: number), rack: cluster.state.registry[known.rack].name)
+      var node = ObservedNode(cluster.status(of: number), rack: cluster.state.registry[nodeEntry.rack].name)
       // The order makes sums of floating-point numbers the same in each run.
       node.attempts = (attempts[number] ?? []).sorted { $0.task < $1.task }.map(\.work)
       node.wasUsed = used.contains(number)
       // A launch that waits for its data may be meant for this node. A drain would send it back to the queue.
-      if !node.wasUsed, node.attempts.isEmpty, let templates = waiting[known.rack] {
+      if !node.wasUsed, node.attempts.isEmpty, let templates = waiting[nodeEntry.rack] {
         node.wasUsed = templates.contains { node.canRun(cluster.state.templates[$0.index].shape) }
       }
       if let fence = fences[number] {
         // A node that has moved may have launches of its former rack.
-        let oldest = known.since == .none ? oldestUnstarted[known.rack] : oldestUnstarted.values.min()
+        let oldest = nodeEntry.since == .none ? oldestUnstarted[nodeEntry.rack] : oldestUnstarted.values.min()
         node.isDrained = true
         node.isFenced = oldest.map { $0 >= fence } ?? true
       }
@@ -76,13 +76,13 @@ struct NodeObserver: Sendable {
 extension Cluster {
   /// The last status of a node. Its state is `unknown` while its rack is away, unless it is lost.
   fileprivate func status(of number: NodeNumber) -> NodeStatus {
-    let known = state.registry[number]
+    let nodeEntry = state.registry[number]
     var status =
-      racks[known.rack].nodes[number] ?? NodeStatus(number: number, name: known.name, state: .unknown)
-    status.name = known.name
-    if known.isLostForGood {
+      racks[nodeEntry.rack].nodes[number] ?? NodeStatus(number: number, name: nodeEntry.name, state: .unknown)
+    status.name = nodeEntry.name
+    if nodeEntry.isLostForGood {
       status.state = .lost
-    } else if !racks[known.rack].isSynchronized || status.state == .lost {
+    } else if !racks[nodeEntry.rack].isSynchronized || status.state == .lost {
       status.state = .unknown
     }
     return status

@@ -10,14 +10,14 @@ struct DetailLookup {
   /// The core doesn't know the attempts of ended tasks. Their `%{attempt}` is replaced by the runtime.
   mutating func complete(
     _ view: inout TaskView,
-    _ place: Int,
+    _ taskIndex: Int,
     of number: JobNumber,
     in state: ClusterState
   ) {
     guard var details = view.details else { return }
     let (spec, layout) = (state.jobs[number].spec, state.jobs[number].layout)
-    if let array = layout.array(at: place), !spec.arrays[array].values.isEmpty {
-      details.value = spec.arrays[array].values[place - layout.arrays[array].start]
+    if let array = layout.array(at: taskIndex), !spec.arrays[array].values.isEmpty {
+      details.value = spec.arrays[array].values[taskIndex - layout.arrays[array].start]
     }
     let placeholders = Placeholders(
       job: spec.id,
@@ -26,15 +26,15 @@ struct DetailLookup {
       index: view.index,
       value: details.value,
       // Values that aren't set yet, or no longer kept, have a problem instead.
-      outputs: referred.values(of: place, in: number, state).filter(\.problem.isEmpty)
+      outputs: referred.values(of: taskIndex, in: number, state).filter(\.problem.isEmpty)
     )
     details.command = placeholders.expand(all: details.command)
     details.environment = placeholders.expand(variables: details.environment)
     if view.isSkipped, view.state == .failed {
-      details.failedDependency = origins.origin(of: place, in: number, state)
+      details.failedDependency = origins.origin(of: taskIndex, in: number, state)
     }
-    if state.jobs[number].unstartedEnds[place]?.reason == .dataMissing {
-      details.end = TaskEnd.Detail(message: state.powerCutMessage(of: place, in: number))
+    if state.jobs[number].unstartedEnds[taskIndex]?.reason == .dataMissing {
+      details.end = TaskEnd.Detail(message: state.powerCutMessage(of: taskIndex, in: number))
     }
     view.details = details
   }

@@ -18,21 +18,21 @@ struct FailureOrigins {
 
   /// Follows the dependencies of a task that never ran to the first one that ended by itself.
   /// - Returns: `nil` if the search takes too long.
-  mutating func origin(of place: Int, in job: JobNumber, _ state: ClusterState) -> TaskView.FailedDependency?
+  mutating func origin(of taskIndex: Int, in job: JobNumber, _ state: ClusterState) -> TaskView.FailedDependency?
   {
-    let entry = state.jobs[job].layout.entry(at: place)
+    let entry = state.jobs[job].layout.entry(at: taskIndex)
     if job == self.job, entry == self.entry { return shared }
-    var found: Member?
-    var next: Member? = Member(job: job, place: place)
+    var failedMember: Member?
+    var next: Member? = Member(job: job, place: taskIndex)
     while let member = next {
       next = failure(before: member, state)
-      found = next ?? found
+      failedMember = next ?? failedMember
       guard let next, state.jobs[next.job].unstartedEnds[next.place]?.reason == .dependencyFailed else {
         break
       }
     }
-    let origin = found.map { Self.describe($0, for: job, state) }
-    let hasEach = state.targets(of: place, in: job).contains { $0.isEach }
+    let origin = failedMember.map { Self.describe($0, for: job, state) }
+    let hasEach = state.targets(of: taskIndex, in: job).contains { $0.isEach }
     if !hasEach { (self.job, self.entry, shared) = (job, entry, origin) }
     return origin
   }
@@ -51,15 +51,15 @@ struct FailureOrigins {
   private mutating func failure(in target: ExternalTarget, _ state: ClusterState) -> Member? {
     let parts = target.isWhole ? state.jobs.parts(of: target.job) : [target.job]
     for part in parts {
-      var rest = target.isWhole ? 0..<state.jobs[part].count : target.indices
-      while !rest.isEmpty {
+      var remainingIndices = target.isWhole ? 0..<state.jobs[part].count : target.indices
+      while !remainingIndices.isEmpty {
         looks -= 1
         guard looks > 0 else { return nil }
-        let run = state.jobs[part].states.run(in: rest)
+        let run = state.jobs[part].states.run(in: remainingIndices)
         if run.state == .failed || run.state == .cancelled {
           return Member(job: part, place: run.indices.lowerBound)
         }
-        rest = run.indices.upperBound..<rest.upperBound
+        remainingIndices = run.indices.upperBound..<remainingIndices.upperBound
       }
     }
     return nil
@@ -85,16 +85,16 @@ extension ClusterState {
   typealias TaskDependency = (target: ExternalTarget, condition: DependencyKind.Condition, isEach: Bool)
 
   /// All tasks, arrays and jobs that a task depends on.
-  func targets(of place: Int, in job: JobNumber) -> [TaskDependency] {
+  func targets(of taskIndex: Int, in job: JobNumber) -> [TaskDependency] {
     let (spec, layout) = (jobs[job].spec, jobs[job].layout)
-    let entry = layout.entry(at: place)
+    let entry = layout.entry(at: taskIndex)
     let inner = spec.dependencyRange(entry).filter { !spec.dependencyKind($0).isEach }.map { edge in
       (
         target: ExternalTarget(layout.indices(ofEntry: Int(spec.dependencies[edge])), of: job),
         condition: spec.dependencyKind(edge).condition, isEach: false
       )
     }
-    let innerEach = jobs[job].eachTargets(of: place, entry).map {
+    let innerEach = jobs[job].eachTargets(of: taskIndex, entry).map {
       (target: ExternalTarget($0.place..<$0.place + 1, of: job), condition: $0.condition, isEach: true)
     }
     let outer = spec.outerRange(entry).filter { !spec.externalDependencies[$0].kind.isEach }.map {
@@ -103,7 +103,7 @@ extension ClusterState {
         isEach: false
       )
     }
-    let outerEach = externalEachTargets(of: place, in: job).map {
+    let outerEach = externalEachTargets(of: taskIndex, in: job).map {
       (target: $0.target, condition: $0.condition, isEach: true)
     }
     return inner + innerEach + outer + outerEach

@@ -29,22 +29,22 @@ package struct JobCopy: Equatable, Sendable {
     unstartedEnds.runs.filter { $0.value.reason == .dependencyFailed }.map(\.indices)
   }
 
-  init(_ job: Job, of whole: Job) {
+  init(_ job: Job, of headJob: Job) {
     number = job.number
     head = job.head
     firstTask = job.firstTask
     spec = job.spec
-    (user, labels) = (whole.spec.user, whole.spec.labels)
+    (user, labels) = (headJob.spec.user, headJob.spec.labels)
     layout = job.layout
     (states, unstartedEnds) = (job.states, job.unstartedEnds)
   }
 }
 
 extension MasterCore {
-  func copies(_ wanted: JobCopy.Wanted) -> [JobCopy] {
+  func copies(_ selection: JobCopy.Wanted) -> [JobCopy] {
     let jobs = cluster.state.jobs.jobs
     func copy(_ job: Job) -> JobCopy { JobCopy(job, of: cluster.state.jobs[job.head]) }
-    switch wanted {
+    switch selection {
     case .job(let id):
       return cluster.state.jobs[id].map { head in
         cluster.state.jobs.parts(of: head).map { copy(cluster.state.jobs[$0]) }

@@ -10,15 +10,15 @@ struct LargestNode {
 
   /// Explains why a request fits on no node.
   /// - Parameters:
-  ///   - wanted: the requested resources, which exceed each node.
+  ///   - requested: the requested resources, which exceed each node.
   ///   - constraints: the constraints that the nodes meet.
   ///   - field: the field of the request.
   /// - Returns: a refusal that names the largest possible amount.
-  func refusal(of wanted: Resources, on constraints: [AttributeConstraint], field: String) -> Refusal {
+  func refusal(of requested: Resources, on constraints: [AttributeConstraint], field: String) -> Refusal {
     let node = constraints.isEmpty ? "node" : "node with \(constraints.words)"
-    let amounts = zip(Self.texts(of: wanted, .up), Self.texts(of: most, .down))
+    let amounts = zip(Self.texts(of: requested, .up), Self.texts(of: most, .down))
     let exceeds = [
-      wanted.cpuMillis > most.cpuMillis, wanted.memory > most.memory, wanted.disk > most.disk,
+      requested.cpuMillis > most.cpuMillis, requested.memory > most.memory, requested.disk > most.disk,
     ]
     for ((amount, limit), isTooMuch) in zip(amounts, exceeds) where isTooMuch {
       return Refusal(
@@ -28,11 +28,11 @@ struct LargestNode {
         hint: "request at most \(limit.value), or list the nodes with `reeve nodes`"
       )
     }
-    let all = Self.texts(of: wanted, .up).map(\.words).joined(separator: ", ")
+    let requestText = Self.texts(of: requested, .up).map(\.words).joined(separator: ", ")
     return Refusal(
       .exceedsLargestNode,
       field: field,
-      "no \(node) has all of these together: \(all)",
+      "no \(node) has all of these together: \(requestText)",
       hint: "list the nodes with `reeve nodes`"
     )
   }

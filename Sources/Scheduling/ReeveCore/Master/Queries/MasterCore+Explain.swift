@@ -2,11 +2,11 @@ import ReeveModel
 
 // Explanations of a task's state. They read the same data as the allocator.
 extension MasterCore {
-  func explain(_ what: TaskSelector, at now: Now) -> Answer {
-    switch select(what) {
+  func explain(_ selector: TaskSelector, at now: Now) -> Answer {
+    switch select(selector) {
     case .failure(let refusal): return .refused(refusal)
     case .success(let runs):
-      guard runs.taskCount == 1 else { return .refused(severalTasks(what, runs)) }
+      guard runs.taskCount == 1 else { return .refused(severalTasks(selector, runs)) }
       return .explained(withPriority(explain(runs[0].first, at: now)))
     }
   }
@@ -26,7 +26,7 @@ extension MasterCore {
 
   private func explain(_ task: TaskNumber, at now: Now) -> Explanation {
     let job = cluster.state.jobs.job(of: task)
-    let place = cluster.state.jobs[job].place(task)
+    let taskIndex = cluster.state.jobs[job].place(task)
     let view = view(of: task, in: job, details: false)
     switch view.state {
     case .succeeded, .failed, .cancelled, .skipped:
@@ -40,14 +40,14 @@ extension MasterCore {
     case .blocked, .queued: break
     }
     if view.isHeld {
-      let order = "reeve release \(view.job)/\(view.name)"
-      return Explanation(task: view, code: .held, sentence: "The task is held. Release it with `\(order)`.")
+      let releaseCommand = "reeve release \(view.job)/\(view.name)"
+      return Explanation(task: view, code: .held, sentence: "The task is held. Release it with `\(releaseCommand)`.")
     }
-    if view.state == .blocked { return waits(view, job, place) }
+    if view.state == .blocked { return waits(view, job, taskIndex) }
     if let begin = view.beginTime, now.machineWall < begin {
       return waits(view, until: begin, at: now.machineWall)
     }
-    if let explanation = waitsForNode(view, job, place) { return explanation }
+    if let explanation = waitsForNode(view, job, taskIndex) { return explanation }
     if view.isInBackOff {
       return Explanation(
         task: view,
@@ -57,8 +57,8 @@ extension MasterCore {
       )
     }
     if let key = cluster.state.arrayKey(of: task, job), !queue.throttle.isOut(task, of: key) {
-      let most = cluster.state.jobs[job].spec.arrays[key.array].parallel
-      let sentence = "Waiting for the array limit: \(most) of \(most) allowed tasks are running or starting."
+      let parallelLimit = cluster.state.jobs[job].spec.arrays[key.array].parallel
+      let sentence = "Waiting for the array limit: \(parallelLimit) of \(parallelLimit) allowed tasks are running or starting."
       return Explanation(task: view, code: .arrayLimit, sentence: sentence)
     }
     return explainQueued(view, job, at: now)
@@ -76,8 +76,8 @@ extension MasterCore {
   }
 
   private func running(_ view: TaskView) -> Explanation {
-    let known = cluster.state.active[view.number]
-    let isCleaning = known.flatMap { cluster.racks[$0.rack].awaitingDriver[$0.attempt] } != nil
+    let activeTask = cluster.state.active[view.number]
+    let isCleaning = activeTask.flatMap { cluster.racks[$0.rack].awaitingDriver[$0.attempt] } != nil
     let sentence =
       isCleaning
       ? "The command has ended. Its result follows when the driver on node \(view.node.quoted) has cleaned up."
@@ -86,9 +86,9 @@ extension MasterCore {
   }
 
   private func awaitsNode(_ view: TaskView) -> Explanation {
-    if let awaited = cluster.state.awaited[view.number], cluster.state.registry.has(awaited) {
-      guard cluster.state.registry[awaited].isLost else {
-        let name = cluster.state.registry[awaited].name.quoted
+    if let awaitedNode = cluster.state.awaited[view.number], cluster.state.registry.has(awaitedNode) {
+      guard cluster.state.registry[awaitedNode].isLost else {
+        let name = cluster.state.registry[awaitedNode].name.quoted
         let sentence = "Waiting for node \(name) to connect to its rack scheduler."
         return Explanation(task: view, code: .awaitsNode, sentence: sentence)
       }
@@ -128,15 +128,15 @@ extension MasterCore {
       : Explanation(task: view, code: .starting, sentence: "Rack \(view.rack.quoted) is starting the task.")
   }
 
-  private func waits(_ view: TaskView, _ job: JobNumber, _ place: Int) -> Explanation {
-    let unmet = unmetTargets(of: place, in: job)
+  private func waits(_ view: TaskView, _ job: JobNumber, _ taskIndex: Int) -> Explanation {
+    let unmet = unmetTargets(of: taskIndex, in: job)
     let count = unmet.count
-    var found = Explanation(task: view, code: .dependency, sentence: "")
-    (found.waitsFor, found.waitsForCount) = (unmet.first, count)
-    let first = found.waitsFor.first.map { "\($0.selector) (\($0.shown))" } ?? "other tasks"
-    found.sentence =
+    var explanation = Explanation(task: view, code: .dependency, sentence: "")
+    (explanation.waitsFor, explanation.waitsForCount) = (unmet.first, count)
+    let first = explanation.waitsFor.first.map { "\($0.selector) (\($0.shown))" } ?? "other tasks"
+    explanation.sentence =
       count <= 1 ? "Waiting for \(first)." : "Waiting for \(count) tasks and arrays, such as \(first)."
-    return found
+    return explanation
   }
 
   /// The unmet dependencies of a task: their number, and an unfinished task of each of the first ones.
@@ -151,18 +151,18 @@ extension MasterCore {
     }
   }
 
-  private func unmetTargets(of place: Int, in number: JobNumber) -> UnmetTargets {
-    let entry = cluster.state.jobs[number].layout.entry(at: place)
-    var found = UnmetTargets()
+  private func unmetTargets(of taskIndex: Int, in number: JobNumber) -> UnmetTargets {
+    let entry = cluster.state.jobs[number].layout.entry(at: taskIndex)
+    var unmet = UnmetTargets()
     for edge in cluster.state.jobs[number].spec.dependencyRange(entry) {
       let kind = cluster.state.jobs[number].spec.dependencyKind(edge)
       let target = Int(cluster.state.jobs[number].spec.dependencies[edge])
       if kind.isEach || cluster.state.jobs[number].isMet(kind.condition, byEntry: target) { continue }
-      found.add(ancestor(in: cluster.state.jobs[number].layout.indices(ofEntry: target), of: number))
+      unmet.add(ancestor(in: cluster.state.jobs[number].layout.indices(ofEntry: target), of: number))
     }
-    for target in cluster.state.jobs[number].eachTargets(of: place, entry)
+    for target in cluster.state.jobs[number].eachTargets(of: taskIndex, entry)
     where !cluster.state.jobs[number].isMet(target.condition, by: target.place..<target.place + 1) {
-      found.add(ancestor(in: target.place..<target.place + 1, of: number))
+      unmet.add(ancestor(in: target.place..<target.place + 1, of: number))
     }
     for i in cluster.state.jobs[number].spec.outerRange(entry) {
       let (kind, target) = (
@@ -170,11 +170,11 @@ extension MasterCore {
         cluster.state.jobs[number].externalTargets[i]
       )
       if kind.isEach || cluster.state.isMet(kind.condition, by: target) { continue }
-      found.add(ancestor(in: target))
+      unmet.add(ancestor(in: target))
     }
-    for target in cluster.state.externalEachTargets(of: place, in: number)
-    where !cluster.state.isMet(target.condition, by: target.target) { found.add(ancestor(in: target.target)) }
-    return found
+    for target in cluster.state.externalEachTargets(of: taskIndex, in: number)
+    where !cluster.state.isMet(target.condition, by: target.target) { unmet.add(ancestor(in: target.target)) }
+    return unmet
   }
 
   private func ancestor(in target: ExternalTarget) -> Explanation.Ancestor {
@@ -188,12 +188,12 @@ extension MasterCore {
     return ancestor(in: 0..<cluster.state.jobs[part].count, of: part)
   }
 
-  private func ancestor(in places: Range<Int>, of job: JobNumber) -> Explanation.Ancestor {
-    let place = cluster.state.jobs[job].firstUnfinished(in: places) ?? places.lowerBound
+  private func ancestor(in taskIndices: Range<Int>, of job: JobNumber) -> Explanation.Ancestor {
+    let taskIndex = cluster.state.jobs[job].firstUnfinished(in: taskIndices) ?? taskIndices.lowerBound
     return Explanation.Ancestor(
       job: cluster.state.jobs[job].spec.id,
-      task: cluster.state.jobs[job].name(at: place),
-      state: cluster.state.jobs[job].states[place]
+      task: cluster.state.jobs[job].name(at: taskIndex),
+      state: cluster.state.jobs[job].states[taskIndex]
     )
   }
 }

@@ -17,12 +17,12 @@ extension MasterCore {
         if isInput { needs.inputs.append(id) } else { needs.unknown.append(id) }
         continue
       }
-      let ended = cluster.state.jobs.ended(job)
-      if ended == .none {
+      let endedAt = cluster.state.jobs.ended(job)
+      if endedAt == .none {
         needs.unfinished.append(id)
       } else if isInput {
         needs.inputs.append(id)
-      } else if ended.microseconds + settings.keepFinished.microseconds > now.microseconds {
+      } else if endedAt.microseconds + settings.keepFinished.microseconds > now.microseconds {
         needs.recent.append(id)
       }
     }
@@ -31,10 +31,10 @@ extension MasterCore {
 
   /// Rejects the deletion of files that tasks may still need. The runtime deletes the others.
   /// - Returns: the number of tasks in the jobs.
-  func checkDeletion(of what: [TaskSelector], at now: WallTime) throws(Refusal) -> Int {
+  func checkDeletion(of selectors: [TaskSelector], at now: WallTime) throws(Refusal) -> Int {
     var count = 0
-    let needs = fileNeeds(of: what.map { JobID($0.job) }, withInputs: true, at: now)
-    for selector in what {
+    let needs = fileNeeds(of: selectors.map { JobID($0.job) }, withInputs: true, at: now)
+    for selector in selectors {
       let id = JobID(selector.job)
       guard let job = cluster.state.jobs[id] else { throw noJob(selector.job) }
       guard selector.isWholeJob else {

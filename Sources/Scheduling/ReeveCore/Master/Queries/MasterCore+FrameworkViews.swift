@@ -3,10 +3,10 @@ import ReeveModel
 // Views of frameworks, offers and roles.
 extension MasterCore {
   func frameworkViews(at now: Instant) -> [FrameworkView] {
-    let (due, total) = (fairDivision(), cluster.total)
+    let (fairAmounts, total) = (fairDivision(), cluster.total)
     return cluster.state.frameworks.live.map { number in
       let row = cluster.state.frameworks[number]
-      let (share, fairShare) = (share(of: number, in: total), due.frameworks[number] ?? 0)
+      let (share, fairShare) = (share(of: number, in: total), fairAmounts.frameworks[number] ?? 0)
       let (code, sentence) = whyNoMore(number, has: share, due: fairShare, at: now)
       return FrameworkView(
         info: row.info,
@@ -34,9 +34,9 @@ extension MasterCore {
       counts[.running] += rack.runningCount
     }
     for other in cluster.state.frameworks.live where other != .batch {
-      let own = cluster.state.jobs.counts(of: cluster.state.frameworks[other].job)
-      counts[.assigned] -= own[.assigned]
-      counts[.running] -= own[.running]
+      let frameworkCounts = cluster.state.jobs.counts(of: cluster.state.frameworks[other].job)
+      counts[.assigned] -= frameworkCounts[.assigned]
+      counts[.running] -= frameworkCounts[.running]
     }
     return JobProgress(id: cluster.state.frameworks[number].info.id, counts: counts)
   }
@@ -86,11 +86,11 @@ extension MasterCore {
       return (.away, "The framework is disconnected, so it gets no offers.")
     }
     if leadership.isDiskLow { return (.diskLow, "The master's disk is nearly full, so no tasks start.") }
-    if let gathered = reservation(where: { $0.framework == number }) {
+    if let pendingReservation = reservation(where: { $0.framework == number }) {
       return (
         .gathering,
-        "Rack \(cluster.state.registry[gathered.rack].name) is reserving "
-          + "\(cluster.shapes.resources(of: gathered.shape).words) for the framework."
+        "Rack \(cluster.state.registry[pendingReservation.rack].name) is reserving "
+          + "\(cluster.shapes.resources(of: pendingReservation.shape).words) for the framework."
       )
     }
     if shapes.isEmpty {
@@ -106,8 +106,8 @@ extension MasterCore {
       )
     }
     let role = cluster.state.frameworks.role(of: number)
-    let use = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
-    if !shapes.contains(where: { role.allows(use, and: cluster.shapes.amounts(of: $0)) }) {
+    let usage = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+    if !shapes.contains(where: { role.allows(usage, and: cluster.shapes.amounts(of: $0)) }) {
       return (.limit, "Role \(role.name.quoted) has reached its limit.")
     }
     if cluster.total == .zero {
@@ -141,17 +141,17 @@ extension MasterCore {
   }
 
   func roleViews(at now: Instant) -> [RoleView] {
-    let (due, total) = (fairDivision(), cluster.total)
+    let (fairAmounts, total) = (fairDivision(), cluster.total)
     return cluster.state.frameworks.roleNames.map { name in
       let members = cluster.state.frameworks.live.filter { cluster.state.frameworks[$0].info.role == name }
-      let used = members.reduce(ResourceSet.zero) { $0 + cluster.state.frameworks[$1].used }
+      let usedResources = members.reduce(ResourceSet.zero) { $0 + cluster.state.frameworks[$1].used }
       let offered = members.reduce(ResourceSet.zero) { $0 + frameworks[$1].offered }
-      let share = (used + offered).dominantShare(of: total)
-      let fairShare = due.roles[name] ?? 0
+      let share = (usedResources + offered).dominantShare(of: total)
+      let fairShare = fairAmounts.roles[name] ?? 0
       return RoleView(
         role: cluster.state.frameworks.role(named: name),
         frameworks: members.count,
-        used: used,
+        used: usedResources,
         offered: offered.standard,
         share: share,
         fairShare: fairShare,
@@ -182,7 +182,7 @@ extension MasterCore {
   /// The fair share of each role by weight, and of each framework within its role.
   func fairDivision() -> (roles: [String: Double], frameworks: [FrameworkNumber: Double]) {
     let total = cluster.total
-    let wanted = cluster.state.frameworks.live.map { number in
+    let demandedResources = cluster.state.frameworks.live.map { number in
       let shapes =
         number == .batch
         ? queue.ready.readyShapes.map { (cluster.shapes.amounts(of: $0), queue.ready.readyCount($0)) }
@@ -195,25 +195,25 @@ extension MasterCore {
     let names = cluster.state.frameworks.roleNames
     let claims = names.map { name in
       let role = cluster.state.frameworks.role(named: name)
-      let all = zip(cluster.state.frameworks.live, wanted).reduce(ResourceSet.zero) {
+      let totalDemand = zip(cluster.state.frameworks.live, demandedResources).reduce(ResourceSet.zero) {
         cluster.state.frameworks[$1.0].info.role == name ? $0 + $1.1 : $0
       }
       return FairDivision.WeightedDemand(
         weight: role.weight,
-        wanted: all,
-        shareMax: Self.shareMax(role.limit, for: all, of: total)
+        wanted: totalDemand,
+        shareMax: Self.shareMax(role.limit, for: totalDemand, of: total)
       )
     }
     let roleShares = FairDivision.shares(of: total, among: claims)
     var frameworkShares: [FrameworkNumber: Double] = [:]
     for ((name, claim), share) in zip(zip(names, claims), roleShares) {
-      let members = zip(cluster.state.frameworks.live, wanted).filter {
+      let members = zip(cluster.state.frameworks.live, demandedResources).filter {
         cluster.state.frameworks[$0.0].info.role == name
       }
-      let wanted = claim.wanted.dominantShare(of: total)
+      let demandedShare = claim.wanted.dominantShare(of: total)
       let parts = FairDivision.shares(
         of: total,
-        available: claim.wanted.scaled(by: wanted > 0 ? share / wanted : 0),
+        available: claim.wanted.scaled(by: demandedShare > 0 ? share / demandedShare : 0),
         among: members.map { FairDivision.WeightedDemand(weight: 1, wanted: $0.1) }
       )
       for (member, part) in zip(members, parts) { frameworkShares[member.0] = part }
@@ -222,15 +222,15 @@ extension MasterCore {
   }
 
   /// The dominant share at which a role reaches its limit or its demand.
-  private static func shareMax(_ limit: ResourceQuota, for wanted: ResourceSet, of total: ResourceSet)
+  private static func shareMax(_ limit: ResourceQuota, for requested: ResourceSet, of total: ResourceSet)
     -> Double
   {
-    let (most, all) = (limit.standard, total.standard)
-    let pairs = [(most.cpuMillis, all.cpuMillis), (most.memory, all.memory), (most.disk, all.disk)]
+    let (maximum, totalAmounts) = (limit.standard, total.standard)
+    let pairs = [(maximum.cpuMillis, totalAmounts.cpuMillis), (maximum.memory, totalAmounts.memory), (maximum.disk, totalAmounts.disk)]
     let standard = pairs.filter { $0.0 != .max && $0.1 > 0 }.map { Double($0.0) / Double($0.1) }.min()
     // The limit of a custom resource doesn't hold back the tasks without it.
-    var allowed = wanted
-    for (name, millis) in limit.custom { allowed[name] = min(wanted[name], millis) }
-    return min(standard ?? .infinity, allowed.dominantShare(of: total))
+    var allowedAmounts = requested
+    for (name, millis) in limit.custom { allowedAmounts[name] = min(requested[name], millis) }
+    return min(standard ?? .infinity, allowedAmounts.dominantShare(of: total))
   }
 }

@@ -10,7 +10,7 @@ extension MasterCore {
     case .images: .nodes(nodeViews(withImages: true))
     case .racks: .racks(cluster.state.registry.rackList.map(view))
     case .policy: .policy(cluster.state.policy)
-    case .explain(let what): explain(what, at: now)
+    case .explain(let selector): explain(selector, at: now)
     case .frameworks: .frameworks(frameworkViews(at: now.boot))
     case .offers: .offers(offerViews(at: now.boot))
     case .roles: .roles(roleViews(at: now.boot))
@@ -35,24 +35,24 @@ extension MasterCore {
     }
     let since = now.wall.microseconds - settings.recent.microseconds
     let limit = min(max(1, filter.limit), Self.jobsMax)
-    var found: [JobProgress] = []
+    var matchingJobs: [JobProgress] = []
     let last =
       filter.before == 0
       ? cluster.state.jobs.jobs.count : Int(min(filter.before, UInt64(cluster.state.jobs.jobs.count) + 1)) - 1
     for i in stride(from: last - 1, through: 0, by: -1) {
-      if last - i > Self.looksMax || found.count == limit { return .jobs(found, next: UInt64(i) + 2) }
+      if last - i > Self.looksMax || matchingJobs.count == limit { return .jobs(matchingJobs, next: UInt64(i) + 2) }
       let number = JobNumber(UInt32(i) + 1)
       // The counts of a job include its later parts.
       guard cluster.state.jobs.jobs[i].head == number else { continue }
       if let user = filter.user, user != cluster.state.jobs.jobs[i].spec.user { continue }
-      let ended = cluster.state.jobs.ended(number)
-      if !filter.all, ended != .none, ended.microseconds < since { continue }
+      let endedAt = cluster.state.jobs.ended(number)
+      if !filter.all, endedAt != .none, endedAt.microseconds < since { continue }
       if let label = filter.label, !cluster.state.jobs.jobs[i].spec.labels.contains(label) { continue }
       let progress = progress(of: number)
       if let state = filter.state, state != progress.shown { continue }
-      found.append(progress)
+      matchingJobs.append(progress)
     }
-    return .jobs(found, next: 0)
+    return .jobs(matchingJobs, next: 0)
   }
 
   func progress(of number: JobNumber) -> JobProgress {
@@ -93,8 +93,8 @@ extension MasterCore {
   }
 
   private func listTasks(_ filter: Query.TaskFilter) -> Answer {
-    let most = filter.details ? Self.detailedMax : Self.tasksMax
-    var page = TaskPage(after: filter.after, limit: min(max(1, filter.limit), most))
+    let viewsMax = filter.details ? Self.detailedMax : Self.tasksMax
+    var page = TaskPage(after: filter.after, limit: min(max(1, filter.limit), viewsMax))
     do throws(Refusal) {
       if let node = filter.node {
         try select(filter.what, on: node, onto: &page)
@@ -102,44 +102,44 @@ extension MasterCore {
         try select(filter.what, onto: &page)
       }
     } catch { return .refused(error) }
-    var shown = ShownTasks(page.runs.taskCount)
+    var shownTasks = ShownTasks(page.runs.taskCount)
     for run in page.runs {
       let tasks = (run.first.rawValue..<run.end.rawValue).lazy.map { TaskNumber($0) }
       let job = cluster.state.jobs.job(of: run.first)
-      show(tasks, of: cluster.state.jobs[job], details: filter.details, in: &shown)
-      if shown.isFull, let last = shown.views.last { return .tasks(shown.views, next: last.number.rawValue) }
+      show(tasks, of: cluster.state.jobs[job], details: filter.details, in: &shownTasks)
+      if shownTasks.isFull, let last = shownTasks.views.last { return .tasks(shownTasks.views, next: last.number.rawValue) }
     }
-    return .tasks(shown.views, next: page.next)
+    return .tasks(shownTasks.views, next: page.next)
   }
 
   private func listQueue(_ limit: Int) -> Answer {
     let limit = min(max(1, limit), 10_000)
-    var shown = ShownTasks(limit)
+    var shownTasks = ShownTasks(limit)
     // The queue can contain any number of held or cancelled tasks.
-    var looks = Self.looksMax
+    var scanBudget = Self.looksMax
     // A task whose priority was changed and restored is in the queue twice.
-    var seen: Set<TaskNumber> = []
-    for (run, shape) in queue.ready.first(limit) where looks > 0 && !shown.isFull {
+    var seenTasks: Set<TaskNumber> = []
+    for (run, shape) in queue.ready.first(limit) where scanBudget > 0 && !shownTasks.isFull {
       let readiness = queue.readiness(as: shape, in: cluster)
       var ready: [TaskNumber] = []
       for number in run.first.rawValue..<run.first.rawValue + UInt64(run.count) {
-        if looks == 0 || shown.views.count + ready.count == limit { break }
-        looks -= 1
-        if readiness.isReady(TaskNumber(number), run), seen.insert(TaskNumber(number)).inserted {
+        if scanBudget == 0 || shownTasks.views.count + ready.count == limit { break }
+        scanBudget -= 1
+        if readiness.isReady(TaskNumber(number), run), seenTasks.insert(TaskNumber(number)).inserted {
           ready.append(TaskNumber(number))
         }
       }
-      show(ready, of: cluster.state.jobs[run.job], details: false, in: &shown)
+      show(ready, of: cluster.state.jobs[run.job], details: false, in: &shownTasks)
     }
-    return .tasks(shown.views, next: 0)
+    return .tasks(shownTasks.views, next: 0)
   }
 
   func view(of task: TaskNumber, in job: JobNumber, details: Bool) -> TaskView {
     let job = cluster.state.jobs[job]
-    let place = job.place(task)
-    var view = commonView(of: job.template(at: place), in: job)
+    let taskIndex = job.place(task)
+    var view = commonView(of: job.template(at: taskIndex), in: job)
     var lookup = details ? DetailLookup() : nil
-    fill(&view, place, of: job, &lookup)
+    fill(&view, taskIndex, of: job, &lookup)
     return view
   }
 
@@ -147,73 +147,73 @@ extension MasterCore {
     _ tasks: some Sequence<TaskNumber>,
     of job: Job,
     details: Bool,
-    in shown: inout ShownTasks
+    in shownTasks: inout ShownTasks
   ) {
     // The template of the previous task. Adjacent tasks mostly share one.
-    var common: (template: TemplateNumber, view: TaskView)?
+    var templateView: (template: TemplateNumber, view: TaskView)?
     var lookup = details ? DetailLookup() : nil
     for task in tasks {
-      if shown.isFull { return }
-      let place = job.place(task)
-      let template = job.template(at: place)
-      if let common, common.template == template {
-        shown.views.append(common.view)
+      if shownTasks.isFull { return }
+      let taskIndex = job.place(task)
+      let template = job.template(at: taskIndex)
+      if let templateView, templateView.template == template {
+        shownTasks.views.append(templateView.view)
       } else {
         let view = commonView(of: template, in: job)
-        common = (template, view)
-        shown.views.append(view)
-        shown.countCommon(of: view)
+        templateView = (template, view)
+        shownTasks.views.append(view)
+        shownTasks.countCommon(of: view)
       }
-      fill(&shown.views[shown.views.count - 1], place, of: job, &lookup)
-      shown.countDetails()
+      fill(&shownTasks.views[shownTasks.views.count - 1], taskIndex, of: job, &lookup)
+      shownTasks.countDetails()
     }
   }
 
   /// The values that all tasks of a template share.
   private func commonView(of template: TemplateNumber, in job: Job) -> TaskView {
-    let shared = cluster.state.templates[template.index]
+    let sharedTemplate = cluster.state.templates[template.index]
     var view = TaskView(number: TaskNumber(0), name: "", job: job.spec.id, state: .blocked)
-    view.resources = shared.resources
-    view.memoryMax = shared.memoryMax
-    view.constraints = shared.nodeConstraints
-    view.placement = shared.placement
-    view.timeLimit = shared.timeLimit
-    view.beginTime = shared.beginTime
-    view.labels = shared.labels
-    view.inputs = shared.inputs
-    view.outputs = shared.outputs
-    view.outputFiles = shared.outputFiles.relative(
-      to: shared.directory.map { shared.container?.pathOnNode(of: $0) ?? $0 }
+    view.resources = sharedTemplate.resources
+    view.memoryMax = sharedTemplate.memoryMax
+    view.constraints = sharedTemplate.nodeConstraints
+    view.placement = sharedTemplate.placement
+    view.timeLimit = sharedTemplate.timeLimit
+    view.beginTime = sharedTemplate.beginTime
+    view.labels = sharedTemplate.labels
+    view.inputs = sharedTemplate.inputs
+    view.outputs = sharedTemplate.outputs
+    view.outputFiles = sharedTemplate.outputFiles.relative(
+      to: sharedTemplate.directory.map { sharedTemplate.container?.pathOnNode(of: $0) ?? $0 }
     )
     view.submitted = job.submitted
     return view
   }
 
   /// Adds the values of one task. `lookup` is `nil` if its details aren't requested.
-  private func fill(_ view: inout TaskView, _ place: Int, of job: Job, _ lookup: inout DetailLookup?) {
-    view.number = job.task(place)
-    view.name = job.name(at: place)
-    view.state = job.states[place]
-    if let array = job.layout.array(at: place) {
-      let element = place - job.layout.arrays[array].start
+  private func fill(_ view: inout TaskView, _ taskIndex: Int, of job: Job, _ lookup: inout DetailLookup?) {
+    view.number = job.task(taskIndex)
+    view.name = job.name(at: taskIndex)
+    view.state = job.states[taskIndex]
+    if let array = job.layout.array(at: taskIndex) {
+      let element = taskIndex - job.layout.arrays[array].start
       view.index = job.spec.arrays[array].index(element)
       if !job.spec.arrays[array].values.isEmpty {
         view.shortValue = TaskView.shortened(job.spec.arrays[array].values[element])
       }
     }
-    view.priority = job.priority(at: place)
-    view.isHeld = job.states.isHeld(place)
-    view.isHitByPowerCut = cluster.state.writes.marked.has(place, of: job.number)
+    view.priority = job.priority(at: taskIndex)
+    view.isHeld = job.states.isHeld(taskIndex)
+    view.isHitByPowerCut = cluster.state.writes.marked.has(taskIndex, of: job.number)
     view.isInBackOff = view.state == .queued && queue.backoffs.contains(view.number)
     if !view.state.isTerminal {
       fillAttempt(of: &view)
-    } else if let unstartedEnds = job.unstartedEnds[place] {
+    } else if let unstartedEnds = job.unstartedEnds[taskIndex] {
       view.reason = unstartedEnds.reason
       view.ended = unstartedEnds.at
     }
     guard lookup != nil else { return }
-    view.details = details(of: job, place)
-    lookup?.complete(&view, place, of: job.number, in: cluster.state)
+    view.details = details(of: job, taskIndex)
+    lookup?.complete(&view, taskIndex, of: job.number, in: cluster.state)
   }
 
   private func fillAttempt(of view: inout TaskView) {
@@ -222,14 +222,14 @@ extension MasterCore {
       view.reason = retryState.reason
       view.status = retryState.status
     }
-    guard view.state.hasAttempt, let known = cluster.state.active[view.number] else { return }
-    view.attempt = known.attempt
+    guard view.state.hasAttempt, let activeTask = cluster.state.active[view.number] else { return }
+    view.attempt = activeTask.attempt
     view.attempts += 1
-    view.started = known.started
+    view.started = activeTask.started
     view.awaitsNode = cluster.state.awaited[view.number] != nil
-    view.rack = cluster.state.registry[known.rack].name
-    if cluster.state.registry.has(known.node) { view.node = cluster.state.registry[known.node].name }
-    guard view.state == .assigned, let node = cluster.racks[known.rack].awaitingDriver[known.attempt] else {
+    view.rack = cluster.state.registry[activeTask.rack].name
+    if cluster.state.registry.has(activeTask.node) { view.node = cluster.state.registry[activeTask.node].name }
+    guard view.state == .assigned, let node = cluster.racks[activeTask.rack].awaitingDriver[activeTask.attempt] else {
       return
     }
     (view.isFetchingImage, view.node) = (true, cluster.state.registry[node].name)
@@ -240,8 +240,8 @@ extension MasterCore {
       let number = NodeNumber(UInt32(i) + 1)
       guard cluster.state.registry.has(number) else { return nil }
       let node = cluster.state.registry[number]
-      let heard = cluster.racks[node.rack].nodes[number]
-      var status = heard ?? NodeStatus(number: number, name: node.name, state: node.isLost ? .lost : .unknown)
+      let reportedStatus = cluster.racks[node.rack].nodes[number]
+      var status = reportedStatus ?? NodeStatus(number: number, name: node.name, state: node.isLost ? .lost : .unknown)
       if !withImages { status.images = nil }
       return NodeView(
         status: status,
@@ -252,18 +252,18 @@ extension MasterCore {
   }
 
   private func view(of rack: RackNumber) -> RackView {
-    let known = cluster.state.registry[rack]
+    let rackEntry = cluster.state.registry[rack]
     let row = cluster.racks[rack]
     return RackView(
       number: rack,
-      name: known.name,
+      name: rackEntry.name,
       state: row.isSynchronized ? .connected : row.session != nil ? .recovering : .away,
       address: row.address,
-      nodes: known.nodeCount,
+      nodes: rackEntry.nodeCount,
       total: cluster.nodes.sums(of: rack).total,
       free: cluster.nodes.sums(of: rack).free,
-      assigned: known.waitingCount + known.runningCount,
-      generation: known.generation
+      assigned: rackEntry.waitingCount + rackEntry.runningCount,
+      generation: rackEntry.generation
     )
   }
 }

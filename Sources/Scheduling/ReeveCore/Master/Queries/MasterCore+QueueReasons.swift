@@ -2,8 +2,8 @@ import ReeveModel
 
 // Explanations of queued tasks. The reasons are checked in the allocator's order.
 extension MasterCore {
-  func explainQueued(_ shown: TaskView, _ job: JobNumber, at now: Now) -> Explanation {
-    var view = shown
+  func explainQueued(_ taskView: TaskView, _ job: JobNumber, at now: Now) -> Explanation {
+    var view = taskView
     let isAlone = queue.suspicion.covers(view.number, in: cluster.state)
     if isAlone { view.placement.isExclusive = true }
     let (task, user) = (
@@ -11,34 +11,34 @@ extension MasterCore {
     )
     let index = cluster.state.jobs[job].place(view.number)
     let chain = queue.factors.chains.run(in: index..<index + 1, of: job, in: cluster.state).seconds
-    let place = ReadyTaskRange(
+    let queuePosition = ReadyTaskRange(
       rank: queue.ready.policy.rank(of: task),
       first: view.number,
       job: job,
       chain: chain
     ).place
-    let ahead = queue.ready.count(before: place, of: user)
+    let tasksAhead = queue.ready.count(before: queuePosition, of: user)
     let funnels = cluster.state.registry.rackList.map { funnel(of: $0, for: view.shape) }
-    var found = because(view, ahead: ahead, funnels)
-    found = withPools(found, for: view.shape, at: now)
+    var explanation = because(view, ahead: tasksAhead, funnels)
+    explanation = withPools(explanation, for: view.shape, at: now)
     switch cluster.state.retryStates[view.number] {
     case .some(let retryState) where retryState.reason == .preempted:
-      found.sentence += " " + preempted(retryState)
+      explanation.sentence += " " + preempted(retryState)
     case .some(let retryState) where retryState.reason == .interrupted:
-      found.sentence += " " + interrupted(retryState)
+      explanation.sentence += " " + interrupted(retryState)
     case .some(let retryState) where retryState.reason == .outOfMemory && view.memoryMax != nil:
-      found.sentence += " The task ran out of memory and is retried with more."
+      explanation.sentence += " The task ran out of memory and is retried with more."
     default: break
     }
-    if isAlone { found.sentence += " The task lost several nodes, so it needs a node for itself." }
-    found.ahead = ahead
-    found.terms = queue.ready.policy.terms(of: task, at: now.wall, share: queue.ready.share(of: user))
-    found.racks = funnels
-    return found
+    if isAlone { explanation.sentence += " The task lost several nodes, so it needs a node for itself." }
+    explanation.ahead = tasksAhead
+    explanation.terms = queue.ready.policy.terms(of: task, at: now.wall, share: queue.ready.share(of: user))
+    explanation.racks = funnels
+    return explanation
   }
 
   private func because(_ view: TaskView, ahead: Int, _ racks: [Explanation.RackFunnel]) -> Explanation {
-    if let why = noNode(for: view, racks) { return why }
+    if let explanation = noNode(for: view, racks) { return explanation }
     if leadership.isDiskLow {
       return Explanation(
         task: view,
@@ -46,10 +46,10 @@ extension MasterCore {
         sentence: "The master's disk is nearly full, so no tasks start."
       )
     }
-    if let why = ownReservation(view, ahead: ahead) ?? beyondLimit(view) ?? waitsForInputs(view)
+    if let explanation = ownReservation(view, ahead: ahead) ?? beyondLimit(view) ?? waitsForInputs(view)
       ?? reserved(view, racks)
     {
-      return why
+      return explanation
     }
     let hasRoom = racks.contains { $0.fitsNow > 0 }
     if ahead > 0 {
@@ -84,20 +84,20 @@ extension MasterCore {
 
   /// Explains that no node is suitable for the task, even when it is empty.
   private func noNode(for view: TaskView, _ racks: [Explanation.RackFunnel]) -> Explanation? {
-    if let why = outOfService(view, racks) { return why }
+    if let explanation = outOfService(view, racks) { return explanation }
     guard racks.contains(where: { $0.isConnected && $0.nodes > 0 }) else {
       return Explanation(task: view, code: .noRack, sentence: "No rack with a node is connected.")
     }
     let nodes = racks.reduce(0) { $0 + $1.nodes }
     let matching = racks.reduce(0) { $0 + $1.matching }
     guard matching > 0 else {
-      var known = NodeFeasibility(of: cluster)
+      var feasibility = NodeFeasibility(of: cluster)
       for constraint in view.constraints {
-        guard let lack = known.lacksDriver(for: constraint, field: "") else { continue }
-        let sentence = "The task's container can't start, because \(lack.message). To continue, \(lack.hint)."
+        guard let refusal = feasibility.lacksDriver(for: constraint, field: "") else { continue }
+        let sentence = "The task's container can't start, because \(refusal.message). To continue, \(refusal.hint)."
         return Explanation(task: view, code: .constraints, sentence: sentence)
       }
-      let isMetElsewhere = known.unmet(view.constraints, field: "") == nil
+      let isMetElsewhere = feasibility.unmet(view.constraints, field: "") == nil
       let advice =
         isMetElsewhere
         ? "A matching node exists, but isn't up." : "`reeve nodes -o wide` lists the attributes."
@@ -109,23 +109,23 @@ extension MasterCore {
           + advice
       )
     }
-    let large = racks.filter { $0.largeEnough > 0 }
-    guard !large.isEmpty else {
-      let which = view.constraints.isEmpty ? "" : " with \(view.constraints.words)"
+    let largeEnoughRacks = racks.filter { $0.largeEnough > 0 }
+    guard !largeEnoughRacks.isEmpty else {
+      let constraintsText = view.constraints.isEmpty ? "" : " with \(view.constraints.words)"
       return Explanation(
         task: view,
         code: .tooLarge,
         sentence:
-          "No node\(which) is large enough for \(Self.text(view)) (\(matching) checked)."
+          "No node\(constraintsText) is large enough for \(Self.text(view)) (\(matching) checked)."
       )
     }
-    guard !large.contains(where: \.isConnected) else { return nil }
-    let names = large.map(\.rack.quoted).joined(separator: ", ")
+    guard !largeEnoughRacks.contains(where: \.isConnected) else { return nil }
+    let names = largeEnoughRacks.map(\.rack.quoted).joined(separator: ", ")
     return Explanation(
       task: view,
       code: .noRack,
       sentence:
-        "The suitable nodes are in \(large.count == 1 ? "rack" : "racks") \(names), but no rack "
+        "The suitable nodes are in \(largeEnoughRacks.count == 1 ? "rack" : "racks") \(names), but no rack "
         + "scheduler is connected there."
     )
   }
@@ -133,8 +133,8 @@ extension MasterCore {
   private func outOfService(_ view: TaskView, _ racks: [Explanation.RackFunnel]) -> Explanation? {
     let (drained, unhealthy) = racks.reduce((0, 0)) { ($0.0 + $1.drained, $0.1 + $1.unhealthy) }
     guard drained + unhealthy > 0, !racks.contains(where: { $0.largeEnough > 0 }) else { return nil }
-    let all = drained + unhealthy
-    let which = all == 1 ? "the only suitable node is" : "all \(all) suitable nodes are"
+    let unavailableCount = drained + unhealthy
+    let nodesPhrase = unavailableCount == 1 ? "the only suitable node is" : "all \(unavailableCount) suitable nodes are"
     let nodes = suitableNodes(for: view.shape)
     let remedy =
       if unhealthy == 0, let first = nodes.drained.min() {
@@ -148,33 +148,33 @@ extension MasterCore {
       task: view,
       code: drained > 0 ? .drained : .unhealthy,
       sentence:
-        "The task requests \(Self.text(view)), but \(which) out of service.\(nodes.outOfService) \(remedy)"
+        "The task requests \(Self.text(view)), but \(nodesPhrase) out of service.\(nodes.outOfService) \(remedy)"
     )
   }
 
   private func onTrial(_ view: TaskView, _ racks: [Explanation.RackFunnel]) -> Explanation? {
     guard !racks.contains(where: { $0.largeEnough > $0.failing }) else { return nil }
-    let large = racks.reduce(0) { $0 + $1.largeEnough }
-    let which =
-      large == 1 ? "the only suitable node is" : "all \(large) suitable nodes are"
+    let largeEnoughCount = racks.reduce(0) { $0 + $1.largeEnough }
+    let nodesPhrase =
+      largeEnoughCount == 1 ? "the only suitable node is" : "all \(largeEnoughCount) suitable nodes are"
     return Explanation(
       task: view,
       code: .failing,
       sentence:
-        "The task is next, but \(which) limited to one task at a time after repeated failures."
+        "The task is next, but \(nodesPhrase) limited to one task at a time after repeated failures."
     )
   }
 
   /// Explains that the task exceeds the limit of its role.
   private func beyondLimit(_ view: TaskView) -> Explanation? {
     let role = cluster.state.frameworks.role(of: .batch)
-    let use = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
-    guard !role.allows(use, and: view.shape.amounts) else { return nil }
+    let usage = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+    guard !role.allows(usage, and: view.shape.amounts) else { return nil }
     let change = "Change the limit with `reeve roles set \(role.name) --limit`."
     let sentence =
       role.allows(.zero, and: view.shape.amounts)
       ? "Role \(role.name.quoted) is limited to \(role.limit.words) and uses "
-        + "\(role.limit.words(of: use)). \(change)"
+        + "\(role.limit.words(of: usage)). \(change)"
       : "The task requests \(view.shape.amounts.words), but role \(role.name.quoted) is limited to "
         + "\(role.limit.words). \(change)"
     return Explanation(task: view, code: .limit, sentence: sentence)
@@ -183,11 +183,11 @@ extension MasterCore {
   private func funnel(of rack: RackNumber, for shape: Shape) -> Explanation.RackFunnel {
     let row = cluster.racks[rack]
     let name = cluster.state.registry[rack].name
-    let all = row.nodes.values.filter { $0.state == .up }
-    let inService = all.filter {
+    let nodesUp = row.nodes.values.filter { $0.state == .up }
+    let inService = nodesUp.filter {
       cluster.state.registry.drains[$0.number] == nil && $0.health.interruption == nil
     }
-    let well = inService.filter { $0.health.isWell }
+    let healthyNodes = inService.filter { $0.health.isWell }
     func matching(_ nodes: [NodeStatus]) -> [NodeStatus] {
       nodes.filter { shape.constraints.areMet(by: $0.attributes(in: name)) }
     }
@@ -197,12 +197,12 @@ extension MasterCore {
     return Explanation.RackFunnel(
       rack: name,
       isConnected: row.isSynchronized,
-      nodes: well.count,
-      drained: largeEnough(all) - largeEnough(inService),
-      unhealthy: largeEnough(inService) - largeEnough(well),
-      failing: largeEnough(well.filter { !$0.doubt.isEmpty }),
-      matching: matching(well).count,
-      largeEnough: largeEnough(well),
+      nodes: healthyNodes.count,
+      drained: largeEnough(nodesUp) - largeEnough(inService),
+      unhealthy: largeEnough(inService) - largeEnough(healthyNodes),
+      failing: largeEnough(healthyNodes.filter { !$0.doubt.isEmpty }),
+      matching: matching(healthyNodes).count,
+      largeEnough: largeEnough(healthyNodes),
       fitsNow: cluster.room(for: shape, on: rack).reduce(0) {
         allocator.plan.nodes[$1.node] ? $0 : min($0 + $1.count, NodeCapacity.countMax)
       },
@@ -212,9 +212,9 @@ extension MasterCore {
 
   /// The resources that a task asks for, custom ones included.
   private static func text(_ view: TaskView) -> String {
-    let own = view.placement.units.map { ", \($0.words)" }.joined()
+    let unitsText = view.placement.units.map { ", \($0.words)" }.joined()
     let antiAffinity = view.placement.antiAffinity
-    return view.resources.words + own + (view.placement.isExclusive ? ", an exclusive node" : "")
+    return view.resources.words + unitsText + (view.placement.isExclusive ? ", an exclusive node" : "")
       + (antiAffinity.isEmpty
         ? ""
         : ", a \(view.placement.antiAffinityDomain.word) without other tasks of the group "

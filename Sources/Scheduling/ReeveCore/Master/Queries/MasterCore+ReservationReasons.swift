@@ -83,9 +83,9 @@ extension MasterCore {
   private func name(of node: Int) -> String { cluster.nodes.rows[node].attributes.node.quoted }
 
   private func name(of run: ReadyQueue.LaneRun?) -> String {
-    guard let front = run?.front else { return "another task" }
-    let job = cluster.state.jobs[front.job]
-    return "\(job.spec.id)/\(job.name(at: job.place(front.first)))"
+    guard let frontRange = run?.front else { return "another task" }
+    let job = cluster.state.jobs[frontRange.job]
+    return "\(job.spec.id)/\(job.name(at: job.place(frontRange.first)))"
   }
 
   /// Explains that tasks of this shape wait for the location of their inputs, or for a node that has them.

@@ -45,7 +45,7 @@ struct SuitableNodes {
 extension MasterCore {
   /// Finds the suitable nodes. `only` limits the nodes in service to one rack.
   func suitableNodes(for shape: Shape, only: RackNumber? = nil) -> SuitableNodes {
-    var found = SuitableNodes()
+    var suitable = SuitableNodes()
     let gpuMillis = shape.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0
     for rack in cluster.state.registry.rackList {
       let name = cluster.state.registry[rack].name
@@ -54,21 +54,21 @@ extension MasterCore {
         && shape.constraints.areMet(by: node.attributes(in: name))
       {
         if node.health.interruption != nil {
-          found.interrupted.append(node.name)
+          suitable.interrupted.append(node.name)
         } else if cluster.state.registry.drains[node.number] != nil {
-          found.drained.append(node.name)
+          suitable.drained.append(node.name)
         } else if !node.health.isWell {
-          found.unhealthy.append(node.name)
+          suitable.unhealthy.append(node.name)
         } else if cluster.racks[rack].isSynchronized, only ?? rack == rack {
           if gpuMillis > node.largestGPURequest {
-            found.shortOfGPUs.append(node.name)
-            found.largestGPURequest = max(found.largestGPURequest, node.largestGPURequest)
+            suitable.shortOfGPUs.append(node.name)
+            suitable.largestGPURequest = max(suitable.largestGPURequest, node.largestGPURequest)
           } else {
-            found.inService.append(node.name)
+            suitable.inService.append(node.name)
           }
         }
       }
     }
-    return found
+    return suitable
   }
 }

@@ -2,23 +2,23 @@ import ReeveModel
 
 // Details of a task, such as its command and its attempts.
 extension MasterCore {
-  func details(of job: Job, _ place: Int) -> TaskView.Details {
-    let entry = job.layout.entry(at: place)
+  func details(of job: Job, _ taskIndex: Int) -> TaskView.Details {
+    let entry = job.layout.entry(at: taskIndex)
     let inner = job.spec.dependencyRange(entry).map { job.spec.taskNames[Int(job.spec.dependencies[$0])] }
     let external = job.spec.externalDependencies[job.spec.outerRange(entry)].map(\.description)
     var details = TaskView.Details(
       command: job.spec.command(entry),
-      environment: cluster.state.templates[job.template(at: place).index].environment,
+      environment: cluster.state.templates[job.template(at: taskIndex).index].environment,
       after: inner + external,
       end: nil,
-      attempts: attempts(of: job.task(place))
+      attempts: attempts(of: job.task(taskIndex))
     )
-    details.container = cluster.state.templates[job.template(at: place).index].container
-    details.queued = queue.enqueueTimes.time(of: job.task(place))
-    details.prioritySource = prioritySource(at: place, of: job)
+    details.container = cluster.state.templates[job.template(at: taskIndex).index].container
+    details.queued = queue.enqueueTimes.time(of: job.task(taskIndex))
+    details.prioritySource = prioritySource(at: taskIndex, of: job)
     // A cancel can come too late for a container.
-    if job.states[place] != .succeeded, job.states[place] != .failed {
-      details.cancelledBy = cluster.state.cancellations.user(at: place, of: job.number) ?? ""
+    if job.states[taskIndex] != .succeeded, job.states[taskIndex] != .failed {
+      details.cancelledBy = cluster.state.cancellations.user(at: taskIndex, of: job.number) ?? ""
     }
     return details
   }
@@ -28,11 +28,11 @@ extension MasterCore {
     func name(_ node: NodeNumber) -> String {
       cluster.state.registry.has(node) ? cluster.state.registry[node].name : ""
     }
-    let past = (cluster.state.retryStates[task]?.past ?? []).map {
+    let pastAttempts = (cluster.state.retryStates[task]?.past ?? []).map {
       AttemptView($0, node: name($0.node), rack: cluster.state.registry[$0.rack].name)
     }
-    guard let active = cluster.state.active[task] else { return past }
-    return past + [
+    guard let active = cluster.state.active[task] else { return pastAttempts }
+    return pastAttempts + [
       AttemptView(
         attempt: active.attempt,
         node: name(active.node),

@@ -14,20 +14,20 @@ extension NodeFeasibility {
     else { return nil }
     let attributes = nodes(meeting: []).flatMap(\.attributes)
     let drivers = Set(attributes.filter { $0.name == ContainerSpec.driverAttribute }.map(\.value)).sorted()
-    let there = drivers.isEmpty ? "the nodes have no drivers" : "the nodes have \(Self.list(drivers))"
+    let availableText = drivers.isEmpty ? "the nodes have no drivers" : "the nodes have \(Self.list(drivers))"
     if let kind {
       let engine = kind == .sif ? "Apptainer" : kind == .directory ? "bubblewrap" : "Docker or Podman"
       return Refusal(
         .noMatchingNode,
         field: field,
-        "no node has a driver for \(kind.words) (\(there))",
+        "no node has a driver for \(kind.words) (\(availableText))",
         hint: "ask an operator to install or start \(engine) on a node"
       )
     }
     return Refusal(
       .noMatchingNode,
       field: field,
-      "no node has the driver \(value.quoted) (\(there))",
+      "no node has the driver \(value.quoted) (\(availableText))",
       hint: drivers.isEmpty
         ? "ask an operator to install or start it on a node"
         : "use one of these drivers, or ask an operator to install or start it on a node"

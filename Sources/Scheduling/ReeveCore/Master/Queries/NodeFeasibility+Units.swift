@@ -9,41 +9,41 @@ extension NodeFeasibility {
     guard !nodes.isEmpty, !nodes.contains(where: { shape.placement.units.fits(in: $0.units) }) else {
       return nil
     }
-    let which = shape.constraints.isEmpty ? "node" : "node with \(shape.constraints.words)"
+    let nodesPhrase = shape.constraints.isEmpty ? "node" : "node with \(shape.constraints.words)"
     for unit in shape.placement.units {
-      let most = nodes.compactMap { $0.units[unit.name]?.count }.max()
+      let largestCount = nodes.compactMap { $0.units[unit.name]?.count }.max()
       let field = "\(field).resources.\(unit.name)"
-      guard let most else { return unknown(unit, which, nodes, field: field) }
-      guard unit.count > most else { continue }
+      guard let largestCount else { return unknown(unit, nodesPhrase, nodes, field: field) }
+      guard unit.count > largestCount else { continue }
       return Refusal(
         .exceedsLargestNode,
         field: field,
-        "requested \(unit.words), but no \(which) has more than \(most)",
-        hint: "request at most \(most), or list the nodes with `reeve nodes -o wide`"
+        "requested \(unit.words), but no \(nodesPhrase) has more than \(largestCount)",
+        hint: "request at most \(largestCount), or list the nodes with `reeve nodes -o wide`"
       )
     }
     return Refusal(
       .exceedsLargestNode,
       field: "\(field).resources",
-      "no \(which) has all of these together: \(shape.placement.units.words)",
+      "no \(nodesPhrase) has all of these together: \(shape.placement.units.words)",
       hint: "list the nodes with `reeve nodes -o wide`"
     )
   }
 
-  private func unknown(_ unit: CustomResourceAmount, _ which: String, _ nodes: [NodeStatus], field: String)
+  private func unknown(_ unit: CustomResourceAmount, _ nodesPhrase: String, _ nodes: [NodeStatus], field: String)
     -> Refusal
   {
     let names = Set(nodes.flatMap { $0.units.map(\.name) }).sorted()
-    let known = names.prefix(10).map(\.quoted).joined(separator: ", ")
+    let nameList = names.prefix(10).map(\.quoted).joined(separator: ", ")
     let hint =
       names.isEmpty
       ? "offer it with `reeve agent --resource \(unit.name)=\(unit.count)`"
       : nearest(to: unit.name, among: names).map { "use \($0.quoted) if you meant that" }
-        ?? "use one of: \(known)"
+        ?? "use one of: \(nameList)"
     return Refusal(
       .noMatchingNode,
       field: field,
-      "no \(which) has the resource \(unit.name.quoted)",
+      "no \(nodesPhrase) has the resource \(unit.name.quoted)",
       hint: hint
     )
   }

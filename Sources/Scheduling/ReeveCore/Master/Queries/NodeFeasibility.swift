@@ -41,8 +41,8 @@ struct NodeFeasibility: Sendable {
   private(set) lazy var isHeard: Bool = {
     var isOneThere = false
     for (i, node) in registry.nodes.enumerated() where !node.isForgotten && !node.isLostForGood {
-      let heard = racks[node.rack].nodes[NodeNumber(UInt32(i) + 1)]
-      guard let heard, heard.state != .unknown else { return false }
+      let reportedStatus = racks[node.rack].nodes[NodeNumber(UInt32(i) + 1)]
+      guard let reportedStatus, reportedStatus.state != .unknown else { return false }
       isOneThere = true
     }
     return isOneThere
@@ -55,15 +55,15 @@ struct NodeFeasibility: Sendable {
   }
 
   mutating func totals(of constraints: [AttributeConstraint]) -> [Resources] {
-    if let known = totals[constraints] { return known }
-    var found: Set<Resources> = []
+    if let cachedTotals = totals[constraints] { return cachedTotals }
+    var nodeTotals: Set<Resources> = []
     for (rack, row) in zip(registry.racks, racks.rows) {
       for node in row.nodes.values where constraints.areMet(by: node.attributes(in: rack.name)) {
-        found.insert(node.total)
+        nodeTotals.insert(node.total)
       }
     }
-    totals[constraints] = Array(found)
-    return Array(found)
+    totals[constraints] = Array(nodeTotals)
+    return Array(nodeTotals)
   }
 
   /// The first constraint that no node meets, with the values that exist. `nil`: a node meets all
@@ -73,31 +73,31 @@ struct NodeFeasibility: Sendable {
     let nodes = zip(registry.racks, racks.rows).flatMap { rack, row in
       row.nodes.values.map { $0.attributes(in: rack.name) }
     }
-    let listed = "list the nodes with `reeve nodes -o wide`"
+    let listHint = "list the nodes with `reeve nodes -o wide`"
     guard let first = constraints.first(where: { !nodes.contains(where: $0.isMet) }) else {
       return Refusal(
         .noMatchingNode,
         field: field,
         "no node matches all of these together: \(constraints.words)",
-        hint: listed
+        hint: listHint
       )
     }
     let values = Set(nodes.flatMap { $0.values(of: first.attribute) }).sorted()
-    let there =
+    let availableText =
       values.isEmpty
       ? "known attributes: \(Self.list(Set(nodes.flatMap(\.names)).sorted()))"
       : "known values: \(Self.list(values))"
     return Refusal(
       .noMatchingNode,
       field: field,
-      "no node matches \(first.text.quoted) (\(there))",
-      hint: listed
+      "no node matches \(first.text.quoted) (\(availableText))",
+      hint: listHint
     )
   }
 
   static func list(_ words: [String]) -> String {
-    let more = words.count > 10 ? " and \(words.count - 10) more" : ""
-    return words.prefix(10).map(\.quoted).joined(separator: ", ") + more
+    let overflowText = words.count > 10 ? " and \(words.count - 10) more" : ""
+    return words.prefix(10).map(\.quoted).joined(separator: ", ") + overflowText
   }
 }
 

@@ -33,9 +33,9 @@ struct TaskPage {
   mutating func cut() { isCut = true }
 
   /// Adds the matching tasks of `part` until the page is full.
-  mutating func take(_ found: [TaskRange], of part: TaskRange, looks: Int) {
+  mutating func take(_ matchingRanges: [TaskRange], of part: TaskRange, looks: Int) {
     self.looks -= looks
-    for run in found {
+    for run in matchingRanges {
       guard room > 0 else { return }
       let count = min(room, Int(run.count))
       runs.append(TaskRange(first: run.first, count: UInt32(count)))

@@ -29,11 +29,11 @@ struct ArrayThrottle: Sendable {
 
   /// Tasks of a range that count towards the limit, sorted.
   func out(_ run: ReadyTaskRange, of key: ArrayKey) -> [TaskNumber] {
-    guard let out = arrays[key]?.out, !out.isEmpty else { return [] }
+    guard let admittedTasks = arrays[key]?.out, !admittedTasks.isEmpty else { return [] }
     let numbers = run.first.rawValue..<run.first.rawValue + UInt64(run.count)
-    return out.count < run.count
-      ? out.filter { numbers.contains($0.rawValue) }.sorted()
-      : numbers.map { TaskNumber($0) }.filter(out.contains)
+    return admittedTasks.count < run.count
+      ? admittedTasks.filter { numbers.contains($0.rawValue) }.sorted()
+      : numbers.map { TaskNumber($0) }.filter(admittedTasks.contains)
   }
 
   func isOut(_ task: TaskNumber, of key: ArrayKey) -> Bool { arrays[key]?.out.contains(task) ?? false }

@@ -28,9 +28,9 @@ struct BeginTimes: Sendable {
     at now: Now
   ) -> Bool {
     guard let begin, now.machineWall < begin else { return false }
-    if let known = waiting[template] {
-      let first = min(known.first, tasks.first)
-      let count = max(known.end, tasks.end).rawValue - first.rawValue
+    if let waitingRange = waiting[template] {
+      let first = min(waitingRange.first, tasks.first)
+      let count = max(waitingRange.end, tasks.end).rawValue - first.rawValue
       waiting[template] = TaskRange(first: first, count: UInt32(count))
     } else {
       waiting[template] = tasks
@@ -64,8 +64,8 @@ extension SchedulingQueue {
   ///
   /// The next turns take the rest. Many jobs often have the same begin time, such as the evening.
   mutating func beginDue(atMost count: Int, in state: ClusterState, at now: Now) {
-    while pending.count <= count, let due = beginTimes.takeDue(at: now) {
-      pending += state.queuedTasks(of: due.template, in: due.tasks)
+    while pending.count <= count, let dueBegin = beginTimes.takeDue(at: now) {
+      pending += state.queuedTasks(of: dueBegin.template, in: dueBegin.tasks)
     }
   }
 }

@@ -17,9 +17,9 @@ extension MasterCore {
   ///
   /// Otherwise they would be counted, and racks would keep room for them.
   mutating func dequeue(_ runs: [TaskRange]) {
-    let gone = runs.sorted { $0.first < $1.first }
-    queue.ready.remove(gone)
-    frameworks.removeReturned(gone)
+    let removedRanges = runs.sorted { $0.first < $1.first }
+    queue.ready.remove(removedRanges)
+    frameworks.removeReturned(removedRanges)
   }
 
   /// Rebuilds the queue from the state. Called when this master becomes the leader, and when the policy

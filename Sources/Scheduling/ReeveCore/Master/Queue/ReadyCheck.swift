@@ -31,13 +31,13 @@ struct ReadyCheck {
     _ policy: any QueuePolicy,
     _ suspicion: Suspicion
   ) -> Bool {
-    let place = state.jobs[run.job].place(task)
-    guard state.jobs[run.job].states[place] == .queued, !state.jobs[run.job].states.isHeld(place),
+    let taskIndex = state.jobs[run.job].place(task)
+    guard state.jobs[run.job].states[taskIndex] == .queued, !state.jobs[run.job].states.isHeld(taskIndex),
       !backoffs.contains(task)
     else { return false }
     // Tasks that ran out of memory, or lost several nodes, get a new shape.
     if !state.jobs[run.job].memorySteps.isEmpty || suspicion.isRaised,
-      state.shape(of: state.launchTemplate(of: task, at: place, in: run.job, suspicion)) != shape()
+      state.shape(of: state.launchTemplate(of: task, at: taskIndex, in: run.job, suspicion)) != shape()
     {
       return false
     }

@@ -91,7 +91,7 @@ package struct ReadyQueue: Sendable {
   }
 
   private mutating func queue(of user: UserNumber) -> Int {
-    if let known = queueOf[user] { return known }
+    if let existingQueue = queueOf[user] { return existingQueue }
     queueOf[user] = queues.count
     queues.append(UserQueue(of: user))
     return queues.count - 1
@@ -143,9 +143,9 @@ package struct ReadyQueue: Sendable {
 
   /// Includes all lanes again that were passed over.
   package mutating func beginRound() {
-    for place in aside {
-      queues[place.queue].refresh(place.lane)
-      refresh(place.queue)
+    for laneIndex in aside {
+      queues[laneIndex.queue].refresh(laneIndex.lane)
+      refresh(laneIndex.queue)
     }
     aside = []
   }
@@ -159,16 +159,16 @@ package struct ReadyQueue: Sendable {
 
   /// Removes the first tasks of a run, because they are no longer ready.
   mutating func dropFirst(_ count: Int, of run: LaneRun) {
-    guard let taken = queues[run.place.queue].pop(run.place.lane, count, before: nil) else { return }
-    counts[run.shape.index] -= Int(taken.count)
+    guard let poppedRange = queues[run.place.queue].pop(run.place.lane, count, before: nil) else { return }
+    counts[run.shape.index] -= Int(poppedRange.count)
     refresh(run.place.queue)
   }
 
   /// Removes tasks that are no longer ready, or that will be added again with another rank.
-  /// - Parameter gone: The tasks, in ascending order.
-  package mutating func remove(_ gone: [TaskRange]) {
+  /// - Parameter removedRanges: The tasks, in ascending order.
+  package mutating func remove(_ removedRanges: [TaskRange]) {
     for queue in queues.indices {
-      for (shape, count) in queues[queue].remove(gone) { counts[shape.index] -= count }
+      for (shape, count) in queues[queue].remove(removedRanges) { counts[shape.index] -= count }
       refresh(queue)
     }
   }
@@ -199,42 +199,42 @@ package struct ReadyQueue: Sendable {
       / queues[run.place.queue].account.due
   }
 
-  /// Number of tasks in the lane of a run that come before a later run, from 1 to `most`.
-  func count(of run: LaneRun, before later: LaneRun, atMost most: Int) -> Int {
-    let isSameUser = run.place.queue == later.place.queue
+  /// Number of tasks in the lane of a run that come before a later run, from 1 to `countMax`.
+  func count(of run: LaneRun, before laterRun: LaneRun, atMost countMax: Int) -> Int {
+    let isSameUser = run.place.queue == laterRun.place.queue
     // The other user's share falls as this one's rises, so the two meet halfway.
-    let limit = isSameUser ? most : min(most, turn(of: run, until: later.standing) / 2)
-    let end = isSameUser ? later.front.place : run.front.place.endOfRank
+    let limit = isSameUser ? countMax : min(countMax, turn(of: run, until: laterRun.standing) / 2)
+    let end = isSameUser ? laterRun.front.place : run.front.place.endOfRank
     return min(
-      most,
+      countMax,
       max(1, queues[run.place.queue].lanes[run.place.lane].ready.count(before: end, atMost: limit))
     )
   }
 
   /// Number of tasks in a lane. 0: it no longer exists.
-  func count(at place: LanePlace) -> Int {
-    guard place.queue < queues.count, place.lane < queues[place.queue].lanes.count else { return 0 }
-    return queues[place.queue].lanes[place.lane].ready.count
+  func count(at laneIndex: LanePlace) -> Int {
+    guard laneIndex.queue < queues.count, laneIndex.lane < queues[laneIndex.queue].lanes.count else { return 0 }
+    return queues[laneIndex.queue].lanes[laneIndex.lane].ready.count
   }
 
   /// First ready tasks of a lane, even if other lanes come first.
-  package func run(at place: LanePlace) -> LaneRun? {
-    guard count(at: place) > 0, let front = queues[place.queue].lanes[place.lane].ready.front else {
+  package func run(at laneIndex: LanePlace) -> LaneRun? {
+    guard count(at: laneIndex) > 0, let frontRange = queues[laneIndex.queue].lanes[laneIndex.lane].ready.front else {
       return nil
     }
-    let kind = queues[place.queue].lanes[place.lane].kind
+    let kind = queues[laneIndex.queue].lanes[laneIndex.lane].kind
     return LaneRun(
       shape: kind.shape,
       readsData: kind.readsData,
       limit: kind.limit,
-      front: front,
-      place: place,
-      standing: queues[place.queue].standing(of: front.place)
+      front: frontRange,
+      place: laneIndex,
+      standing: queues[laneIndex.queue].standing(of: frontRange.place)
     )
   }
 
   /// All tasks of a lane.
-  func tasks(at place: LanePlace) -> ReadyTasks { queues[place.queue].lanes[place.lane].ready }
+  func tasks(at laneIndex: LanePlace) -> ReadyTasks { queues[laneIndex.queue].lanes[laneIndex.lane].ready }
 
   /// First ready tasks of each lane.
   package var runs: [LaneRun] {
@@ -264,11 +264,11 @@ package struct ReadyQueue: Sendable {
     let count = min(count, run.most)
     // A task that was released or changed its priority twice can be in two runs. Take it only once.
     while tasks.count < count,
-      let taken = queues[run.place.queue].pop(run.place.lane, count - tasks.count, before: run.before)
+      let poppedRange = queues[run.place.queue].pop(run.place.lane, count - tasks.count, before: run.before)
     {
-      counts[run.shape.index] -= Int(taken.count)
-      for number in taken.first.rawValue..<taken.first.rawValue + UInt64(taken.count) {
-        if tasks.last != TaskNumber(number), isReady(TaskNumber(number), taken) {
+      counts[run.shape.index] -= Int(poppedRange.count)
+      for number in poppedRange.first.rawValue..<poppedRange.first.rawValue + UInt64(poppedRange.count) {
+        if tasks.last != TaskNumber(number), isReady(TaskNumber(number), poppedRange) {
           tasks.append(TaskNumber(number))
         }
       }
@@ -277,38 +277,38 @@ package struct ReadyQueue: Sendable {
     return tasks
   }
 
-  private mutating func noteServed(_ count: Int, at place: LanePlace) {
-    guard distinguishesUsers, count > 0 else { return refresh(place.queue) }
+  private mutating func noteServed(_ count: Int, at laneIndex: LanePlace) {
+    guard distinguishesUsers, count > 0 else { return refresh(laneIndex.queue) }
     turnCount += 1
-    queues[place.queue].lastServed = turnCount
-    queues[place.queue].account.used += queues[place.queue].lanes[place.lane].resources * count
-    moveBack(place.queue)
+    queues[laneIndex.queue].lastServed = turnCount
+    queues[laneIndex.queue].account.used += queues[laneIndex.queue].lanes[laneIndex.lane].resources * count
+    moveBack(laneIndex.queue)
   }
 
-  /// Runs with the first `most` tasks of the queue, in policy order at the current shares.
-  func first(_ most: Int) -> [(run: ReadyTaskRange, shape: ShapeNumber)] {
-    var found: [(standing: QueuePosition, run: ReadyTaskRange, shape: ShapeNumber)] = []
+  /// Runs with the first `countMax` tasks of the queue, in policy order at the current shares.
+  func first(_ countMax: Int) -> [(run: ReadyTaskRange, shape: ShapeNumber)] {
+    var firstRanges: [(standing: QueuePosition, run: ReadyTaskRange, shape: ShapeNumber)] = []
     for queue in queues {
       for lane in queue.lanes {
-        for run in lane.ready.first(most) {
-          found.append((queue.standing(of: run.place), run, lane.kind.shape))
+        for run in lane.ready.first(countMax) {
+          firstRanges.append((queue.standing(of: run.place), run, lane.kind.shape))
         }
       }
     }
-    return found.sorted { ($0.standing, $0.run) < ($1.standing, $1.run) }.map { ($0.run, $0.shape) }
+    return firstRanges.sorted { ($0.standing, $0.run) < ($1.standing, $1.run) }.map { ($0.run, $0.shape) }
   }
 
   /// Number of tasks before a position of a user's task, at the current shares.
-  func count(before place: QueuePosition, of user: UserNumber) -> Int {
-    let own = queueOf[distinguishesUsers ? user : UserNumber(0)]
-    let standing = own.map { queues[$0].standing(of: place) } ?? place
+  func count(before queuePosition: QueuePosition, of user: UserNumber) -> Int {
+    let userQueue = queueOf[distinguishesUsers ? user : UserNumber(0)]
+    let userPosition = userQueue.map { queues[$0].standing(of: queuePosition) } ?? queuePosition
     return queues.indices.reduce(0) { count, queue in
       // Ranks of the same user are compared directly. Adding and subtracting the offset wouldn't be exact.
-      var limit = place
-      if queue != own {
-        let other = queues[queue].standing(of: place)
-        limit = QueuePosition(rank: standing.rank - queues[queue].offset, task: TaskNumber(0))
-        if (other.order, other.task, queue) < (standing.order, standing.task, own ?? .max) {
+      var limit = queuePosition
+      if queue != userQueue {
+        let other = queues[queue].standing(of: queuePosition)
+        limit = QueuePosition(rank: userPosition.rank - queues[queue].offset, task: TaskNumber(0))
+        if (other.order, other.task, queue) < (userPosition.order, userPosition.task, userQueue ?? .max) {
           limit = limit.endOfRank
         }
       }
@@ -319,18 +319,18 @@ package struct ReadyQueue: Sendable {
 
 // The window of a lane: its first tasks, which may pass each other to start near their inputs.
 extension ReadyQueue {
-  func windowCount(at place: LanePlace) -> Int { queues[place.queue].lanes[place.lane].ready.windowCount }
+  func windowCount(at laneIndex: LanePlace) -> Int { queues[laneIndex.queue].lanes[laneIndex.lane].ready.windowCount }
 
-  func isFrontInWindow(at place: LanePlace) -> Bool {
-    queues[place.queue].lanes[place.lane].ready.isFrontInWindow
+  func isFrontInWindow(at laneIndex: LanePlace) -> Bool {
+    queues[laneIndex.queue].lanes[laneIndex.lane].ready.isFrontInWindow
   }
 
   /// Moves the next task of a lane into its window. `nil`: the window has `size` tasks, or all of them.
-  mutating func extendWindow(at place: LanePlace, to size: Int) -> ReadyTaskRange? {
-    changeWindow(at: place) { $0.extendWindow(to: size) }
+  mutating func extendWindow(at laneIndex: LanePlace, to size: Int) -> ReadyTaskRange? {
+    changeWindow(at: laneIndex) { $0.extendWindow(to: size) }
   }
 
-  mutating func closeWindow(at place: LanePlace) { changeWindow(at: place) { $0.closeWindow() } }
+  mutating func closeWindow(at laneIndex: LanePlace) { changeWindow(at: laneIndex) { $0.closeWindow() } }
 
   /// Takes a task out of the window of a run's lane.
   /// - Returns: whether the task was still there, and ready.
@@ -342,9 +342,9 @@ extension ReadyQueue {
     return isAccepted
   }
 
-  private mutating func changeWindow<T>(at place: LanePlace, _ body: (inout ReadyTasks) -> T) -> T {
-    let (before, shape) = (count(at: place), queues[place.queue].lanes[place.lane].kind.shape)
-    defer { counts[shape.index] += count(at: place) - before }
-    return queues[place.queue].changeWindow(of: place.lane, body)
+  private mutating func changeWindow<T>(at laneIndex: LanePlace, _ body: (inout ReadyTasks) -> T) -> T {
+    let (countBefore, shape) = (count(at: laneIndex), queues[laneIndex.queue].lanes[laneIndex.lane].kind.shape)
+    defer { counts[shape.index] += count(at: laneIndex) - countBefore }
+    return queues[laneIndex.queue].changeWindow(of: laneIndex.lane, body)
   }
 }

@@ -98,36 +98,36 @@ package struct ReadyTasks: Sendable {
     }
   }
 
-  /// Takes up to `most` tasks from the first range. All of them are before `limit`.
-  package mutating func pop(_ most: Int, before limit: QueuePosition?) -> ReadyTaskRange? {
-    guard isFrontInWindow else { return popOutsideWindow(most, before: limit) }
+  /// Takes up to `countMax` tasks from the first range. All of them are before `limit`.
+  package mutating func pop(_ countMax: Int, before limit: QueuePosition?) -> ReadyTaskRange? {
+    guard isFrontInWindow else { return popOutsideWindow(countMax, before: limit) }
     let task = window[0]
-    return most > 0 && limit.map { task.place < $0 } ?? true && removeFromWindow(task) ? task : nil
+    return countMax > 0 && limit.map { task.place < $0 } ?? true && removeFromWindow(task) ? task : nil
   }
 
-  private mutating func popOutsideWindow(_ most: Int, before limit: QueuePosition?) -> ReadyTaskRange? {
+  private mutating func popOutsideWindow(_ countMax: Int, before limit: QueuePosition?) -> ReadyTaskRange? {
     guard var run = frontOutsideWindow else { return nil }
     let isLate = ordered.first.map { run < $0 } ?? true
-    var allowed = min(most, Int(run.count), limit.map(run.count(before:)) ?? .max)
-    guard allowed > 0 else { return nil }
+    var allowedCount = min(countMax, Int(run.count), limit.map(run.count(before:)) ?? .max)
+    guard allowedCount > 0 else { return nil }
     if isLate { late.removeMin() }
     // A task can be in two ranges. Its entries must leave one after the other, so that callers notice that.
-    if allowed > 1, let next = secondPosition(isFirstLate: isLate) {
-      allowed = min(allowed, max(1, run.count(before: next)))
+    if allowedCount > 1, let next = secondPosition(isFirstLate: isLate) {
+      allowedCount = min(allowedCount, max(1, run.count(before: next)))
     }
-    count -= allowed
-    var rest = run
-    rest.first = TaskNumber(run.first.rawValue + UInt64(allowed))
-    rest.count -= UInt32(allowed)
-    run.count = UInt32(allowed)
+    count -= allowedCount
+    var remainingRange = run
+    remainingRange.first = TaskNumber(run.first.rawValue + UInt64(allowedCount))
+    remainingRange.count -= UInt32(allowedCount)
+    run.count = UInt32(allowedCount)
     if isLate {
-      if rest.count > 0 { late.insert(rest) }
-    } else if rest.count > 0, ordered.count == 1 || rest < ordered[1] {
-      ordered[0] = rest
+      if remainingRange.count > 0 { late.insert(remainingRange) }
+    } else if remainingRange.count > 0, ordered.count == 1 || remainingRange < ordered[1] {
+      ordered[0] = remainingRange
     } else {
       ordered.removeFirst()
       // Ranges can overlap, so the rest may belong after the start of the next one.
-      if rest.count > 0 { late.insert(rest) }
+      if remainingRange.count > 0 { late.insert(remainingRange) }
     }
     return run
   }
@@ -173,69 +173,69 @@ package struct ReadyTasks: Sendable {
   }
 
   /// Removes tasks from all ranges.
-  /// - Parameter gone: The tasks, in ascending order.
+  /// - Parameter removedRanges: The tasks, in ascending order.
   /// - Returns: The number of removed tasks.
   /// - Complexity: O(ranges).
-  package mutating func remove(_ gone: [TaskRange]) -> Int {
-    let before: Int = count
-    for task in window.filter({ $0.count > 0 && $0.overlaps(gone) }) { _ = removeFromWindow(task) }
-    var hit: [ReadyTaskRange] = []
-    for run in ordered where run.overlaps(gone) { hit.append(run) }
-    for run in late.unordered where run.overlaps(gone) { hit.append(run) }
-    guard !hit.isEmpty else { return before - count }
-    ordered.removeAll { $0.overlaps(gone) }
-    late = Heap(late.unordered.filter { !$0.overlaps(gone) })
-    for run in hit { count -= Int(run.count) }
-    for run in hit {
-      for rest in run.removing(gone) { push(rest) }
+  package mutating func remove(_ removedRanges: [TaskRange]) -> Int {
+    let countBefore: Int = count
+    for task in window.filter({ $0.count > 0 && $0.overlaps(removedRanges) }) { _ = removeFromWindow(task) }
+    var overlapping: [ReadyTaskRange] = []
+    for run in ordered where run.overlaps(removedRanges) { overlapping.append(run) }
+    for run in late.unordered where run.overlaps(removedRanges) { overlapping.append(run) }
+    guard !overlapping.isEmpty else { return countBefore - count }
+    ordered.removeAll { $0.overlaps(removedRanges) }
+    late = Heap(late.unordered.filter { !$0.overlaps(removedRanges) })
+    for run in overlapping { count -= Int(run.count) }
+    for run in overlapping {
+      for remainingRange in run.removing(removedRanges) { push(remainingRange) }
     }
-    return before - count
+    return countBefore - count
   }
 
-  /// First ranges in order, with at least `most` tasks in total.
-  package func first(_ most: Int) -> [ReadyTaskRange] {
+  /// First ranges in order, with at least `countMax` tasks in total.
+  package func first(_ countMax: Int) -> [ReadyTaskRange] {
     // Taking ranges from a copy is cheaper than sorting the whole heap.
     var late = late
-    if windowCount > 0 { late.insert(contentsOf: window.lazy.filter { $0.count > 0 }.prefix(most)) }
-    var found: [ReadyTaskRange] = []
+    if windowCount > 0 { late.insert(contentsOf: window.lazy.filter { $0.count > 0 }.prefix(countMax)) }
+    var firstRanges: [ReadyTaskRange] = []
     var tasks = 0
     var next = 0
-    while tasks < most {
+    while tasks < countMax {
       let a = next < ordered.count ? ordered[next] : nil
       let b = late.min
       guard let run = [a, b].compactMap({ $0 }).min() else { break }
       if run == b { late.removeMin() } else { next += 1 }
-      found.append(run)
+      firstRanges.append(run)
       tasks += Int(run.count)
     }
-    return found
+    return firstRanges
   }
 
   /// The first tasks in order, each as a range of its own.
-  func firstTasks(_ most: Int) -> [ReadyTaskRange] {
-    let tasks = first(most).lazy.flatMap { run in
+  func firstTasks(_ countMax: Int) -> [ReadyTaskRange] {
+    let tasks = first(countMax).lazy.flatMap { run in
       (0..<UInt64(run.count)).lazy.map { run.only(TaskNumber(run.first.rawValue + $0)) }
     }
-    return Array(tasks.prefix(most))
+    return Array(tasks.prefix(countMax))
   }
 
-  /// Number of tasks before a position, counted up to `most`.
+  /// Number of tasks before a position, counted up to `countMax`.
   /// - Complexity: O(ranges).
-  package func count(before limit: QueuePosition, atMost most: Int = .max) -> Int {
+  package func count(before limit: QueuePosition, atMost countMax: Int = .max) -> Int {
     var tasks = 0
     func add(_ sorted: Deque<ReadyTaskRange>) {
       for run in sorted {
-        guard run.place < limit, tasks < most else { return }
+        guard run.place < limit, tasks < countMax else { return }
         tasks += run.count(before: limit)
       }
     }
     add(window)
     add(ordered)
     for run in late.unordered {
-      guard tasks < most else { break }
+      guard tasks < countMax else { break }
       tasks += run.count(before: limit)
     }
-    return min(tasks, most)
+    return min(tasks, countMax)
   }
 }
 
@@ -243,23 +243,23 @@ extension ReadyTaskRange {
   private var end: TaskNumber { TaskNumber(first.rawValue + UInt64(count)) }
 
   /// Whether any of these tasks is in the range. They must be in ascending order.
-  fileprivate func overlaps(_ gone: [TaskRange]) -> Bool {
-    let next = gone.partitioningIndex { $0.end > first }
-    return next < gone.count && gone[next].first < end
+  fileprivate func overlaps(_ removedRanges: [TaskRange]) -> Bool {
+    let next = removedRanges.partitioningIndex { $0.end > first }
+    return next < removedRanges.count && removedRanges[next].first < end
   }
 
   /// The parts of the range without these tasks, which must be in ascending order.
-  fileprivate func removing(_ gone: [TaskRange]) -> [ReadyTaskRange] {
-    var rest: [ReadyTaskRange] = []
+  fileprivate func removing(_ removedRanges: [TaskRange]) -> [ReadyTaskRange] {
+    var remainingRanges: [ReadyTaskRange] = []
     var start = first
-    let next = gone.partitioningIndex { $0.end > first }
-    for other in gone[next...] {
+    let next = removedRanges.partitioningIndex { $0.end > first }
+    for other in removedRanges[next...] {
       guard other.first < end else { break }
-      if start < other.first { rest.append(part(from: start, to: other.first)) }
+      if start < other.first { remainingRanges.append(part(from: start, to: other.first)) }
       start = max(start, other.end)
     }
-    if start < end { rest.append(part(from: start, to: end)) }
-    return rest
+    if start < end { remainingRanges.append(part(from: start, to: end)) }
+    return remainingRanges
   }
 
   fileprivate func part(from start: TaskNumber, to end: TaskNumber) -> ReadyTaskRange {

@@ -23,13 +23,13 @@ struct RemainingChains: Sendable {
   }
 
   /// The chain of the first of some tasks, and the end of the adjacent tasks with the same one.
-  func run(in places: Range<Int>, of job: JobNumber, in state: ClusterState) -> (seconds: Float, end: Int) {
-    guard !lengths.isEmpty, let lengths = lengths[job] else { return (0, places.upperBound) }
+  func run(in taskIndices: Range<Int>, of job: JobNumber, in state: ClusterState) -> (seconds: Float, end: Int) {
+    guard !lengths.isEmpty, let lengths = lengths[job] else { return (0, taskIndices.upperBound) }
     let layout = state.jobs[job].layout
-    var entry = layout.entry(at: places.lowerBound)
-    let last = layout.entry(at: places.upperBound - 1)
+    var entry = layout.entry(at: taskIndices.lowerBound)
+    let last = layout.entry(at: taskIndices.upperBound - 1)
     while entry < last, lengths[entry + 1] == lengths[entry] { entry += 1 }
-    return (lengths[entry], min(places.upperBound, layout.indices(ofEntry: entry).upperBound))
+    return (lengths[entry], min(taskIndices.upperBound, layout.indices(ofEntry: entry).upperBound))
   }
 
   /// The time limit or the learnt run time of each template. Unknown ones count as the mean of the others.
@@ -38,8 +38,8 @@ struct RemainingChains: Sendable {
       job.spec.templates[index].timeLimit
         ?? state.runTimes[state.kind(of: TemplateNumber(job.firstTemplate.rawValue + UInt32(index)))]
     }
-    let known = times.compactMap { $0?.seconds }
-    let mean = known.isEmpty ? 1 : known.reduce(0, +) / Double(known.count)
+    let knownSeconds = times.compactMap { $0?.seconds }
+    let mean = knownSeconds.isEmpty ? 1 : knownSeconds.reduce(0, +) / Double(knownSeconds.count)
     return times.map { Float(max($0?.seconds ?? mean, 0.001)) }
   }
 
@@ -48,14 +48,14 @@ struct RemainingChains: Sendable {
     var lengths = [Float](repeating: 0, count: spec.entryCount)
     var dependents = [UInt32](repeating: 0, count: spec.entryCount)
     for target in spec.dependencies { dependents[Int(target)] += 1 }
-    var open = dependents.indices.filter { dependents[$0] == 0 }
-    while let entry = open.popLast() {
+    var unvisited = dependents.indices.filter { dependents[$0] == 0 }
+    while let entry = unvisited.popLast() {
       lengths[entry] += seconds[Int(spec.taskTemplates[entry])]
       for edge in spec.dependencyRange(entry) {
         let target = Int(spec.dependencies[edge])
         lengths[target] = max(lengths[target], lengths[entry])
         dependents[target] -= 1
-        if dependents[target] == 0 { open.append(target) }
+        if dependents[target] == 0 { unvisited.append(target) }
       }
     }
     return lengths

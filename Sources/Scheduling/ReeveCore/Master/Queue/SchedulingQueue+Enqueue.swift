@@ -19,9 +19,9 @@ extension SchedulingQueue {
 
   /// Makes tasks pending whose back-off has ended, and returns them.
   mutating func retryDue(at now: Instant) -> [TaskNumber] {
-    let due = backoffs.takeDue(at: now)
-    for task in due { pending.append(task) }
-    return due
+    let dueTasks = backoffs.takeDue(at: now)
+    for task in dueTasks { pending.append(task) }
+    return dueTasks
   }
 
   /// Moves pending tasks into the queue, at most `pieces` pieces, and orders the users by their shares.
@@ -33,14 +33,14 @@ extension SchedulingQueue {
   ) -> [FrameworkTasks] {
     var pass = EnqueuePass(pieces: pieces, now: now)
     if !pending.isEmpty {
-      var rest = pending[...]
+      var stillPending = pending[...]
       pending = []
-      while pass.pieces > 0, let run = rest.popFirst() {
+      while pass.pieces > 0, let run = stillPending.popFirst() {
         enqueueTimes.note(run, at: now.wall)
         enqueue(run, in: &cluster, &pass)
       }
       // The rest of the last range stays in front. `enqueue` has put it back.
-      pending += rest
+      pending += stillPending
     }
     if ready.distinguishesUsers {
       ready.weigh(in: cluster.total) { cluster.state.account(of: $0) }
@@ -76,22 +76,22 @@ extension SchedulingQueue {
   /// Enqueues tasks in pieces that share a template, a priority and a chain.
   /// - Returns: The end of the tasks that were enqueued before the pass ran out of pieces.
   private mutating func enqueue(
-    _ places: Range<Int>,
+    _ taskIndices: Range<Int>,
     of job: JobNumber,
     in cluster: inout Cluster,
     _ pass: inout EnqueuePass
   ) -> Int {
     factors.chains.add(job, in: cluster.state)
-    var start = places.lowerBound
-    while start < places.upperBound, pass.pieces > 0 {
+    var start = taskIndices.lowerBound
+    while start < taskIndices.upperBound, pass.pieces > 0 {
       let template = cluster.state.jobs[job].template(at: start)
       let array = cluster.state.jobs[job].layout.array(at: start)
-      let changed = cluster.state.jobs[job].priorities.run(in: start..<places.upperBound)
-      let end = cluster.state.jobs[job].end(ofTasksLike: start, before: changed.indices.upperBound)
-      let priority = changed.value ?? cluster.state.templates[template.index].priority
+      let changedPriority = cluster.state.jobs[job].priorities.run(in: start..<taskIndices.upperBound)
+      let end = cluster.state.jobs[job].end(ofTasksLike: start, before: changedPriority.indices.upperBound)
+      let priority = changedPriority.value ?? cluster.state.templates[template.index].priority
       let begin = cluster.state.templates[template.index].beginTime
-      let alike = cluster.state.jobs[job].run(start..<end)
-      if beginTimes.delay(alike, of: template, until: begin, at: pass.now) {
+      let similarTasks = cluster.state.jobs[job].run(start..<end)
+      if beginTimes.delay(similarTasks, of: template, until: begin, at: pass.now) {
         start = end
         pass.pieces -= 1
       }
@@ -103,9 +103,9 @@ extension SchedulingQueue {
         }
         let inherited = factors.priorities.run(in: start..<chainEnd, of: job, in: cluster.state)
         let effective = max(priority, inherited.priority ?? priority)
-        for (places, areAlone) in cluster.state.split(inherited.places, of: job, by: suspicion) {
+        for (taskIndices, areAlone) in cluster.state.split(inherited.places, of: job, by: suspicion) {
           let template = areAlone ? template.alone : template
-          enqueue(places, of: job, template, effective, array, in: &cluster, &pass)
+          enqueue(taskIndices, of: job, template, effective, array, in: &cluster, &pass)
         }
         start = inherited.places.upperBound
         pass.pieces -= 1
@@ -115,7 +115,7 @@ extension SchedulingQueue {
   }
 
   private mutating func enqueue(
-    _ places: Range<Int>,
+    _ taskIndices: Range<Int>,
     of job: JobNumber,
     _ template: TemplateNumber,
     _ priority: Int32,
@@ -125,7 +125,7 @@ extension SchedulingQueue {
   ) {
     let shape = cluster.shapes.number(of: cluster.state.shape(of: template))
     let framework = cluster.state.jobs[job].framework
-    var runs = backoffs.undelayed(in: cluster.state.jobs[job].run(places))
+    var runs = backoffs.undelayed(in: cluster.state.jobs[job].run(taskIndices))
     if cluster.state.hasPowerCuts || !powerCuts.doubted.isEmpty {
       runs = powerCuts.screen(runs, in: cluster.state)
     }
@@ -136,17 +136,17 @@ extension SchedulingQueue {
       }
       return
     }
-    let own = template.submitted
-    if ready.policy.looksAtEstimates, cluster.state.templates[own.index].timeLimit == nil {
-      let kind = cluster.state.kind(of: own)
-      factors.estimates.note(own, of: kind, cluster.state.runTimes[kind]) {
+    let submittedTemplate = template.submitted
+    if ready.policy.looksAtEstimates, cluster.state.templates[submittedTemplate.index].timeLimit == nil {
+      let kind = cluster.state.kind(of: submittedTemplate)
+      factors.estimates.note(submittedTemplate, of: kind, cluster.state.runTimes[kind]) {
         cluster.state.jobs[cluster.state.jobs.job(of: $0)].counts[.queued] > 0
       }
     }
-    let task = cluster.state.candidate(own, priority: priority, in: job, factors.estimates)
+    let task = cluster.state.candidate(submittedTemplate, priority: priority, in: job, factors.estimates)
     let rank = ready.policy.rank(of: task)
     let key = array.flatMap { cluster.state.limitKey(of: $0, in: job) }
-    let chain = factors.chains.run(in: places.prefix(1), of: job, in: cluster.state).seconds
+    let chain = factors.chains.run(in: taskIndices.prefix(1), of: job, in: cluster.state).seconds
     for run in runs {
       let ready = ReadyTaskRange(rank: rank, first: run.first, count: run.count, job: job, chain: chain)
       if let key {
@@ -189,11 +189,11 @@ extension SchedulingQueue {
   ) {
     // Tasks that already count towards the limit are enqueued at once. Some were retried or moved in the
     // queue.
-    let out = throttle.out(run, of: key)
-    for task in out {
+    let admittedTasks = throttle.out(run, of: key)
+    for task in admittedTasks {
       add(run.only(task), template, shape, in: cluster)
     }
-    guard out.count < run.count else { return }
+    guard admittedTasks.count < run.count else { return }
     throttle.add(run, of: key)
     admitNext(of: key, in: &cluster)
   }
@@ -203,14 +203,14 @@ extension SchedulingQueue {
     let limit = Int(cluster.state.jobs[key.job].spec.arrays[key.array].parallel)
     let admitted = throttle.admit(key, limit: limit) {
       [factors, powerCuts, policy = ready.policy] task, run in
-      let place = cluster.state.jobs[key.job].place(task)
-      return cluster.state.jobs[key.job].states[place] == .queued
-        && !cluster.state.jobs[key.job].states.isHeld(place) && !powerCuts.isPaused(task)
+      let taskIndex = cluster.state.jobs[key.job].place(task)
+      return cluster.state.jobs[key.job].states[taskIndex] == .queued
+        && !cluster.state.jobs[key.job].states.isHeld(taskIndex) && !powerCuts.isPaused(task)
         && policy.rank(of: cluster.state.candidate(task, in: key.job, factors)) == run.rank
     }
     for run in admitted {
-      let place = cluster.state.jobs[key.job].place(run.first)
-      let template = cluster.state.launchTemplate(of: run.first, at: place, in: key.job, suspicion)
+      let taskIndex = cluster.state.jobs[key.job].place(run.first)
+      let template = cluster.state.launchTemplate(of: run.first, at: taskIndex, in: key.job, suspicion)
       let shape = cluster.shapes.number(of: cluster.state.shape(of: template))
       add(run, template, shape, in: cluster)
     }

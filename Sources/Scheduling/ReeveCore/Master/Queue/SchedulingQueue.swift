@@ -43,9 +43,9 @@ extension SchedulingQueue {
   /// Delays the retry of a failed task. The time since the failure counts towards the delay.
   mutating func backOff(_ task: TaskNumber, _ retryState: RetryState, in state: ClusterState, at now: Now) {
     let job = state.jobs.job(of: task)
-    let place = state.jobs[job].place(task)
-    guard state.jobs[job].states[place] == .queued else { return }
-    let wait = retryState.delay(by: state.templates[state.jobs[job].template(at: place).index].retry)
+    let taskIndex = state.jobs[job].place(task)
+    guard state.jobs[job].states[taskIndex] == .queued else { return }
+    let wait = retryState.delay(by: state.templates[state.jobs[job].template(at: taskIndex).index].retry)
     let age = max(0, now.wall.microseconds - retryState.retriedAt.microseconds)
     guard age < wait.microseconds else { return }
     backoffs.add(task, until: now.boot + TimeSpan(microseconds: wait.microseconds - age))

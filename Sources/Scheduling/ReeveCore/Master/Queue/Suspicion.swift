@@ -39,28 +39,28 @@ extension ClusterState {
   /// Template that a task is launched with now.
   func launchTemplate(
     of task: TaskNumber,
-    at place: Int,
+    at taskIndex: Int,
     in job: JobNumber,
     _ suspicion: Suspicion
   ) -> TemplateNumber {
-    let own = jobs.template(at: place, of: job)
-    return suspicion.covers(task, in: self) ? own.alone : own
+    let jobTemplate = jobs.template(at: taskIndex, of: job)
+    return suspicion.covers(task, in: self) ? jobTemplate.alone : jobTemplate
   }
 
   /// Splits tasks into those that run alone, each by itself, and the rest.
   func split(
-    _ places: Range<Int>,
+    _ taskIndices: Range<Int>,
     of job: JobNumber,
     by suspicion: Suspicion
   ) -> [(places: Range<Int>, areAlone: Bool)] {
-    guard suspicion.isRaised else { return [(places, false)] }
+    guard suspicion.isRaised else { return [(taskIndices, false)] }
     var parts: [(places: Range<Int>, areAlone: Bool)] = []
-    for place in places {
-      let isAlone = suspicion.covers(jobs[job].task(place), in: self)
+    for taskIndex in taskIndices {
+      let isAlone = suspicion.covers(jobs[job].task(taskIndex), in: self)
       if !isAlone, let last = parts.last, !last.areAlone {
-        parts[parts.count - 1].places = last.places.lowerBound..<place + 1
+        parts[parts.count - 1].places = last.places.lowerBound..<taskIndex + 1
       } else {
-        parts.append((place..<place + 1, isAlone))
+        parts.append((taskIndex..<taskIndex + 1, isAlone))
       }
     }
     return parts

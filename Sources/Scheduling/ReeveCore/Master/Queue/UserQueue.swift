@@ -62,7 +62,7 @@ struct UserQueue: Sendable {
   }
 
   private mutating func number(of kind: LaneKey, _ resources: ResourceSet) -> Int {
-    if let known = numbers[kind] { return known }
+    if let existingNumber = numbers[kind] { return existingNumber }
     let lane = vacant.popLast() ?? lanes.count
     if lane == lanes.count { lanes.append(Lane(kind: kind, resources: resources)) }
     lanes[lane].kind = kind
@@ -72,19 +72,19 @@ struct UserQueue: Sendable {
   }
 
   /// Takes tasks off the front of a lane.
-  mutating func pop(_ lane: Int, _ most: Int, before limit: QueuePosition?) -> ReadyTaskRange? {
-    guard let run = lanes[lane].ready.pop(most, before: limit) else { return nil }
+  mutating func pop(_ lane: Int, _ countMax: Int, before limit: QueuePosition?) -> ReadyTaskRange? {
+    guard let run = lanes[lane].ready.pop(countMax, before: limit) else { return nil }
     noteShrunk(lane)
     return run
   }
 
   /// Removes tasks from all lanes.
-  /// - Parameter gone: The tasks, in ascending order.
+  /// - Parameter removedRanges: The tasks, in ascending order.
   /// - Returns: The number of removed tasks by shape. Several lanes can have the same shape.
-  mutating func remove(_ gone: [TaskRange]) -> [(shape: ShapeNumber, count: Int)] {
+  mutating func remove(_ removedRanges: [TaskRange]) -> [(shape: ShapeNumber, count: Int)] {
     var removed: [(shape: ShapeNumber, count: Int)] = []
     for lane in lanes.indices where !lanes[lane].ready.isEmpty {
-      let count = lanes[lane].ready.remove(gone)
+      let count = lanes[lane].ready.remove(removedRanges)
       guard count > 0 else { continue }
       removed.append((shape: lanes[lane].kind.shape, count: count))
       noteShrunk(lane)

@@ -40,12 +40,12 @@ struct WinnerTree: Sendable {
   /// The second smallest position. It has lost against the winner.
   var runnerUp: QueuePosition? {
     guard let winner else { return nil }
-    var (match, least) = (winner + places.count, QueuePosition.last)
+    var (match, earliest) = (winner + places.count, QueuePosition.last)
     while match > Self.final {
-      least = min(least, places[finalist(of: match ^ 1)])
+      earliest = min(earliest, places[finalist(of: match ^ 1)])
       match /= 2
     }
-    return least == .last ? nil : least
+    return earliest == .last ? nil : earliest
   }
 
   private func finalist(of match: Match) -> Int {

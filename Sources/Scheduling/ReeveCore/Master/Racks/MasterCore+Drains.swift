@@ -72,15 +72,15 @@ extension MasterCore {
   /// Stops the attempts that must leave their node, among those that meet a condition.
   private mutating func evict(where isWanted: (ActiveTask) -> Bool) {
     guard !cluster.state.registry.drains.isEmpty else { return }
-    for known in membership.leaving(in: cluster, where: isWanted) { evict(known) }
+    for activeTask in membership.leaving(in: cluster, where: isWanted) { evict(activeTask) }
   }
 
   /// Stops an attempt that has just started on a drained node, by the same rules as for earlier ones.
   mutating func evict(started task: TaskNumber) {
-    if let known = cluster.state.active[task], membership.mustLeave(known, in: cluster) { evict(known) }
+    if let activeTask = cluster.state.active[task], membership.mustLeave(activeTask, in: cluster) { evict(activeTask) }
   }
 
-  private mutating func evict(_ known: ActiveTask) {
-    cluster.racks.kill(known.attempt, .preempted, on: known.rack)
+  private mutating func evict(_ activeTask: ActiveTask) {
+    cluster.racks.kill(activeTask.attempt, .preempted, on: activeTask.rack)
   }
 }

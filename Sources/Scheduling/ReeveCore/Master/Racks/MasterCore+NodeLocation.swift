@@ -6,12 +6,12 @@ extension MasterCore {
   ///
   /// Without this wait, agents would ask again at growing intervals and connect late.
   mutating func answerPendingNodeLookups(at now: Now, into effects: inout [MasterEffect]) {
-    for due in membership.takeDueLookups(in: cluster.racks, at: now.boot) {
+    for dueLookup in membership.takeDueLookups(in: cluster.racks, at: now.boot) {
       locate(
-        due.node,
-        rack: due.label,
-        credential: due.credential,
-        for: due.request,
+        dueLookup.node,
+        rack: dueLookup.label,
+        credential: dueLookup.credential,
+        for: dueLookup.request,
         mayWait: false,
         at: now,
         into: &effects
@@ -34,13 +34,13 @@ extension MasterCore {
     {
       return effects.append(.located(request, .failure(refusal)))
     }
-    let known = cluster.state.registry.node(named: name)
-    let keeps = known.map { cluster.state.registry[$0].isKept } ?? false
-    let wanted = keeps ? usualRack(of: known) : label ?? usualRack(of: known)
-    if isToBeReassigned(wanted, at: now) { assignToStandby(wanted, at: now, into: &effects) }
-    let served = cluster.state.registry.rack(named: wanted)
-    guard let rack = served, cluster.racks[rack].session != nil else {
-      if mayWait, let rack = served {
+    let registeredNode = cluster.state.registry.node(named: name)
+    let keepsRack = registeredNode.map { cluster.state.registry[$0].isKept } ?? false
+    let targetRack = keepsRack ? usualRack(of: registeredNode) : label ?? usualRack(of: registeredNode)
+    if isToBeReassigned(targetRack, at: now) { assignToStandby(targetRack, at: now, into: &effects) }
+    let servedRack = cluster.state.registry.rack(named: targetRack)
+    guard let rack = servedRack, cluster.racks[rack].session != nil else {
+      if mayWait, let rack = servedRack {
         let until = now.boot + settings.placeWait
         membership.add(
           PendingNodeLookup(
@@ -53,38 +53,38 @@ extension MasterCore {
           )
         )
       } else {
-        effects.append(.located(request, .failure(unserved(wanted))))
+        effects.append(.located(request, .failure(unserved(targetRack))))
       }
       return
     }
-    if let refusal = known.flatMap({ moveConflict($0, to: rack) }) {
+    if let refusal = registeredNode.flatMap({ moveConflict($0, to: rack) }) {
       return effects.append(.located(request, .failure(refusal)))
     }
-    let node = known ?? cluster.state.registry.nextNode
-    if let known, cluster.state.registry[known].rack != rack {
-      move(known, to: rack, into: &effects)
-    } else if known.map({ cluster.state.registry[$0].isLostForGood }) ?? true {
+    let node = registeredNode ?? cluster.state.registry.nextNode
+    if let registeredNode, cluster.state.registry[registeredNode].rack != rack {
+      move(registeredNode, to: rack, into: &effects)
+    } else if registeredNode.map({ cluster.state.registry[$0].isLostForGood }) ?? true {
       // From now on the lost node is expected again. Its rack can start tasks there before the master hears
       // that it is up.
       commit(.nodePlaced(RegisteredNode(number: node, name: name), rack), into: &effects)
       if cluster.state.registry.drains[node] != nil { sendService(of: node) }
     }
-    membership.noteLocated(node, isPinned: label != nil || keeps)
-    let place = NodeLocation(
+    membership.noteLocated(node, isPinned: label != nil || keepsRack)
+    let location = NodeLocation(
       node: node,
       rack: rack,
       address: cluster.racks[rack].address,
       generation: cluster.state.registry.generation(of: node)
     )
-    effects.append(.located(request, .success(place)))
+    effects.append(.located(request, .success(location)))
   }
 
   /// The rack for a node that names none: its last rack, or the one with the fewest nodes.
-  private func usualRack(of known: NodeNumber?) -> String {
-    if let known { return cluster.state.registry[cluster.state.registry[known].rack].name }
+  private func usualRack(of registeredNode: NodeNumber?) -> String {
+    if let registeredNode { return cluster.state.registry[cluster.state.registry[registeredNode].rack].name }
     let populations = cluster.state.registry.populations
-    let served = cluster.state.registry.rackList.filter { cluster.racks[$0].session != nil }
-    guard let rack = served.min(by: { populations[$0.index - 1] < populations[$1.index - 1] }) else {
+    let servedRacks = cluster.state.registry.rackList.filter { cluster.racks[$0].session != nil }
+    guard let rack = servedRacks.min(by: { populations[$0.index - 1] < populations[$1.index - 1] }) else {
       return cluster.state.registry.racks.first?.name ?? Self.unnamedRack
     }
     let isFull = populations[rack.index - 1] >= settings.rackSize

@@ -12,9 +12,9 @@ extension MasterCore {
   ) throws(Refusal) -> Int {
     let nodes = try nodes(names)
     guard let name else {
-      let kept = nodes.filter { cluster.state.registry[$0].isKept }
-      for node in kept { commit(.nodeKept(node, false), into: &effects) }
-      return kept.count
+      let keptNodes = nodes.filter { cluster.state.registry[$0].isKept }
+      for node in keptNodes { commit(.nodeKept(node, false), into: &effects) }
+      return keptNodes.count
     }
     if isToBeReassigned(name, at: now) { assignToStandby(name, at: now, into: &effects) }
     guard let rack = cluster.state.registry.rack(named: name), cluster.racks[rack].session != nil else {
@@ -31,9 +31,9 @@ extension MasterCore {
     for node in nodes where !cluster.state.registry[node].isKept {
       commit(.nodeKept(node, true), into: &effects)
     }
-    let moved = nodes.filter { cluster.state.registry[$0].rack != rack }
-    for node in moved { move(node, to: rack, into: &effects) }
-    return moved.count
+    let movedNodes = nodes.filter { cluster.state.registry[$0].rack != rack }
+    for node in movedNodes { move(node, to: rack, into: &effects) }
+    return movedNodes.count
   }
 
   /// Whether a node has moved and hasn't registered with its new rack yet.
@@ -45,14 +45,14 @@ extension MasterCore {
 
   /// The reason why a node can't move to the rack that its agent names. `nil`: it can.
   func moveConflict(_ node: NodeNumber, to rack: RackNumber) -> Refusal? {
-    let old = cluster.state.registry[node].rack
-    guard old != rack else { return nil }
+    let oldRack = cluster.state.registry[node].rack
+    guard oldRack != rack else { return nil }
     let name = cluster.state.registry[node].name.quoted
     if isOnItsWay(node) {
       return Refusal(.unavailable, field: "rack", "node \(name) is still connecting to its rack")
     }
     // Two agents with the same name would replace each other forever.
-    guard cluster.racks[old].isSynchronized, let status = cluster.racks[old].nodes[node], status.state == .up
+    guard cluster.racks[oldRack].isSynchronized, let status = cluster.racks[oldRack].nodes[node], status.state == .up
     else {
       return nil
     }
@@ -60,7 +60,7 @@ extension MasterCore {
       .unavailable,
       field: "node",
       "node \(name) already exists: its agent at \(status.address) is in rack "
-        + "\(cluster.state.registry[old].name.quoted)",
+        + "\(cluster.state.registry[oldRack].name.quoted)",
       hint: "stop that agent, or choose another --name"
     )
   }
@@ -77,25 +77,25 @@ extension MasterCore {
   /// The old rack releases the node and the new one expects it. The move has a new generation, so that the
   /// agent ignores its old rack scheduler. Started attempts are awaited until the new rack has reported them.
   mutating func move(_ node: NodeNumber, to rack: RackNumber, into effects: inout [MasterEffect]) {
-    let old = cluster.state.registry[node].rack
+    let oldRack = cluster.state.registry[node].rack
     let placed = RegisteredNode(number: node, name: cluster.state.registry[node].name, since: nextGeneration)
     commit(.nodePlaced(placed, rack), into: &effects)
-    cluster.racks[old].remove(node)
-    cluster.racks.announceDeparture(of: node, from: old)
+    cluster.racks[oldRack].remove(node)
+    cluster.racks.announceDeparture(of: node, from: oldRack)
     cluster.racks.announceArrival(of: placed, on: rack)
     // A node in service is reported, too, because the rack may know an earlier drain of it.
     sendService(of: node)
-    let awaited = cluster.state.active.filter {
+    let awaitedAttempts = cluster.state.active.filter {
       $0.value.node == node && cluster.state.awaited[$0.key] == nil
     }.sorted { $0.key < $1.key }
-    guard !awaited.isEmpty else { return }
+    guard !awaitedAttempts.isEmpty else { return }
     commit(
       .nodeAwaited(
-        awaited.map { LostAttempt(TaskAttempt(attempt: $0.value.attempt, task: $0.key), on: node) }
+        awaitedAttempts.map { LostAttempt(TaskAttempt(attempt: $0.value.attempt, task: $0.key), on: node) }
       ),
       into: &effects
     )
-    for (task, _) in awaited { markChanged(task) }
+    for (task, _) in awaitedAttempts { markChanged(task) }
   }
 
   /// Raises the generation of a node that has connected to a rack that it has left.
@@ -106,10 +106,10 @@ extension MasterCore {
     guard cluster.state.registry[rack].generation > cluster.state.registry.generation(of: node) else {
       return
     }
-    let own = cluster.state.registry[node].rack
+    let currentRack = cluster.state.registry[node].rack
     let placed = RegisteredNode(number: node, name: cluster.state.registry[node].name, since: nextGeneration)
-    commit(.nodePlaced(placed, own), into: &effects)
-    cluster.racks.announceArrival(of: placed, on: own)
+    commit(.nodePlaced(placed, currentRack), into: &effects)
+    cluster.racks.announceArrival(of: placed, on: currentRack)
   }
 
   /// Handles the lost attempts whose node belongs to another rack by now.
@@ -118,7 +118,7 @@ extension MasterCore {
   /// If the registration lacks the attempt, it never arrived.
   /// - Returns: the remaining attempts, on the rack's own nodes.
   mutating func dropAttemptsOfMovedNodes(
-    _ lost: [LostAttempt],
+    _ lostAttempts: [LostAttempt],
     by rack: RackNumber,
     at now: Now,
     into effects: inout [MasterEffect]
@@ -127,20 +127,20 @@ extension MasterCore {
       cluster.state.registry.has(node) && cluster.state.registry[node].rack != rack
         && !cluster.state.registry[node].isLostForGood
     }
-    guard lost.contains(where: { isGone($0.node) }) else { return lost }
-    var awaited: [LostAttempt] = []
+    guard lostAttempts.contains(where: { isGone($0.node) }) else { return lostAttempts }
+    var awaitedAttempts: [LostAttempt] = []
     var unstarted: [TaskAttempt] = []
-    for attempt in lost where isGone(attempt.node) {
-      guard let known = cluster.state.current(attempt.name.task, attempt.name.attempt), !known.hasStarted
+    for attempt in lostAttempts where isGone(attempt.node) {
+      guard let activeTask = cluster.state.current(attempt.name.task, attempt.name.attempt), !activeTask.hasStarted
       else {
         continue
       }
-      if cluster.isUp(attempt.node) { unstarted.append(attempt.name) } else { awaited.append(attempt) }
+      if cluster.isUp(attempt.node) { unstarted.append(attempt.name) } else { awaitedAttempts.append(attempt) }
     }
-    if !awaited.isEmpty { commit(.nodeAwaited(awaited), into: &effects) }
-    for attempt in awaited { markChanged(attempt.name.task) }
+    if !awaitedAttempts.isEmpty { commit(.nodeAwaited(awaitedAttempts), into: &effects) }
+    for attempt in awaitedAttempts { markChanged(attempt.name.task) }
     takeBack(unstarted, at: now, into: &effects)
-    return lost.filter { !isGone($0.node) }
+    return lostAttempts.filter { !isGone($0.node) }
   }
 
   /// Awaits started attempts whose node has moved and hasn't registered with its new rack. If the node is
@@ -151,11 +151,11 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
-    let moved = starts.filter { cluster.state.registry[$0.node].rack != rack && !cluster.isUp($0.node) }
-    guard !moved.isEmpty else { return }
-    let all = moved.map { LostAttempt(TaskAttempt(attempt: $0.attempt, task: $0.task), on: $0.node) }
-    let awaited = all.filter { !cluster.state.registry[$0.node].isLostForGood }
-    if !awaited.isEmpty { commit(.nodeAwaited(awaited), into: &effects) }
-    lose(all.filter { cluster.state.registry[$0.node].isLostForGood }, at: now, into: &effects)
+    let movedStarts = starts.filter { cluster.state.registry[$0.node].rack != rack && !cluster.isUp($0.node) }
+    guard !movedStarts.isEmpty else { return }
+    let lostAttempts = movedStarts.map { LostAttempt(TaskAttempt(attempt: $0.attempt, task: $0.task), on: $0.node) }
+    let awaitedAttempts = lostAttempts.filter { !cluster.state.registry[$0.node].isLostForGood }
+    if !awaitedAttempts.isEmpty { commit(.nodeAwaited(awaitedAttempts), into: &effects) }
+    lose(lostAttempts.filter { cluster.state.registry[$0.node].isLostForGood }, at: now, into: &effects)
   }
 }

@@ -28,22 +28,22 @@ extension MasterCore {
   /// Racks that a process claims by name, or that a user has moved, stay.
   private var nextBalance: (RackNumber, String)? {
     let loads = cluster.racks.loads
-    let open = Set(cluster.racks.standbys.map(\.hello.address))
-    let movable = cluster.state.registry.rackList.filter {
+    let standbyAddresses = Set(cluster.racks.standbys.map(\.hello.address))
+    let movableRacks = cluster.state.registry.rackList.filter {
       cluster.racks[$0].session != nil && !cluster.racks[$0].isOwn && !cluster.state.registry[$0].isByOrder
     }
     // Addresses break ties, so that the choice is deterministic.
     guard
-      let least = loads.filter({ open.contains($0.key) }).min(by: { ($0.value, $0.key) < ($1.value, $1.key) }
+      let emptiestRack = loads.filter({ standbyAddresses.contains($0.key) }).min(by: { ($0.value, $0.key) < ($1.value, $1.key) }
       ),
-      let most = Set(movable.map { cluster.racks[$0].address }).max(by: {
+      let busiestAddress = Set(movableRacks.map { cluster.racks[$0].address }).max(by: {
         (loads[$0] ?? 0, $0) < (loads[$1] ?? 0, $1)
       }),
-      (loads[most] ?? 0) - least.value >= 2
+      (loads[busiestAddress] ?? 0) - emptiestRack.value >= 2
     else { return nil }
-    let rack = movable.filter { cluster.racks[$0].address == most }
+    let rack = movableRacks.filter { cluster.racks[$0].address == busiestAddress }
       .min { (cluster.state.registry[$0].runningCount, $0) < (cluster.state.registry[$1].runningCount, $1) }
-    return rack.map { ($0, least.key) }
+    return rack.map { ($0, emptiestRack.key) }
   }
 
   /// Moves a rack to the process at an address.
@@ -72,12 +72,12 @@ extension MasterCore {
     }
     if cluster.racks[rack].session != nil, cluster.racks[rack].address == address { return 0 }
     guard let standby = cluster.racks.takeStandby(at: address) else {
-      let there = Set(cluster.racks.standbys.map(\.hello.address)).sorted().joined(separator: ", ")
+      let standbyList = Set(cluster.racks.standbys.map(\.hello.address)).sorted().joined(separator: ", ")
       throw Refusal(
         .notFound,
         field: "address",
         "no free rack scheduler found at \(address.quoted)",
-        hint: there.isEmpty ? "start one with `reeve rack`" : "use one of: \(there)"
+        hint: standbyList.isEmpty ? "start one with `reeve rack`" : "use one of: \(standbyList)"
       )
     }
     serve(name, standby.hello, on: standby.session, byOrder: true, at: now, into: &effects)

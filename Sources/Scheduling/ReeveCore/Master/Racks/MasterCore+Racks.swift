@@ -51,8 +51,8 @@ extension MasterCore {
     var next: (rack: RackNumber, due: Instant)?
     for (i, row) in cluster.racks.rows.enumerated() {
       guard let since = row.disconnectedSince, cluster.state.registry.racks[i].isInUse else { continue }
-      let due = since + settings.rackLostAfter
-      if next.map({ due < $0.due }) ?? true { next = (RackNumber(UInt32(i) + 1), due) }
+      let dueAt = since + settings.rackLostAfter
+      if next.map({ dueAt < $0.due }) ?? true { next = (RackNumber(UInt32(i) + 1), dueAt) }
     }
     return next
   }
@@ -70,9 +70,9 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
-    let known = cluster.state.registry.rack(named: name)
-    let rack = known ?? cluster.state.registry.nextRack
-    if known == nil || cluster.state.registry[rack].incarnation != hello.incarnation {
+    let registeredRack = cluster.state.registry.rack(named: name)
+    let rack = registeredRack ?? cluster.state.registry.nextRack
+    if registeredRack == nil || cluster.state.registry[rack].incarnation != hello.incarnation {
       let grant = RackOwnership(
         rack: rack,
         name: name,
@@ -85,8 +85,8 @@ extension MasterCore {
     cluster.racks.grow(to: cluster.state.registry.racks.count, disconnectedSince: now.boot)
     voidOffers(of: rack, at: now.boot, into: &effects)
     queue.powerCuts.needsReview = true
-    if let older = cluster.racks.open(session, rack: rack, hello) {
-      effects.append(.refuseRack(older, "rack \(name) has opened a newer session"))
+    if let olderSession = cluster.racks.open(session, rack: rack, hello) {
+      effects.append(.refuseRack(olderSession, "rack \(name) has opened a newer session"))
     }
     effects.append(
       .assign(
@@ -143,11 +143,11 @@ extension MasterCore {
       if isOf(rack, waiting.task, waiting.attempt), reported.insert(waiting.task).inserted { continue }
       cluster.racks.kill(waiting.attempt, .cancelled, on: rack)
     }
-    let missing = attempts(on: rack, besides: reported)
+    let missingAttempts = attempts(on: rack, besides: reported)
     cluster.racks[rack].forgetImages()
     handle(registration, on: session, at: now, into: &effects)
     let unheard = Set(registration.nodes.lazy.filter { $0.state == .unknown }.map(\.number))
-    abandon(missing, of: rack, unheard: unheard, at: now, into: &effects)
+    abandon(missingAttempts, of: rack, unheard: unheard, at: now, into: &effects)
     repeatCancels(registration, on: rack)
     repeatEvictions(on: rack)
   }
@@ -200,36 +200,36 @@ extension MasterCore {
   ) {
     resumeMissing(starts, on: rack, into: &effects)
     var counting: [TaskStart] = []
-    var back: [TaskNumber] = []
-    var seen: Set<TaskNumber> = []
+    var resumedTasks: [TaskNumber] = []
+    var seenTasks: Set<TaskNumber> = []
     for start in starts {
-      guard let known = cluster.state.current(start.task, start.attempt),
+      guard let activeTask = cluster.state.current(start.task, start.attempt),
         cluster.state.registry.has(start.node)
       else {
         // The attempt is over or unknown. Stop it.
         cluster.racks.kill(start.attempt, .nodeLost, on: rack)
         continue
       }
-      if isForged(known, by: start.node, on: rack) { continue }
+      if isForged(activeTask, by: start.node, on: rack) { continue }
       // The node has moved. Its new rack reports the attempt.
-      if known.hasStarted, cluster.state.registry[start.node].rack != rack { continue }
-      if known.hasStarted { cluster.occupancy.add(registered: start, cluster.state, at: now) }
+      if activeTask.hasStarted, cluster.state.registry[start.node].rack != rack { continue }
+      if activeTask.hasStarted { cluster.occupancy.add(registered: start, cluster.state, at: now) }
       // The node may have been lost before the start was reported.
       let isBack = cluster.state.awaited[start.task] != nil
-      if isBack, known.hasStarted { back.append(start.task) }
+      if isBack, activeTask.hasStarted { resumedTasks.append(start.task) }
       // Repeat a cancel that couldn't be sent, or that went to the node's old rack.
-      if known.ordered != .none, isBack || known.rack != rack {
+      if activeTask.ordered != .none, isBack || activeTask.rack != rack {
         cluster.racks.kill(start.attempt, .cancelled, on: rack)
       }
       // The rack may lack details of this attempt, because another rack or rack scheduler launched it.
-      if known.hasStarted || isBack || known.rack != rack { sendKnownAttempts(start.task, known, to: rack) }
-      guard !known.hasStarted, starts.count == 1 || seen.insert(start.task).inserted
+      if activeTask.hasStarted || isBack || activeTask.rack != rack { sendKnownAttempts(start.task, activeTask, to: rack) }
+      guard !activeTask.hasStarted, starts.count == 1 || seenTasks.insert(start.task).inserted
       else { continue }
       counting.append(start)
     }
-    if !back.isEmpty {
-      commit(.nodeReturned(back), into: &effects)
-      for task in back {
+    if !resumedTasks.isEmpty {
+      commit(.nodeReturned(resumedTasks), into: &effects)
+      for task in resumedTasks {
         markChanged(task)
         evict(started: task)
       }
@@ -258,21 +258,21 @@ extension MasterCore {
     )
     var counting: [TaskEnd] = []
     counting.reserveCapacity(ends.count)
-    var seen: Set<TaskNumber> = []
-    seen.reserveCapacity(ends.count)
+    var seenTasks: Set<TaskNumber> = []
+    seenTasks.reserveCapacity(ends.count)
     cluster.racks.acknowledge(ends, on: rack)
     for end in ends {
-      guard let known = cluster.state.current(end.task, end.attempt),
-        !isForged(known, by: end.node, on: rack),
-        ends.count == 1 || seen.insert(end.task).inserted
+      guard let activeTask = cluster.state.current(end.task, end.attempt),
+        !isForged(activeTask, by: end.node, on: rack),
+        ends.count == 1 || seenTasks.insert(end.task).inserted
       else { continue }
       var end = end
-      if known.ordered != .none, !outranksCancel(end, of: known) { end.override(by: known.ordered) }
-      if !cluster.state.registry.has(end.node) { (end.node, end.epoch) = (known.node, .none) }
+      if activeTask.ordered != .none, !outranksCancel(end, of: activeTask) { end.override(by: activeTask.ordered) }
+      if !cluster.state.registry.has(end.node) { (end.node, end.epoch) = (activeTask.node, .none) }
       if end.ended == .none { end.ended = now.wall }
       let preemptor = usage.takePreemptor(of: end.attempt)
       if end.reason == .preempted, let preemptor { end.preemptor = preemptor }
-      if known.hasStarted { end.placement = known.placement }
+      if activeTask.hasStarted { end.placement = activeTask.placement }
       counting.append(end)
     }
     cluster.noteRunTimes(of: counting, on: rack, at: now.boot)
@@ -283,8 +283,8 @@ extension MasterCore {
   /// Sends the role and priority of attempts that the rack scheduler hasn't launched itself.
   private mutating func sendKnownAttempts(_ starts: [TaskStart], to rack: RackNumber) {
     for start in starts {
-      guard let known = cluster.state.current(start.task, start.attempt) else { continue }
-      sendKnownAttempts(start.task, known, to: rack)
+      guard let activeTask = cluster.state.current(start.task, start.attempt) else { continue }
+      sendKnownAttempts(start.task, activeTask, to: rack)
     }
   }
 
@@ -302,8 +302,8 @@ extension MasterCore {
   /// This searches all active attempts. It is skipped if the counts match, as on most racks after a
   /// take-over.
   private func attempts(on rack: RackNumber, besides reported: Set<TaskNumber>) -> [TaskNumber: AttemptID] {
-    let known = cluster.state.registry[rack]
-    guard reported.count < known.waitingCount + known.runningCount else { return [:] }
+    let rackEntry = cluster.state.registry[rack]
+    guard reported.count < rackEntry.waitingCount + rackEntry.runningCount else { return [:] }
     return cluster.state.active.filter { $0.value.rack == rack && !reported.contains($0.key) }
       .mapValues(\.attempt)
   }
@@ -313,7 +313,7 @@ extension MasterCore {
   /// If the rack scheduler hasn't heard all of its nodes yet, attempts on the others may still run. Their
   /// tasks wait until these nodes are up or lost.
   private mutating func abandon(
-    _ missing: [TaskNumber: AttemptID],
+    _ missingAttempts: [TaskNumber: AttemptID],
     of rack: RackNumber,
     unheard: Set<NodeNumber>,
     at now: Now,
@@ -321,21 +321,21 @@ extension MasterCore {
   ) {
     var unstarted: [TaskAttempt] = []
     var started: [LostAttempt] = []
-    var awaited: [LostAttempt] = []
+    var awaitedAttempts: [LostAttempt] = []
     let movingBefore = movingBefore
-    for (task, attempt) in missing.sorted(by: { $0.key < $1.key }) where cluster.state.awaited[task] == nil {
+    for (task, attempt) in missingAttempts.sorted(by: { $0.key < $1.key }) where cluster.state.awaited[task] == nil {
       // The rest of the registration may have ended the attempt.
-      guard let known = cluster.state.current(task, attempt) else { continue }
+      guard let activeTask = cluster.state.current(task, attempt) else { continue }
       let name = TaskAttempt(attempt: attempt, task: task)
-      if known.hasStarted, unheard.contains(known.node) {
-        awaited.append(LostAttempt(name, on: known.node))
-      } else if known.hasStarted {
-        started.append(LostAttempt(name, on: known.node))
+      if activeTask.hasStarted, unheard.contains(activeTask.node) {
+        awaitedAttempts.append(LostAttempt(name, on: activeTask.node))
+      } else if activeTask.hasStarted {
+        started.append(LostAttempt(name, on: activeTask.node))
       } else if !unheard.isEmpty || attempt < movingBefore {
         // The attempt may have started on a node that no rack scheduler has heard yet.
-        awaited.append(LostAttempt(name, on: NodeNumber(0)))
+        awaitedAttempts.append(LostAttempt(name, on: NodeNumber(0)))
       } else if cluster.state.registry.mayBeOnLostNode(attempt, of: rack),
-        cluster.state.templates[known.template.index].onNodeLoss == .wait
+        cluster.state.templates[activeTask.template.index].onNodeLoss == .wait
       {
         // The attempt may have started on a node that was lost while the rack had no master.
         started.append(LostAttempt(name, on: NodeNumber(0)))
@@ -343,9 +343,9 @@ extension MasterCore {
         unstarted.append(name)
       }
     }
-    if !awaited.isEmpty {
-      commit(.nodeAwaited(awaited), into: &effects)
-      for attempt in awaited { markChanged(attempt.name.task) }
+    if !awaitedAttempts.isEmpty {
+      commit(.nodeAwaited(awaitedAttempts), into: &effects)
+      for attempt in awaitedAttempts { markChanged(attempt.name.task) }
     }
     takeBack(unstarted, at: now, into: &effects)
     lose(started, at: now, into: &effects)
@@ -356,8 +356,8 @@ extension MasterCore {
     let reported =
       registration.waiting + registration.started.map { TaskAttempt(attempt: $0.attempt, task: $0.task) }
     for name in reported {
-      guard let known = cluster.state.current(name.task, name.attempt), known.ordered != .none,
-        known.rack == rack
+      guard let activeTask = cluster.state.current(name.task, name.attempt), activeTask.ordered != .none,
+        activeTask.rack == rack
       else { continue }
       cluster.racks.kill(name.attempt, .cancelled, on: rack)
     }
@@ -370,8 +370,8 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     for node in nodes where cluster.state.registry.has(node.number) {
-      let known = cluster.state.registry[node.number]
-      guard known.rack == rack else {
+      let nodeEntry = cluster.state.registry[node.number]
+      guard nodeEntry.rack == rack else {
         cluster.racks[rack].remove(node.number)
         // The departure that was sent on an older session may not have arrived.
         if node.state != .lost { cluster.racks.announceDeparture(of: node.number, from: rack) }
@@ -381,7 +381,7 @@ extension MasterCore {
       cluster.racks[rack].note(node)
       membership.noteInterruption(of: node)
       noteWrites(of: node, on: rack, at: now, into: &effects)
-      if known.isLost != (node.state == .lost) || known.isReturning {
+      if nodeEntry.isLost != (node.state == .lost) || nodeEntry.isReturning {
         commit(.nodeMarked(node.number, lost: node.state == .lost), into: &effects)
         membership.mayBeUneven = true
       }

@@ -40,9 +40,9 @@ extension Membership {
   /// Takes the lookups whose rack has a rack scheduler again, or whose time is up.
   mutating func takeDueLookups(in racks: RackSessions, at now: Instant) -> [PendingNodeLookup] {
     guard !lookups.isEmpty else { return [] }
-    let due = lookups.filter { racks[$0.rack].session != nil || $0.until <= now }
-    if !due.isEmpty { lookups.removeAll { racks[$0.rack].session != nil || $0.until <= now } }
-    return due
+    let dueLookups = lookups.filter { racks[$0.rack].session != nil || $0.until <= now }
+    if !dueLookups.isEmpty { lookups.removeAll { racks[$0.rack].session != nil || $0.until <= now } }
+    return dueLookups
   }
 
   /// Records the answer to a lookup. Only nodes that name no rack may be moved.
@@ -76,19 +76,19 @@ extension Membership {
     let (registry, racks) = (cluster.state.registry, cluster.racks)
     let populations = registry.populations
     func population(_ rack: RackNumber) -> Int { populations[rack.index - 1] }
-    let movable = unpinned.filter {
+    let movableNodes = unpinned.filter {
       registry.has($0) && !registry[$0].isKept && !registry[$0].isLost && cluster.isUp($0)
     }
-    let sources = Set(movable.map { registry[$0].rack }).filter { racks[$0].isSynchronized }
+    let sources = Set(movableNodes.map { registry[$0].rack }).filter { racks[$0].isSynchronized }
     let targets = registry.rackList.filter { racks[$0].isSynchronized }
-    guard let most = sources.max(by: { (population($0), $0) < (population($1), $1) }),
-      let least = targets.min(by: { (population($0), $0) < (population($1), $1) })
+    guard let fullestRack = sources.max(by: { (population($0), $0) < (population($1), $1) }),
+      let emptiestRack = targets.min(by: { (population($0), $0) < (population($1), $1) })
     else { return nil }
-    let difference = population(most) - population(least)
-    guard difference >= 2, difference * 4 >= population(most) else { return nil }
-    func load(_ node: NodeNumber) -> Int { racks[most].nodes[node]?.running ?? 0 }
-    return movable.filter { registry[$0].rack == most }
-      .min { (load($0), $0) < (load($1), $1) }.map { ($0, least) }
+    let difference = population(fullestRack) - population(emptiestRack)
+    guard difference >= 2, difference * 4 >= population(fullestRack) else { return nil }
+    func load(_ node: NodeNumber) -> Int { racks[fullestRack].nodes[node]?.running ?? 0 }
+    return movableNodes.filter { registry[$0].rack == fullestRack }
+      .min { (load($0), $0) < (load($1), $1) }.map { ($0, emptiestRack) }
   }
 }
 
@@ -103,50 +103,50 @@ extension Membership {
   /// Takes the nodes whose drain has reached its deadline since the last call.
   mutating func takeEvictions(_ drains: [NodeNumber: Drain], at now: Now) -> [NodeNumber] {
     nextEviction = nil
-    var due: [NodeNumber] = []
+    var dueNodes: [NodeNumber] = []
     for (node, drain) in drains where !evicted.contains(node) {
       guard let end = drain.endsAt else { continue }
       if end <= now.wall {
         evicted.insert(node)
-        due.append(node)
+        dueNodes.append(node)
       } else {
         let next = now.boot + TimeSpan(microseconds: end.microseconds - now.wall.microseconds)
         nextEviction = min(nextEviction ?? next, next)
       }
     }
-    return due.sorted()
+    return dueNodes.sorted()
   }
 
   /// The attempts that must leave their node now, among those that meet a condition, by task.
   func leaving(in cluster: Cluster, where isWanted: (ActiveTask) -> Bool) -> [ActiveTask] {
-    var movable: [TemplateNumber: Bool] = [:]
-    let leaving = cluster.state.active.filter {
-      $0.value.hasStarted && isWanted($0.value) && mustLeave($0.value, in: cluster, &movable)
+    var movableByTemplate: [TemplateNumber: Bool] = [:]
+    let leavingAttempts = cluster.state.active.filter {
+      $0.value.hasStarted && isWanted($0.value) && mustLeave($0.value, in: cluster, &movableByTemplate)
     }
-    return leaving.sorted { $0.key < $1.key }.map(\.value)
+    return leavingAttempts.sorted { $0.key < $1.key }.map(\.value)
   }
 
   /// Whether an attempt must leave its node now.
-  func mustLeave(_ known: ActiveTask, in cluster: Cluster) -> Bool {
-    var movable: [TemplateNumber: Bool] = [:]
-    return mustLeave(known, in: cluster, &movable)
+  func mustLeave(_ activeTask: ActiveTask, in cluster: Cluster) -> Bool {
+    var movableByTemplate: [TemplateNumber: Bool] = [:]
+    return mustLeave(activeTask, in: cluster, &movableByTemplate)
   }
 
-  /// `movable` caches whether tasks of a template can continue elsewhere.
+  /// `movableByTemplate` caches whether tasks of a template can continue elsewhere.
   private func mustLeave(
-    _ known: ActiveTask,
+    _ activeTask: ActiveTask,
     in cluster: Cluster,
-    _ movable: inout [TemplateNumber: Bool]
+    _ movableByTemplate: inout [TemplateNumber: Bool]
   ) -> Bool {
-    if evicted.contains(known.node) { return true }
-    let template = cluster.state.templates[known.template.index]
-    guard cluster.state.registry.drains[known.node] != nil, template.checkpoint != nil else { return false }
+    if evicted.contains(activeTask.node) { return true }
+    let template = cluster.state.templates[activeTask.template.index]
+    guard cluster.state.registry.drains[activeTask.node] != nil, template.checkpoint != nil else { return false }
     // The scaler resumes its node if a task has started there after all.
-    let name = cluster.state.registry[known.node].name
+    let name = cluster.state.registry[activeTask.node].name
     if cluster.state.pools.table.hasMachine(ofNode: name, in: .draining) { return false }
-    if let known = movable[known.template] { return known }
+    if let isMovable = movableByTemplate[activeTask.template] { return isMovable }
     let canMove = cluster.mayRunInService(template.shape)
-    movable[known.template] = canMove
+    movableByTemplate[activeTask.template] = canMove
     return canMove
   }
 }
@@ -154,9 +154,9 @@ extension Membership {
 extension Cluster {
   /// Whether a shape fits on any node in service. Also true if not all nodes have reported yet.
   fileprivate func mayRunInService(_ shape: Shape) -> Bool {
-    var known = NodeFeasibility(of: self)
-    return !known.isHeard
-      || known.nodes(meeting: shape.constraints).contains {
+    var feasibility = NodeFeasibility(of: self)
+    return !feasibility.isHeard
+      || feasibility.nodes(meeting: shape.constraints).contains {
         $0.state != .lost && state.registry.drains[$0.number] == nil && $0.isLargeEnough(for: shape)
       }
   }

@@ -43,9 +43,9 @@ extension MasterCore {
       target.job < cluster.state.jobs.next ? cluster.state.jobs[target.job].layout : TaskLayout(of: spec)
     let count =
       target.isWhole ? 0 : layout.array(at: target.indices.lowerBound).map { layout.arrays[$0].count }
-    let own = spec.array(ofEntry: Int(external.entry))?.count
-    if let own, own == count, own == Int(target.count) { return }
-    let sizes = [own, count].map { $0.map { "\($0)" } ?? "no array" }.joined(separator: " and ")
+    let arraySize = spec.array(ofEntry: Int(external.entry))?.count
+    if let arraySize, arraySize == count, arraySize == Int(target.count) { return }
+    let sizes = [arraySize, count].map { $0.map { "\($0)" } ?? "no array" }.joined(separator: " and ")
     throw Refusal(
       .invalid,
       field: "tasks[\(external.entry)].after",
@@ -75,11 +75,11 @@ private struct WaitingEntries {
       let job = state.jobs[entry.job]
       let row = job.dependents(ofEntry: entry.entry)
       next += (row.each + row.whole).map { WaitingEntry(job: entry.job, entry: Int($0.entry)) }
-      let places = job.layout.indices(ofEntry: entry.entry)
+      let taskIndices = job.layout.indices(ofEntry: entry.entry)
       var edges: [ExternalEdge] = []
       if heads.insert(job.head).inserted { edges += state.externalDependents[job.head]?.whole ?? [] }
-      state.externalDependents[entry.job]?.forEachTask(in: places) { edges += $0 }
-      state.externalDependents[entry.job]?.forEachArray(of: places, job.layout) {
+      state.externalDependents[entry.job]?.forEachTask(in: taskIndices) { edges += $0 }
+      state.externalDependents[entry.job]?.forEachArray(of: taskIndices, job.layout) {
         edges += $1.each + $1.whole
       }
       next += edges.map { WaitingEntry(job: $0.job, entry: $0.entry) }
@@ -107,20 +107,20 @@ private struct TargetFinder {
     own = spec.ownTargets()
   }
 
-  /// Target of the dependency with index `i`.
-  mutating func target(of external: ExternalDependency, _ i: Int) throws(Refusal) -> ExternalTarget {
-    if let places = own[i] { return ExternalTarget(places, of: jobs.next) }
+  /// Target of the dependency with index `dependencyIndex`.
+  mutating func target(of external: ExternalDependency, _ dependencyIndex: Int) throws(Refusal) -> ExternalTarget {
+    if let taskIndices = own[dependencyIndex] { return ExternalTarget(taskIndices, of: jobs.next) }
     let (head, name) = try job(of: external)
     if name.isEmpty, !external.kind.isEach { return .whole(head) }
     if name.isEmpty { return try onlyArray(of: head, external) }
-    if let place = names.find(name, in: head, of: jobs) {
-      return ExternalTarget(jobs[place.part].layout.indices(ofEntry: place.entry), of: place.part)
+    if let entryLocation = names.find(name, in: head, of: jobs) {
+      return ExternalTarget(jobs[entryLocation.part].layout.indices(ofEntry: entryLocation.entry), of: entryLocation.part)
     }
-    if let (stem, number) = JobSpec.numbered(name), let place = names.find(stem, in: head, of: jobs),
-      let element = jobs[place.part].spec.array(ofEntry: place.entry)?.element(ofIndex: number)
+    if let (stem, number) = JobSpec.numbered(name), let entryLocation = names.find(stem, in: head, of: jobs),
+      let element = jobs[entryLocation.part].spec.array(ofEntry: entryLocation.entry)?.element(ofIndex: number)
     {
-      let start = jobs[place.part].layout.indices(ofEntry: place.entry).lowerBound
-      return ExternalTarget(start + element..<start + element + 1, of: place.part)
+      let start = jobs[entryLocation.part].layout.indices(ofEntry: entryLocation.entry).lowerBound
+      return ExternalTarget(start + element..<start + element + 1, of: entryLocation.part)
     }
     throw Refusal(
       .unknownDependency,
@@ -181,8 +181,8 @@ struct EntryFinder {
 
   /// - Returns: `nil` if no part of the job has an entry with this name.
   mutating func find(_ name: String, in head: JobNumber, of jobs: JobTable) -> OpenJob.Place? {
-    if let open = jobs.open(head), open.isOpen { return open.place(ofEntry: name) }
-    if let known = entries[head] { return known[name] }
+    if let openJob = jobs.open(head), openJob.isOpen { return openJob.place(ofEntry: name) }
+    if let entriesByName = entries[head] { return entriesByName[name] }
     looks[head, default: 0] += 1
     guard looks[head, default: 0] > Self.indexedFrom else {
       for part in jobs.parts(of: head) {

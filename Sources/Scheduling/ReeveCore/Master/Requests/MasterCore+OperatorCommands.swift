@@ -5,7 +5,7 @@ import ReeveModel
 extension MasterCore {
   mutating func apply(
     _ command: OperatorCommand,
-    _ what: [TaskSelector],
+    _ selectors: [TaskSelector],
     by user: String,
     for request: RequestNumber,
     at now: Now,
@@ -13,10 +13,10 @@ extension MasterCore {
   ) {
     do throws(Refusal) {
       var record = CommandRecord(user: user, command: command.journalName)
-      let before = effects.count
-      let count = try apply(command, what, at: now, into: &effects)
-      if command == .cancel { record.cancelled = Self.cancelled(by: effects[before...], in: cluster.state) }
-      if effects[before...].contains(where: \.isRecord) { noteActor(record, into: &effects) }
+      let countBefore = effects.count
+      let count = try apply(command, selectors, at: now, into: &effects)
+      if command == .cancel { record.cancelled = Self.cancelled(by: effects[countBefore...], in: cluster.state) }
+      if effects[countBefore...].contains(where: \.isRecord) { noteActor(record, into: &effects) }
       effects.append(.obeyed(request, .success(count)))
     } catch { effects.append(.obeyed(request, .failure(error))) }
   }
@@ -41,7 +41,7 @@ extension MasterCore {
   /// Applies a command. If a selector matches no task, nothing is changed.
   private mutating func apply(
     _ command: OperatorCommand,
-    _ what: [TaskSelector],
+    _ selectors: [TaskSelector],
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
@@ -59,26 +59,26 @@ extension MasterCore {
     case .pools(let command): return try apply(command, at: now, into: &effects)
     case .close:
       var heads: Set<JobNumber> = []
-      for selector in what { heads.insert(try openJob(selector)) }
+      for selector in selectors { heads.insert(try openJob(selector)) }
       return heads.sorted().reduce(0) { $0 + close($1, .none, at: now.wall, into: &effects) }
     case .cancel:
-      let runs = try runs(what)
+      let runs = try runs(selectors)
       // Open jobs are also closed. Otherwise they would never end.
-      for head in what.compactMap(openHead) { _ = close(head, .cancelled, at: now.wall, into: &effects) }
+      for head in selectors.compactMap(openHead) { _ = close(head, .cancelled, at: now.wall, into: &effects) }
       return end(runs, .cancelled, at: now.wall, into: &effects)
     case .deleteFiles:
-      let count = try checkDeletion(of: what, at: now.wall)
-      releaseFiles(of: what, into: &effects)
+      let count = try checkDeletion(of: selectors, at: now.wall)
+      releaseFiles(of: selectors, into: &effects)
       return count
-    case .hold: return hold(try runs(what), into: &effects)
-    case .release: return release(try runs(what), into: &effects)
-    case .priority(let priority): return prioritise(try runs(what), priority, into: &effects)
+    case .hold: return hold(try runs(selectors), into: &effects)
+    case .release: return release(try runs(selectors), into: &effects)
+    case .priority(let priority): return prioritise(try runs(selectors), priority, into: &effects)
     case .retry(let alsoCancelled):
-      for selector in what { try checkRetry(selector) }
+      for selector in selectors { try checkRetry(selector) }
       return beginRound(
-        of: try runs(what).filter(isOfQueue),
+        of: try runs(selectors).filter(isOfQueue),
         // If no job is called `nightly.17`, this is a task.
-        areWholeJobs: what.allSatisfy { $0.isWholeJob && cluster.state.jobs[JobID($0.job)] != nil },
+        areWholeJobs: selectors.allSatisfy { $0.isWholeJob && cluster.state.jobs[JobID($0.job)] != nil },
         alsoCancelled: alsoCancelled,
         at: now,
         into: &effects
@@ -103,10 +103,10 @@ extension MasterCore {
   }
 
   /// All selected tasks, each once.
-  private func runs(_ what: [TaskSelector]) throws(Refusal) -> [TaskRange] {
+  private func runs(_ selectors: [TaskSelector]) throws(Refusal) -> [TaskRange] {
     var selected: [TaskRange] = []
     var names = EntryFinder()
-    for selector in what {
+    for selector in selectors {
       let runs = try select(selector, &names).get()
       if runs.isEmpty, openHead(selector) == nil { throw meansNothing(selector) }
       selected += runs
@@ -177,65 +177,65 @@ extension MasterCore {
   /// Ends tasks without an attempt at once. Other tasks are killed, and end when their attempt is over.
   /// - Returns: The number of tasks that hadn't ended and had no earlier command to end.
   mutating func end(
-    _ what: [TaskRange],
+    _ selectedRanges: [TaskRange],
     _ reason: FailureReason,
     at wall: WallTime,
     into effects: inout [MasterEffect]
   ) -> Int {
-    let active = runs(what) { state, _ in state.hasAttempt }.flatMap { run in
+    let active = runs(selectedRanges) { state, _ in state.hasAttempt }.flatMap { run in
       (run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) }
     }.filter { cluster.state.active[$0]?.ordered == FailureReason.none }
     if !active.isEmpty {
       commit(.endOrdered(active, reason), into: &effects)
       for task in active { orderKill(of: task) }
     }
-    let waiting = runs(what) { state, _ in !state.isTerminal && !state.hasAttempt }
+    let waiting = runs(selectedRanges) { state, _ in !state.isTerminal && !state.hasAttempt }
     endUnstarted(waiting, reason, at: wall, into: &effects)
     return active.count + waiting.taskCount
   }
 
   private mutating func orderKill(of task: TaskNumber) {
-    guard let known = cluster.state.active[task] else { return }
-    cluster.racks.kill(known.attempt, .cancelled, on: known.rack)
+    guard let activeTask = cluster.state.active[task] else { return }
+    cluster.racks.kill(activeTask.attempt, .cancelled, on: activeTask.rack)
   }
 
-  private mutating func hold(_ what: [TaskRange], into effects: inout [MasterEffect]) -> Int {
-    let wanted = runs(what) { state, isHeld in !isHeld && (state == .queued || state == .blocked) }
-    guard !wanted.isEmpty else { return 0 }
-    commit(.held(wanted), into: &effects)
-    markChanged(wanted)
-    dequeue(wanted)
-    queue.leaveArrays(wanted, in: &cluster)
-    return wanted.taskCount
+  private mutating func hold(_ selectedRanges: [TaskRange], into effects: inout [MasterEffect]) -> Int {
+    let affectedRanges = runs(selectedRanges) { state, isHeld in !isHeld && (state == .queued || state == .blocked) }
+    guard !affectedRanges.isEmpty else { return 0 }
+    commit(.held(affectedRanges), into: &effects)
+    markChanged(affectedRanges)
+    dequeue(affectedRanges)
+    queue.leaveArrays(affectedRanges, in: &cluster)
+    return affectedRanges.taskCount
   }
 
-  private mutating func release(_ what: [TaskRange], into effects: inout [MasterEffect]) -> Int {
-    let wanted = runs(what) { state, isHeld in isHeld && (state == .queued || state == .blocked) }
-    guard !wanted.isEmpty else { return 0 }
-    commit(.released(wanted), into: &effects)
-    markChanged(wanted)
-    return wanted.taskCount
+  private mutating func release(_ selectedRanges: [TaskRange], into effects: inout [MasterEffect]) -> Int {
+    let affectedRanges = runs(selectedRanges) { state, isHeld in isHeld && (state == .queued || state == .blocked) }
+    guard !affectedRanges.isEmpty else { return 0 }
+    commit(.released(affectedRanges), into: &effects)
+    markChanged(affectedRanges)
+    return affectedRanges.taskCount
   }
 
   private mutating func prioritise(
-    _ what: [TaskRange],
+    _ selectedRanges: [TaskRange],
     _ priority: Int32,
     into effects: inout [MasterEffect]
   ) -> Int {
-    let wanted = runs(what) { state, _ in !state.isTerminal }
-    guard !wanted.isEmpty else { return 0 }
-    commit(.prioritySet(wanted, priority), into: &effects)
-    markChanged(wanted)
-    dequeue(wanted)
-    for run in runs(what, where: { state, _ in state.hasAttempt }) {
+    let affectedRanges = runs(selectedRanges) { state, _ in !state.isTerminal }
+    guard !affectedRanges.isEmpty else { return 0 }
+    commit(.prioritySet(affectedRanges, priority), into: &effects)
+    markChanged(affectedRanges)
+    dequeue(affectedRanges)
+    for run in runs(selectedRanges, where: { state, _ in state.hasAttempt }) {
       for number in run.first.rawValue..<run.end.rawValue {
-        guard let known = cluster.state.active[TaskNumber(number)] else { continue }
-        sendKnownAttempts(TaskNumber(number), known, to: known.rack)
+        guard let activeTask = cluster.state.active[TaskNumber(number)] else { continue }
+        sendKnownAttempts(TaskNumber(number), activeTask, to: activeTask.rack)
       }
     }
     // Racks start their waiting tasks in the old order.
     if cluster.state.policy.order == .priority { recallAll() }
-    return wanted.taskCount
+    return affectedRanges.taskCount
   }
 
   /// Runs failed tasks again, and the tasks of their jobs that never ran because of them.
@@ -250,21 +250,21 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) -> Int {
     let isWanted = { (state: TaskState) in state == .failed || alsoCancelled && state == .cancelled }
-    let marked = runs(cluster.state.writes.markedTasks(among: selected, in: cluster.state.jobs)) { state, _ in
+    let markedRanges = runs(cluster.state.writes.markedTasks(among: selected, in: cluster.state.jobs)) { state, _ in
       state == .succeeded
     }
-    var what = selected
+    var selectedRanges = selected
     if !areWholeJobs {
       let failed = runs(selected) { state, _ in isWanted(state) }
-      let unrun = UnrunDependents(of: failed + marked, in: cluster.state)
-      what = (selected + unrun.ranges(in: cluster.state)).distinct
+      let unrun = UnrunDependents(of: failed + markedRanges, in: cluster.state)
+      selectedRanges = (selected + unrun.ranges(in: cluster.state)).distinct
     }
-    let own = (runs(what) { state, _ in isWanted(state) } + marked).distinct
-    let wanted = (own + cluster.state.markedSources(of: own)).distinct
-    guard !wanted.isEmpty else { return 0 }
+    let retriedRanges = (runs(selectedRanges) { state, _ in isWanted(state) } + markedRanges).distinct
+    let affectedRanges = (retriedRanges + cluster.state.markedSources(of: retriedRanges)).distinct
+    guard !affectedRanges.isEmpty else { return 0 }
     // Skipped tasks may be needed in the new round.
     var reopened: [TaskRange] = []
-    for run in (wanted + runs(what) { state, _ in state == .skipped }).distinct {
+    for run in (affectedRanges + runs(selectedRanges) { state, _ in state == .skipped }).distinct {
       let isFirstOfJob = cluster.state.jobs[cluster.state.jobs.job(of: run.first)].firstTask == run.first
       reopened.append(run, joining: !isFirstOfJob)
     }
@@ -273,10 +273,10 @@ extension MasterCore {
     dequeueBlocked(among: waiting)
     markChanged(reopened)
     // Tasks end again if they depend on a task that isn't retried.
-    for (job, places) in cluster.state.jobs.places(of: reopened) {
-      endUnmeetable(in: job, places, at: now.wall, into: &effects)
+    for (job, indexRanges) in cluster.state.jobs.places(of: reopened) {
+      endUnmeetable(in: job, indexRanges, at: now.wall, into: &effects)
     }
-    return runs(wanted) { state, _ in !state.isTerminal }.taskCount
+    return runs(affectedRanges) { state, _ in !state.isTerminal }.taskCount
   }
 
   mutating func set(_ policy: PolicySetting, at now: Now, into effects: inout [MasterEffect]) -> Int {

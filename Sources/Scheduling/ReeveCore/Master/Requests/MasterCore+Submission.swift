@@ -14,27 +14,27 @@ extension MasterCore {
       if let head = cluster.state.jobs[spec.id], cluster.state.jobs[head].framework != .batch {
         throw isOfFramework(spec.id)
       }
-      let known = try known(spec)
-      if !known { try take(spec, hasRoom: hasRoom, at: now, into: &effects) }
-      let submission = Submission(id: spec.id, tasks: spec.count, known: known && !isRepeatedCall(spec))
+      let duplicate = try known(spec)
+      if !duplicate { try take(spec, hasRoom: hasRoom, at: now, into: &effects) }
+      let submission = Submission(id: spec.id, tasks: spec.count, known: duplicate && !isRepeatedCall(spec))
       effects.append(.submitted(request, .success(submission)))
     } catch { effects.append(.submitted(request, .failure(error))) }
   }
 
   /// Gives a job without a chosen ID its number. A repeated call gets the number of the first one.
   private func withID(_ spec: JobSpec) throws(Refusal) -> JobSpec {
-    let known = cluster.state.jobs.ids.job(withKey: spec.key).map { cluster.state.jobs[$0].spec.id }
+    let existingID = cluster.state.jobs.ids.job(withKey: spec.key).map { cluster.state.jobs[$0].spec.id }
     guard spec.id.text.isEmpty else {
-      guard let known, known != spec.id, spec.addition.isEmpty else { return spec }
+      guard let existingID, existingID != spec.id, spec.addition.isEmpty else { return spec }
       throw Refusal(
         .conflict,
         field: "key",
-        "the key was already used for job \(known.text.quoted)",
+        "the key was already used for job \(existingID.text.quoted)",
         hint: "use a new key for each job"
       )
     }
     var spec = spec
-    spec.id = known ?? cluster.state.jobs.ids.next
+    spec.id = existingID ?? cluster.state.jobs.ids.next
     // The user can only mean an earlier job. Otherwise the job would wait for itself.
     if let external = spec.externalDependencies.first(where: { $0.job == spec.id }) {
       throw Refusal(
@@ -107,7 +107,7 @@ extension MasterCore {
   /// Whether the same tasks were added to an open job before. Different tasks with this name are rejected.
   private func knownPart(_ spec: JobSpec) throws(Refusal) -> Bool {
     guard let head = cluster.state.jobs[spec.id] else { throw noJob(spec.id.text) }
-    guard let open = cluster.state.jobs.open(head) else {
+    guard let openJob = cluster.state.jobs.open(head) else {
       throw Refusal(
         .conflict,
         field: "job",
@@ -115,7 +115,7 @@ extension MasterCore {
         hint: "submit a job with --open to add tasks later"
       )
     }
-    if let part = open.part(named: spec.addition) {
+    if let part = openJob.part(named: spec.addition) {
       if cluster.state.jobs[part].spec.isSame(as: spec) { return true }
       throw Refusal(
         .conflict,
@@ -124,7 +124,7 @@ extension MasterCore {
         hint: "choose another name for these tasks"
       )
     }
-    guard open.isOpen else {
+    guard openJob.isOpen else {
       throw Refusal(
         .conflict,
         field: "job",
@@ -132,11 +132,11 @@ extension MasterCore {
         hint: "submit the tasks as a new job"
       )
     }
-    if let taken = takenName(among: spec, open) {
+    if let duplicateName = takenName(among: spec, openJob) {
       throw Refusal(
         .duplicate,
-        field: "tasks[\(taken)].id",
-        "task \(spec.taskNames[taken].quoted) already exists in job \"\(spec.id)\"",
+        field: "tasks[\(duplicateName)].id",
+        "task \(spec.taskNames[duplicateName].quoted) already exists in job \"\(spec.id)\"",
         hint: "choose another ID"
       )
     }
@@ -144,16 +144,16 @@ extension MasterCore {
   }
 
   /// First entry whose name is taken in an open job. Names of an array's tasks count, too.
-  private func takenName(among spec: JobSpec, _ open: OpenJob) -> Int? {
+  private func takenName(among spec: JobSpec, _ openJob: OpenJob) -> Int? {
     (0..<spec.entryCount).first { entry in
       let name = spec.taskNames[entry]
-      if open.place(ofEntry: name) != nil { return true }
-      if let (stem, number) = JobSpec.numbered(name), let place = open.place(ofEntry: stem),
-        cluster.state.jobs[place.part].spec.array(ofEntry: place.entry)?.element(ofIndex: number) != nil
+      if openJob.place(ofEntry: name) != nil { return true }
+      if let (stem, number) = JobSpec.numbered(name), let entryLocation = openJob.place(ofEntry: stem),
+        cluster.state.jobs[entryLocation.part].spec.array(ofEntry: entryLocation.entry)?.element(ofIndex: number) != nil
       {
         return true
       }
-      return spec.array(ofEntry: entry).map { open.hasEntry(calledLikeATaskOf: $0, named: name) } ?? false
+      return spec.array(ofEntry: entry).map { openJob.hasEntry(calledLikeATaskOf: $0, named: name) } ?? false
     }
   }
 
@@ -188,8 +188,8 @@ extension MasterCore {
     var nodes = NodeFeasibility(of: cluster)
     let templates = needsTimeLeft(spec) ? spec.templates.map(\.needingTimeLeft) : spec.templates
     // Only a refusal needs the task's index, whose search can examine all tasks.
-    for (t, template) in templates.enumerated() where neverFits(template, field: "", &nodes) != nil {
-      let task = spec.taskTemplates.firstIndex(of: UInt32(t)) ?? 0
+    for (templateIndex, template) in templates.enumerated() where neverFits(template, field: "", &nodes) != nil {
+      let task = spec.taskTemplates.firstIndex(of: UInt32(templateIndex)) ?? 0
       guard var refusal = neverFits(template, field: "tasks[\(task)]", &nodes) else { continue }
       refusal.hint += "; to wait for such a node, use --allow-pending"
       return refusal
@@ -203,12 +203,12 @@ extension MasterCore {
     if let refusal = neverFits(template.shape, field: field, &nodes) {
       guard let container = template.container else { return refusal }
       let field = "\(field).\(container.constraintKey)"
-      if let lack = poolLacks(container.constraint, of: template.shape, field: field) { return lack }
+      if let refusal = poolLacks(container.constraint, of: template.shape, field: field) { return refusal }
       return (nodes.isHeard ? nodes.lacksDriver(for: container.constraint, field: field) : nil) ?? refusal
     }
-    guard let most = template.memoryMax else { return nil }
+    guard let memoryLimit = template.memoryMax else { return nil }
     var shape = template.shape
-    shape.resources.memory = most
+    shape.resources.memory = memoryLimit
     var refusal = neverFits(shape, field: field, &nodes)
     refusal?.field = "\(field).memory.max"
     return refusal

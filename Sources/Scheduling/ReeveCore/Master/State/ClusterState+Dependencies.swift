@@ -3,18 +3,18 @@ import ReeveModel
 // Dependencies between tasks.
 extension ClusterState {
   /// Whether all dependencies of a task are met.
-  func isReady(_ place: Int, of job: JobNumber) -> Bool {
-    guard jobs[job].isReady(place) else { return false }
+  func isReady(_ taskIndex: Int, of job: JobNumber) -> Bool {
+    guard jobs[job].isReady(taskIndex) else { return false }
     return jobs[job].externalTargets.isEmpty
-      || externalEachTargets(of: place, in: job).allSatisfy { isMet($0.condition, by: $0.target) }
+      || externalEachTargets(of: taskIndex, in: job).allSatisfy { isMet($0.condition, by: $0.target) }
   }
 
   /// External targets of one array task's `each` dependencies.
-  func externalEachTargets(of place: Int, in job: JobNumber) -> [(
+  func externalEachTargets(of taskIndex: Int, in job: JobNumber) -> [(
     target: ExternalTarget, condition: DependencyKind.Condition
   )] {
-    let entry = jobs[job].layout.entry(at: place)
-    let element = place - jobs[job].layout.indices(ofEntry: entry).lowerBound
+    let entry = jobs[job].layout.entry(at: taskIndex)
+    let element = taskIndex - jobs[job].layout.indices(ofEntry: entry).lowerBound
     return jobs[job].spec.outerRange(entry).compactMap { i in
       let (kind, target) = (jobs[job].spec.externalDependencies[i].kind, jobs[job].externalTargets[i])
       guard kind.isEach else { return nil }
@@ -38,12 +38,12 @@ extension ClusterState {
 
   /// Queues tasks of the same job that waited for an ended task. All their other dependencies must be met,
   /// too.
-  mutating func release(after place: Int, of job: JobNumber, queued: inout [TaskRange]) {
+  mutating func release(after taskIndex: Int, of job: JobNumber, queued: inout [TaskRange]) {
     guard jobs[job].hasDependents else { return }
-    let entry = jobs[job].layout.entry(at: place)
+    let entry = jobs[job].layout.entry(at: taskIndex)
     let waiting = jobs[job].dependents(ofEntry: entry)
     if !waiting.each.isEmpty {
-      let element = place - jobs[job].layout.indices(ofEntry: entry).lowerBound
+      let element = taskIndex - jobs[job].layout.indices(ofEntry: entry).lowerBound
       for edge in waiting.each {
         let start = jobs[job].layout.indices(ofEntry: Int(edge.entry)).lowerBound
         queueIfReady(start + element, of: job, queued: &queued)
@@ -57,22 +57,22 @@ extension ClusterState {
   }
 
   /// Queues tasks that waited for ended tasks through external dependencies.
-  mutating func releaseOutside(after places: Range<Int>, of job: JobNumber, queued: inout [TaskRange]) {
+  mutating func releaseOutside(after taskIndices: Range<Int>, of job: JobNumber, queued: inout [TaskRange]) {
     guard !externalDependents.isEmpty else { return }
     if let waiting = externalDependents[job] {
-      var met: [ExternalEdge] = []
+      var metEdges: [ExternalEdge] = []
       var ready: [(JobNumber, Int)] = []
-      waiting.forEachTask(in: places) { met += $0 }
-      waiting.forEachArray(of: places, jobs[job].layout) { entry, waiting in
-        if !waiting.whole.isEmpty, jobs[job].isOver(entry: entry) { met += waiting.whole }
-        let own = places.clamped(to: jobs[job].layout.indices(ofEntry: entry))
+      waiting.forEachTask(in: taskIndices) { metEdges += $0 }
+      waiting.forEachArray(of: taskIndices, jobs[job].layout) { entry, waiting in
+        if !waiting.whole.isEmpty, jobs[job].isOver(entry: entry) { metEdges += waiting.whole }
+        let entryIndices = taskIndices.clamped(to: jobs[job].layout.indices(ofEntry: entry))
         for edge in waiting.each {
           let start = jobs[edge.job].layout.indices(ofEntry: edge.entry).lowerBound
-          ready += own.map { (edge.job, start + $0 - edge.target.indices.lowerBound) }
+          ready += entryIndices.map { (edge.job, start + $0 - edge.target.indices.lowerBound) }
         }
       }
-      meet(met, queued: &queued)
-      for (job, place) in ready { queueIfReady(place, of: job, queued: &queued) }
+      meet(metEdges, queued: &queued)
+      for (job, taskIndex) in ready { queueIfReady(taskIndex, of: job, queued: &queued) }
     }
     releaseWaitingForAll(of: jobs[job].head, queued: &queued)
   }
@@ -91,13 +91,13 @@ extension ClusterState {
   }
 
   private mutating func queueReady(_ entry: Int, of job: JobNumber, queued: inout [TaskRange]) {
-    for place in jobs[job].layout.indices(ofEntry: entry) { queueIfReady(place, of: job, queued: &queued) }
+    for taskIndex in jobs[job].layout.indices(ofEntry: entry) { queueIfReady(taskIndex, of: job, queued: &queued) }
   }
 
-  private mutating func queueIfReady(_ place: Int, of job: JobNumber, queued: inout [TaskRange]) {
-    guard jobs[job].states[place] == .blocked, isReady(place, of: job) else { return }
-    jobs[job].move(place, to: .queued)
-    queued.append(jobs[job].task(place))
+  private mutating func queueIfReady(_ taskIndex: Int, of job: JobNumber, queued: inout [TaskRange]) {
+    guard jobs[job].states[taskIndex] == .blocked, isReady(taskIndex, of: job) else { return }
+    jobs[job].move(taskIndex, to: .queued)
+    queued.append(jobs[job].task(taskIndex))
   }
 
   mutating func noteExternalDependencies(of job: Job) {
@@ -128,18 +128,18 @@ extension ClusterState {
     let reopened = jobs.places(of: runs)
     // Computed before the tasks are reopened, because it needs their old states.
     let unmet =
-      reopened.flatMap { job, places in edgesMet(byPartsOf: places, of: job) }
+      reopened.flatMap { job, indexRanges in edgesMet(byPartsOf: indexRanges, of: job) }
       + Set(reopened.map { jobs[$0.job].head }).flatMap(edgesMet(byAllOf:))
     let repeated = writes.markedTasks(among: runs, in: jobs)
     writes.reopen(runs, in: jobs)
-    for (job, places) in reopened { jobs.reopen(job, places) }
+    for (job, indexRanges) in reopened { jobs.reopen(job, indexRanges) }
     if !frameworks.unacknowledged.isEmpty { forgetEnds(of: runs) }
     cancellations.set(nil, of: runs, in: jobs)
     for edge in unmet { jobs[edge.job].unmeet(edge.entry) }
     if !repeated.isEmpty { withdrawResults(of: repeated) }
-    for (job, places) in reopened {
-      for places in places {
-        for place in places { queueIfReady(place, of: job, queued: &queued) }
+    for (job, indexRanges) in reopened {
+      for taskIndices in indexRanges {
+        for taskIndex in taskIndices { queueIfReady(taskIndex, of: job, queued: &queued) }
       }
     }
   }
@@ -150,8 +150,8 @@ extension ClusterState {
     outputs = outputs.filter { !distinct.hasTask($0.key) }
     for job in jobsWaiting(for: jobs.places(of: distinct).map(\.job)) {
       let queued = jobs[job].runs(in: 0..<jobs[job].count) { state, _ in state == .queued }
-      for place in queued.map(jobs[job].places).joined() where !isReady(place, of: job) {
-        jobs[job].move(place, to: .blocked)
+      for taskIndex in queued.map(jobs[job].places).joined() where !isReady(taskIndex, of: job) {
+        jobs[job].move(taskIndex, to: .blocked)
       }
     }
   }
@@ -161,16 +161,16 @@ extension ClusterState {
     var edges: [ExternalEdge] = []
     var last = -1
     let layout = jobs[job].layout
-    for places in ranges {
-      let entries = layout.entry(at: places.lowerBound)...layout.entry(at: places.upperBound - 1)
+    for taskIndices in ranges {
+      let entries = layout.entry(at: taskIndices.lowerBound)...layout.entry(at: taskIndices.upperBound - 1)
       for entry in entries where entry != last {
         last = entry
-        let own = ExternalTarget(layout.indices(ofEntry: entry), of: job)
-        edges += jobs[job].dependents(ofEntry: entry).whole.map { ExternalEdge(of: $0, to: own) }
+        let entryTarget = ExternalTarget(layout.indices(ofEntry: entry), of: job)
+        edges += jobs[job].dependents(ofEntry: entry).whole.map { ExternalEdge(of: $0, to: entryTarget) }
         guard let external = externalDependents[job] else { continue }
-        external.forEachArray(of: own.indices, layout) { edges += $1.whole }
+        external.forEachArray(of: entryTarget.indices, layout) { edges += $1.whole }
       }
-      externalDependents[job]?.forEachTask(in: places) { edges += $0 }
+      externalDependents[job]?.forEachTask(in: taskIndices) { edges += $0 }
     }
     return edges.filter { isMet($0.kind.condition, by: $0.target) }
   }

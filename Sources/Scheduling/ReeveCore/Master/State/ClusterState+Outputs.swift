@@ -5,9 +5,9 @@ extension ClusterState {
   /// Selects the outputs of a task that other tasks refer to.
   ///
   /// An open job keeps all outputs, because tasks added later may refer to any of them.
-  func kept(_ outputs: TaskOutputs, of place: Int, in job: JobNumber) -> TaskOutputs {
+  func kept(_ outputs: TaskOutputs, of taskIndex: Int, in job: JobNumber) -> TaskOutputs {
     if mayBeAddedTo(job) { return outputs }
-    return outputs.only(jobs[job].references.keys(of: jobs[job].layout.entry(at: place)))
+    return outputs.only(jobs[job].references.keys(of: jobs[job].layout.entry(at: taskIndex)))
   }
 
   private func mayBeAddedTo(_ job: JobNumber) -> Bool {
@@ -24,7 +24,7 @@ extension ClusterState {
     for part in jobs.parts(of: head) {
       let entries = mayBeAddedTo(part) ? Array(0..<jobs[part].spec.entryCount) : jobs[part].references.entries
       for entry in entries {
-        for place in jobs[part].layout.indices(ofEntry: entry) { outputs[jobs[part].task(place)] = nil }
+        for taskIndex in jobs[part].layout.indices(ofEntry: entry) { outputs[jobs[part].task(taskIndex)] = nil }
       }
     }
   }
@@ -40,8 +40,8 @@ struct ReferredValues {
 
   /// Values for a task's placeholders, such as `%{fetch.rows}`. The values of an array's tasks are joined by
   /// spaces in index order.
-  mutating func values(of place: Int, in job: JobNumber, _ state: ClusterState) -> [ReferredOutput] {
-    let entry = state.jobs[job].layout.entry(at: place)
+  mutating func values(of taskIndex: Int, in job: JobNumber, _ state: ClusterState) -> [ReferredOutput] {
+    let entry = state.jobs[job].layout.entry(at: taskIndex)
     let references = state.jobs[job].references[entry]
     guard !references.isEmpty else { return [] }
     if job != self.job || entry != self.entry {
@@ -50,7 +50,7 @@ struct ReferredValues {
         state.target(of: reference, in: job).map { state.value(of: reference, from: $0) }
       }
     }
-    let element = place - state.jobs[job].layout.indices(ofEntry: entry).lowerBound
+    let element = taskIndex - state.jobs[job].layout.indices(ofEntry: entry).lowerBound
     let values = zip(references, shared).compactMap { reference, shared in
       shared ?? state.target(of: reference, in: job, element).map { state.value(of: reference, from: $0) }
     }
@@ -77,7 +77,7 @@ extension ClusterState {
     _ element: Int? = nil
   ) -> ExternalTarget? {
     switch reference.source {
-    case .tasks(let places): return ExternalTarget(places, of: job)
+    case .tasks(let taskIndices): return ExternalTarget(taskIndices, of: job)
     case .sameElement(let first):
       return element.map { ExternalTarget(first + $0..<first + $0 + 1, of: job) }
     case .external(let i):
@@ -93,9 +93,9 @@ extension ClusterState {
   ) -> ReferredOutput {
     var values: [String] = []
     var bytes = 0
-    for place in target.indices {
-      guard let value = outputs[jobs[target.job].task(place)]?[reference.key] else {
-        let task = jobs[target.job].name(at: place).quoted
+    for taskIndex in target.indices {
+      guard let value = outputs[jobs[target.job].task(taskIndex)]?[reference.key] else {
+        let task = jobs[target.job].name(at: taskIndex).quoted
         return ReferredOutput(
           name: reference.name,
           problem: "The task refers to %{\(reference.name)}, but task \(task) didn't set "

@@ -4,15 +4,15 @@ import ReeveModel
 extension ClusterState {
   /// Properties of a task that queue policies compare.
   func candidate(_ task: TaskNumber, in job: JobNumber, _ factors: RankFactors) -> Candidate {
-    let place = jobs[job].place(task)
-    let priority = urgency(at: place, of: job, factors.priorities)
-    return candidate(jobs[job].template(at: place), priority: priority, in: job, factors.estimates)
+    let taskIndex = jobs[job].place(task)
+    let priority = urgency(at: taskIndex, of: job, factors.priorities)
+    return candidate(jobs[job].template(at: taskIndex), priority: priority, in: job, factors.estimates)
   }
 
   /// Priority of a task: its own, or a higher one inherited from a task that waits for it.
-  func urgency(at place: Int, of job: JobNumber, _ inherited: InheritedPriorities) -> Int32 {
-    guard inherited.has(job) else { return jobs[job].priority(at: place) }
-    return inherited.value(at: place, of: jobs[job])?.priority ?? jobs[job].priority(at: place)
+  func urgency(at taskIndex: Int, of job: JobNumber, _ inherited: InheritedPriorities) -> Int32 {
+    guard inherited.has(job) else { return jobs[job].priority(at: taskIndex) }
+    return inherited.value(at: taskIndex, of: jobs[job])?.priority ?? jobs[job].priority(at: taskIndex)
   }
 
   /// Properties shared by tasks with the same template and priority.
@@ -22,17 +22,17 @@ extension ClusterState {
     in job: JobNumber,
     _ estimates: RuntimeEstimates
   ) -> Candidate {
-    let shared = templates[template.index]
+    let sharedTemplate = templates[template.index]
     // Without estimates, no policy reads the run time.
-    let learnt = estimates.isEmpty ? nil : estimates[kind(of: template)] ?? runTimes[kind(of: template)]
+    let observedRunTime = estimates.isEmpty ? nil : estimates[kind(of: template)] ?? runTimes[kind(of: template)]
     let submitted = jobs[job].submitted
     return Candidate(
       priority: priority,
       submitted: submitted,
-      resources: shared.resources,
-      estimate: shared.timeLimit ?? learnt,
-      deadline: shared.deadline.map { WallTime(microseconds: submitted.microseconds + $0.microseconds) },
-      labels: shared.labels,
+      resources: sharedTemplate.resources,
+      estimate: sharedTemplate.timeLimit ?? observedRunTime,
+      deadline: sharedTemplate.deadline.map { WallTime(microseconds: submitted.microseconds + $0.microseconds) },
+      labels: sharedTemplate.labels,
       jobLabels: jobs[job].spec.labels
     )
   }
@@ -47,21 +47,21 @@ extension ClusterState {
   /// `tasks` is the range to search. `nil`: the whole job, which takes long if each task has its own template.
   func queuedTasks(of template: TemplateNumber, in tasks: TaskRange? = nil) -> [TaskRange] {
     let job = jobs.job(of: template)
-    var found: [TaskRange] = []
+    var queuedRanges: [TaskRange] = []
     for run in jobs[job].runs(
       in: tasks.map { jobs[job].places($0) } ?? 0..<jobs[job].count,
       where: { state, isHeld in state == .queued && !isHeld }
     ) {
-      let places = jobs[job].places(run)
-      var place = places.lowerBound
-      while place < places.upperBound {
-        let end = jobs[job].end(ofTasksLike: place, before: places.upperBound)
-        if jobs[job].template(at: place) == template {
-          found.append(jobs[job].run(place..<end), joining: true)
+      let taskIndices = jobs[job].places(run)
+      var taskIndex = taskIndices.lowerBound
+      while taskIndex < taskIndices.upperBound {
+        let end = jobs[job].end(ofTasksLike: taskIndex, before: taskIndices.upperBound)
+        if jobs[job].template(at: taskIndex) == template {
+          queuedRanges.append(jobs[job].run(taskIndex..<end), joining: true)
         }
-        place = end
+        taskIndex = end
       }
     }
-    return found
+    return queuedRanges
   }
 }

@@ -80,8 +80,8 @@ package struct ClusterState: Equatable, Sendable {
 
   /// Current attempt of a task. `nil`: the given attempt has ended or isn't the current one.
   @inline(__always) package func current(_ task: TaskNumber, _ attempt: AttemptID) -> ActiveTask? {
-    guard let known = active[task], known.attempt == attempt else { return nil }
-    return known
+    guard let activeTask = active[task], activeTask.attempt == attempt else { return nil }
+    return activeTask
   }
 
   /// Applies a journal entry.
@@ -108,8 +108,8 @@ package struct ClusterState: Equatable, Sendable {
       for i in ends.indices { finish(ends[i], queued: &queued) }
     case .retried(let ends): for end in ends { retry(end, queued: &queued) }
     case .calledOff(let runs, let reason, let wall):
-      for (job, places) in jobs.places(of: runs) {
-        endUnstarted(places, of: job, UnstartedEnd(reason, at: wall), queued: &queued)
+      for (job, indexRanges) in jobs.places(of: runs) {
+        endUnstarted(indexRanges, of: job, UnstartedEnd(reason, at: wall), queued: &queued)
       }
     case .endOrdered(let tasks, let reason): for task in tasks { active[task]?.ordered = reason }
     case .held(let runs): for run in runs { jobs.setHeld(true, run) }
@@ -117,7 +117,7 @@ package struct ClusterState: Equatable, Sendable {
       for run in runs { jobs.setHeld(false, run) }
       queued += runs
     case .prioritySet(let runs, let priority):
-      for (job, places) in jobs.places(of: runs) { jobs[job].setPriority(priority, places) }
+      for (job, indexRanges) in jobs.places(of: runs) { jobs[job].setPriority(priority, indexRanges) }
       queued += runs
     case .roundBegan(let runs): beginRound(of: runs, queued: &queued)
     case .policySet(let policy): self.policy = policy
@@ -138,7 +138,7 @@ package struct ClusterState: Equatable, Sendable {
       registry.grant(grant)
       lastGeneration = max(lastGeneration, grant.generation)
     case .nodePlaced(let node, let rack): place(node, in: rack)
-    case .nodeMarked(let node, let lost): registry.mark(node, lost: lost, before: firstFreeAttempt)
+    case .nodeMarked(let node, let isLost): registry.mark(node, lost: isLost, before: firstFreeAttempt)
     case .nodeDrained(let node, let drain): registry.drain(node, drain)
     case .nodeResumed(let node): registry.drain(node, nil)
     case .nodeKept(let node, let isKept): registry.keep(node, isKept)
@@ -174,14 +174,14 @@ package struct ClusterState: Equatable, Sendable {
     noteExternalDependencies(of: jobs[number])
     recountUnmet(of: number)
     if jobs[number].count == 0 { jobs[number].ended = job.submitted }
-    let all = 0..<jobs[number].count
+    let allIndices = 0..<jobs[number].count
     if jobs[number].counts[.blocked] > 0 {
-      for place in all where isReady(place, of: number) { jobs[number].move(place, to: .queued) }
+      for taskIndex in allIndices where isReady(taskIndex, of: number) { jobs[number].move(taskIndex, to: .queued) }
     }
     if job.spec.isHeld {
-      jobs[number].setHeld(true, all)
+      jobs[number].setHeld(true, allIndices)
     } else {
-      queued += jobs[number].runs(in: all) { state, _ in state == .queued }
+      queued += jobs[number].runs(in: allIndices) { state, _ in state == .queued }
     }
   }
 }
@@ -195,16 +195,16 @@ extension ClusterState {
     var (template, count) = (TemplateNumber(0), 0)
     for task in numbers {
       job = jobs.job(of: task, guess: job)
-      let place = jobs[job].place(task)
-      jobs.move(place, of: job, to: .assigned)
-      let own = jobs.template(at: place, of: job)
-      active[task] = ActiveTask(attempt: attempt, job: job, template: own, rack: rack)
+      let taskIndex = jobs[job].place(task)
+      jobs.move(taskIndex, of: job, to: .assigned)
+      let jobTemplate = jobs.template(at: taskIndex, of: job)
+      active[task] = ActiveTask(attempt: attempt, job: job, template: jobTemplate, rack: rack)
       attempt = attempt.advanced(by: 1)
-      if own != template, count > 0 {
+      if jobTemplate != template, count > 0 {
         hold(count, of: template, on: rack)
         count = 0
       }
-      (template, count) = (own, count + 1)
+      (template, count) = (jobTemplate, count + 1)
     }
     if count > 0 { hold(count, of: template, on: rack) }
     precondition(first.term == term && first.number >= nextAttempt, "attempt \(first) is not of term \(term)")
@@ -221,11 +221,11 @@ extension ClusterState {
   }
 
   private mutating func begin(_ start: TaskStart) {
-    guard let place = active.index(forKey: start.task) else {
+    guard let activeIndex = active.index(forKey: start.task) else {
       preconditionFailure("task \(start.task) starts without an attempt")
     }
-    active.values[place].start(start)
-    let (job, rack) = (active.values[place].job, active.values[place].rack)
+    active.values[activeIndex].start(start)
+    let (job, rack) = (active.values[activeIndex].job, active.values[activeIndex].rack)
     jobs.move(jobs[job].place(start.task), of: job, to: .running)
     if !awaited.isEmpty { awaited[start.task] = nil }
     registry[rack].noteStart()
@@ -234,16 +234,16 @@ extension ClusterState {
 
   /// Gives a queued task its missing attempt back, which still runs on its node.
   private mutating func resume(_ start: TaskStart) {
-    guard let missing = retryStates[start.task]?.missing, missing.attempt == start.attempt else {
+    guard let missingAttempt = retryStates[start.task]?.missing, missingAttempt.attempt == start.attempt else {
       preconditionFailure("task \(start.task) misses no attempt \(start.attempt)")
     }
     let job = jobs.job(of: start.task)
-    let (place, rack) = (jobs[job].place(start.task), registry[start.node].rack)
+    let (taskIndex, rack) = (jobs[job].place(start.task), registry[start.node].rack)
     retryStates[start.task]?.resume()
     if retryStates[start.task] == RetryState() { retryStates[start.task] = nil }
-    jobs[job].setHeld(false, place..<place + 1)  // The task may have been held while it was queued.
-    jobs.move(place, of: job, to: .assigned)
-    let template = jobs.template(at: place, of: job)
+    jobs[job].setHeld(false, taskIndex..<taskIndex + 1)  // The task may have been held while it was queued.
+    jobs.move(taskIndex, of: job, to: .assigned)
+    let template = jobs.template(at: taskIndex, of: job)
     active[start.task] = ActiveTask(attempt: start.attempt, job: job, template: template, rack: rack)
     hold(1, of: template, on: rack)
     begin(start)
@@ -262,9 +262,9 @@ extension ClusterState {
   }
 
   /// Moves the resources of a started attempt from one rack to another.
-  private mutating func moveHold(of task: TaskNumber, from old: RackNumber, to rack: RackNumber) {
-    guard old != rack, let attempt = active[task] else { return }
-    registry[old].release(holdings[attempt.template.index], hasStarted: true)
+  private mutating func moveHold(of task: TaskNumber, from oldRack: RackNumber, to rack: RackNumber) {
+    guard oldRack != rack, let attempt = active[task] else { return }
+    registry[oldRack].release(holdings[attempt.template.index], hasStarted: true)
     registry[rack].hold(holdings[attempt.template.index], hasStarted: true)
     active[task]?.rack = rack
   }
@@ -284,8 +284,8 @@ extension ClusterState {
     retryState.attempts &+= 1
     if end.memoryStep > 0 {
       // The task needs more memory, so this doesn't count as a retry.
-      let place = jobs[attempt.job].place(end.task)
-      jobs[attempt.job].setMemoryStep(end.memoryStep, at: place)
+      let taskIndex = jobs[attempt.job].place(end.task)
+      jobs[attempt.job].setMemoryStep(end.memoryStep, at: taskIndex)
     } else if end.reason.isEviction {
       // An eviction doesn't use a retry. Only preemptions by another task count towards the limit, not those
       // by a drain or a role.
@@ -312,7 +312,7 @@ extension ClusterState {
   private mutating func finish(_ end: TaskEnd, queued: inout [TaskRange]) {
     let attempt = release(end.task)
     let job = attempt.job
-    let place = jobs[job].place(end.task)
+    let taskIndex = jobs[job].place(end.task)
     if jobs[job].framework != .batch {
       let unacknowledged = UnacknowledgedEnd(
         reason: end.reason,
@@ -328,17 +328,17 @@ extension ClusterState {
     }
     if !retryStates.isEmpty { retryStates[end.task] = nil }
     if let detail = end.detail, !detail.outputs.isEmpty {
-      let kept = kept(detail.outputs, of: place, in: job)
-      if !kept.isEmpty { outputs[end.task] = kept }
+      let keptOutputs = kept(detail.outputs, of: taskIndex, in: job)
+      if !keptOutputs.isEmpty { outputs[end.task] = keptOutputs }
     }
     if !pools.table.isEmpty { noteFiles(after: end, of: attempt) }
-    if end.epoch != .none { writes.add(end, at: place, of: job, in: jobs) }
-    jobs.move(place, of: job, to: end.reason.outcome)
+    if end.epoch != .none { writes.add(end, at: taskIndex, of: job, in: jobs) }
+    jobs.move(taskIndex, of: job, to: end.reason.outcome)
     jobs.noteLastEnd(LastEnd(reason: end.reason, status: end.status), of: job)
     jobs.addLocality(of: end, to: job)
     noteEnd(of: job, at: end.ended)
-    release(after: place, of: job, queued: &queued)
-    releaseOutside(after: place..<place + 1, of: job, queued: &queued)
+    release(after: taskIndex, of: job, queued: &queued)
+    releaseOutside(after: taskIndex..<taskIndex + 1, of: job, queued: &queued)
   }
 
   /// Deletes unacknowledged results of tasks that run again.
@@ -356,20 +356,20 @@ extension ClusterState {
   ) {
     jobs[job].noteUnstartedEnds(ranges, end)
     jobs[job].lastEnd = LastEnd(reason: end.reason)
-    for places in ranges {
-      for place in places {
-        jobs[job].move(place, to: end.reason.outcome)
-        if !retryStates.isEmpty { retryStates[jobs[job].task(place)] = nil }
+    for taskIndices in ranges {
+      for taskIndex in taskIndices {
+        jobs[job].move(taskIndex, to: end.reason.outcome)
+        if !retryStates.isEmpty { retryStates[jobs[job].task(taskIndex)] = nil }
         if jobs[job].framework != .batch {
           let unacknowledged = UnacknowledgedEnd(reason: end.reason)
-          frameworks.noteEnd(jobs[job].task(place), unacknowledged, of: jobs[job].framework)
+          frameworks.noteEnd(jobs[job].task(taskIndex), unacknowledged, of: jobs[job].framework)
         }
         // Tasks end one by one. Otherwise an edge to the array would be met before its last task ends.
-        release(after: place, of: job, queued: &queued)
+        release(after: taskIndex, of: job, queued: &queued)
       }
-      jobs[job].setHeld(false, places)
+      jobs[job].setHeld(false, taskIndices)
       noteEnd(of: job, at: end.at)
-      releaseOutside(after: places, of: job, queued: &queued)
+      releaseOutside(after: taskIndices, of: job, queued: &queued)
     }
   }
 

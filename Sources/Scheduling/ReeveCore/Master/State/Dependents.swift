@@ -30,7 +30,7 @@ struct Dependents: Equatable, Sendable {
       return
     }
     var ends = [UInt32](repeating: 0, count: spec.entryCount)
-    for d in spec.dependencies { ends[Int(d)] += 1 }
+    for target in spec.dependencies { ends[Int(target)] += 1 }
     var sum: UInt32 = 0
     for i in ends.indices {
       sum += ends[i]
@@ -56,7 +56,7 @@ struct Dependents: Equatable, Sendable {
   subscript(entry: Int) -> EntryEdges {
     guard !edges.isEmpty else { return EntryEdges(each: [], whole: []) }
     let row = edges[(entry == 0 ? 0 : Int(ends[entry - 1]))..<Int(ends[entry])]
-    let each = row.prefix { $0.kind.isEach }
-    return EntryEdges(each: each, whole: row[each.endIndex...])
+    let elementEdges = row.prefix { $0.kind.isEach }
+    return EntryEdges(each: elementEdges, whole: row[elementEdges.endIndex...])
   }
 }

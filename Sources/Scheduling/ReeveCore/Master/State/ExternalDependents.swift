@@ -29,25 +29,25 @@ struct ExternalDependents: Equatable, Sendable {
 
   mutating func append(_ edge: ExternalEdge, _ layout: TaskLayout) {
     if edge.target.isWhole { return whole.append(edge) }
-    let place = edge.target.indices.lowerBound
+    let taskIndex = edge.target.indices.lowerBound
     if edge.kind.isEach {
-      arrays[layout.entry(at: place), default: OfArray()].each.append(edge)
+      arrays[layout.entry(at: taskIndex), default: OfArray()].each.append(edge)
     } else if edge.target.count > 1 {
-      arrays[layout.entry(at: place), default: OfArray()].whole.append(edge)
+      arrays[layout.entry(at: taskIndex), default: OfArray()].whole.append(edge)
     } else {
-      tasks[place, default: []].append(edge)
+      tasks[taskIndex, default: []].append(edge)
     }
   }
 
   /// Calls `body` with the edges to each single task in a range.
-  func forEachTask(in places: Range<Int>, _ body: ([ExternalEdge]) -> Void) {
-    for key in Self.keys(of: tasks, in: places) { if let edges = tasks[key] { body(edges) } }
+  func forEachTask(in taskIndices: Range<Int>, _ body: ([ExternalEdge]) -> Void) {
+    for key in Self.keys(of: tasks, in: taskIndices) { if let edges = tasks[key] { body(edges) } }
   }
 
   /// Calls `body` with the edges to each array that contains tasks of a range.
-  func forEachArray(of places: Range<Int>, _ layout: TaskLayout, _ body: (_ entry: Int, OfArray) -> Void) {
-    guard !arrays.isEmpty, let last = places.last else { return }
-    let entries = layout.entry(at: places.lowerBound)..<layout.entry(at: last) + 1
+  func forEachArray(of taskIndices: Range<Int>, _ layout: TaskLayout, _ body: (_ entry: Int, OfArray) -> Void) {
+    guard !arrays.isEmpty, let last = taskIndices.last else { return }
+    let entries = layout.entry(at: taskIndices.lowerBound)..<layout.entry(at: last) + 1
     for key in Self.keys(of: arrays, in: entries) { if let edges = arrays[key] { body(key, edges) } }
   }
 

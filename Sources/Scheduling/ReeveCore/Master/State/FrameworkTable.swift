@@ -93,9 +93,9 @@ package struct FrameworkTable: Equatable, Sendable {
   mutating func acknowledge(_ task: TaskNumber) { unacknowledged[task] = nil }
 
   /// Restores a framework from a snapshot.
-  mutating func restore(_ saved: SnapshotFramework) {
-    subscribe(saved.framework)
-    rows[saved.framework.number.index].isRemoved = saved.isRemoved
+  mutating func restore(_ savedFramework: SnapshotFramework) {
+    subscribe(savedFramework.framework)
+    rows[savedFramework.framework.number.index].isRemoved = savedFramework.isRemoved
   }
 
   /// Removes frameworks without resources from `live`. Called after `restore`, when all attempts are known.

@@ -24,34 +24,34 @@ struct InheritedPriorities: Sendable {
   func has(_ job: JobNumber) -> Bool { !jobs.isEmpty && jobs[job] != nil }
 
   /// Inherited priority of a task. `nil`: its own is at least as high.
-  func value(at place: Int, of job: Job) -> InheritedPriority? {
-    guard !jobs.isEmpty, let value = jobs[job.number]?.value(at: place, job.layout),
-      value.priority > job.priority(at: place)
+  func value(at taskIndex: Int, of job: Job) -> InheritedPriority? {
+    guard !jobs.isEmpty, let value = jobs[job.number]?.value(at: taskIndex, job.layout),
+      value.priority > job.priority(at: taskIndex)
     else { return nil }
     return value
   }
 
   /// Inherited priority of the first task in a range, and the tasks that share it.
   func run(
-    in places: Range<Int>,
+    in taskIndices: Range<Int>,
     of job: JobNumber,
     in state: ClusterState
   ) -> (priority: Int32?, places: Range<Int>) {
-    guard !jobs.isEmpty, let known = jobs[job] else { return (nil, places) }
-    return known.run(in: places, state.jobs[job].layout)
+    guard !jobs.isEmpty, let jobPriorities = jobs[job] else { return (nil, taskIndices) }
+    return jobPriorities.run(in: taskIndices, state.jobs[job].layout)
   }
 
   /// Finds the task that a priority comes from, by following the waiting tasks.
   ///
   /// Tasks of an array share one stored source, even if different tasks wait for them.
-  func source(of value: InheritedPriority, at place: Int, of job: Job, in state: ClusterState) -> TaskNumber {
-    var (job, place) = (job, place)
+  func source(of value: InheritedPriority, at taskIndex: Int, of job: Job, in state: ClusterState) -> TaskNumber {
+    var (job, taskIndex) = (job, taskIndex)
     for _ in 0..<Self.sourceStepsMax {
-      let next = waiting(forTaskAt: place, of: job, state).first { $0.value.priority >= value.priority }
+      let next = waiting(forTaskAt: taskIndex, of: job, state).first { $0.value.priority >= value.priority }
       guard let next else { return value.source }
       if next.job != job.number { job = state.jobs[next.job] }
-      place = next.places.lowerBound
-      if job.priority(at: place) >= value.priority { return job.task(place) }
+      taskIndex = next.places.lowerBound
+      if job.priority(at: taskIndex) >= value.priority { return job.task(taskIndex) }
     }
     return value.source
   }
@@ -83,47 +83,47 @@ struct InheritedPriorities: Sendable {
   /// - Returns: Tasks whose priority changed.
   mutating func remove(_ runs: [TaskRange], in state: ClusterState) -> [TaskRange] {
     guard !jobs.isEmpty else { return [] }
-    let changed = state.jobs.places(of: runs).filter { number, ranges in
+    let changedJobs = state.jobs.places(of: runs).filter { number, ranges in
       guard state.jobs[number].spec.hasDependencies else { return false }
       let job = state.jobs[number]
       return ranges.contains { hasPassedOn(from: $0, of: job, state) }
     }
-    return changed.isEmpty ? [] : refresh(Set(changed.map(\.job)), in: state)
+    return changedJobs.isEmpty ? [] : refresh(Set(changedJobs.map(\.job)), in: state)
   }
 
   /// Recomputes the priorities that some jobs and their dependencies inherit.
   /// - Returns: Tasks whose priority changed.
-  mutating func refresh(_ changed: Set<JobNumber>, in state: ClusterState) -> [TaskRange] {
-    let upstream = Self.upstream(of: changed, in: state)
-    let before = jobs
+  mutating func refresh(_ changedJobs: Set<JobNumber>, in state: ClusterState) -> [TaskRange] {
+    let upstream = Self.upstream(of: changedJobs, in: state)
+    let previousJobs = jobs
     // The jobs keep an empty entry. Otherwise their outdated positions in the queue wouldn't be recognized.
     for job in upstream where jobs[job] != nil { jobs[job] = JobInheritance() }
     var waiting: [BlockedTasks] = []
     for job in upstream {
       waiting += self.waiting(in: job, state)
-      let outside = state.externalDependents[job]?.edges ?? []
+      let externalEdges = state.externalDependents[job]?.edges ?? []
       let outsideOfAll = state.externalDependents[state.jobs[job].head]?.whole ?? []
-      for edge in outside + outsideOfAll where !upstream.contains(edge.job) {
+      for edge in externalEdges + outsideOfAll where !upstream.contains(edge.job) {
         waiting += self.waiting(edge, state)
       }
     }
     _ = raise(from: waiting, in: state)
     return upstream.sorted().flatMap { number -> [TaskRange] in
-      guard let after = jobs[number] else { return [] }
-      return Self.changes(from: before[number] ?? JobInheritance(), to: after, of: state.jobs[number])
+      guard let newInheritance = jobs[number] else { return [] }
+      return Self.changes(from: previousJobs[number] ?? JobInheritance(), to: newInheritance, of: state.jobs[number])
     }
   }
 
-  private static func changes(from old: JobInheritance, to new: JobInheritance, of job: Job) -> [TaskRange] {
-    var found: [TaskRange] = []
-    var rest = 0..<job.count
-    while !rest.isEmpty {
-      let before = old.run(in: rest, job.layout)
-      let after = new.run(in: before.places, job.layout)
-      if before.priority != after.priority { found.append(job.run(after.places), joining: true) }
-      rest = after.places.upperBound..<rest.upperBound
+  private static func changes(from oldInheritance: JobInheritance, to newInheritance: JobInheritance, of job: Job) -> [TaskRange] {
+    var changedRanges: [TaskRange] = []
+    var remainingIndices = 0..<job.count
+    while !remainingIndices.isEmpty {
+      let previousRange = oldInheritance.run(in: remainingIndices, job.layout)
+      let newRange = newInheritance.run(in: previousRange.places, job.layout)
+      if previousRange.priority != newRange.priority { changedRanges.append(job.run(newRange.places), joining: true) }
+      remainingIndices = newRange.places.upperBound..<remainingIndices.upperBound
     }
-    return found
+    return changedRanges
   }
 }
 
@@ -147,95 +147,95 @@ extension InheritedPriorities {
     waiting(entry: edge.entry, of: state.jobs[edge.job])
   }
 
-  private func waiting(entry: Int, of job: Job, in places: Range<Int>? = nil) -> [BlockedTasks] {
-    var found: [BlockedTasks] = []
-    for places in job.blocked(in: places ?? job.layout.indices(ofEntry: entry)) {
-      var rest = places
-      while !rest.isEmpty {
-        let first = rest.lowerBound
-        let own = job.priorities.run(in: rest).indices
-        let alike = jobs[job.number]?.run(in: own, job.layout).places ?? own
+  private func waiting(entry: Int, of job: Job, in taskIndices: Range<Int>? = nil) -> [BlockedTasks] {
+    var blockedTasks: [BlockedTasks] = []
+    for taskIndices in job.blocked(in: taskIndices ?? job.layout.indices(ofEntry: entry)) {
+      var remainingIndices = taskIndices
+      while !remainingIndices.isEmpty {
+        let first = remainingIndices.lowerBound
+        let samePriority = job.priorities.run(in: remainingIndices).indices
+        let similarTasks = jobs[job.number]?.run(in: samePriority, job.layout).places ?? samePriority
         let value =
           value(at: first, of: job)
           ?? InheritedPriority(priority: job.priority(at: first), source: job.task(first))
-        found.append(BlockedTasks(value: value, job: job.number, entry: entry, places: alike))
-        rest = alike.upperBound..<rest.upperBound
+        blockedTasks.append(BlockedTasks(value: value, job: job.number, entry: entry, places: similarTasks))
+        remainingIndices = similarTasks.upperBound..<remainingIndices.upperBound
       }
     }
-    return found
+    return blockedTasks
   }
 
   /// Blocked tasks that wait for a task.
-  private func waiting(forTaskAt place: Int, of job: Job, _ state: ClusterState) -> [BlockedTasks] {
-    let entry = job.layout.entry(at: place)
-    let element = place - job.layout.indices(ofEntry: entry).lowerBound
+  private func waiting(forTaskAt taskIndex: Int, of job: Job, _ state: ClusterState) -> [BlockedTasks] {
+    let entry = job.layout.entry(at: taskIndex)
+    let element = taskIndex - job.layout.indices(ofEntry: entry).lowerBound
     let row = job.dependents(ofEntry: entry)
-    var each = row.each.map { (job.number, Int($0.entry)) }
-    var whole = row.whole.map { (job.number, Int($0.entry)) }
+    var elementDependents = row.each.map { (job.number, Int($0.entry)) }
+    var wholeDependents = row.whole.map { (job.number, Int($0.entry)) }
     if let external = state.externalDependents[job.number] {
-      external.forEachTask(in: place..<place + 1) { whole += $0.map { ($0.job, $0.entry) } }
-      external.forEachArray(of: place..<place + 1, job.layout) { _, edges in
-        whole += edges.whole.map { ($0.job, $0.entry) }
-        each += edges.each.map { ($0.job, $0.entry) }
+      external.forEachTask(in: taskIndex..<taskIndex + 1) { wholeDependents += $0.map { ($0.job, $0.entry) } }
+      external.forEachArray(of: taskIndex..<taskIndex + 1, job.layout) { _, edges in
+        wholeDependents += edges.whole.map { ($0.job, $0.entry) }
+        elementDependents += edges.each.map { ($0.job, $0.entry) }
       }
     }
-    whole += (state.externalDependents[job.head]?.whole ?? []).map { ($0.job, $0.entry) }
-    let all = whole.lazy.flatMap { waiting(entry: $1, of: state.jobs[$0]) }
-    return all
-      + each.flatMap { number, entry in
+    wholeDependents += (state.externalDependents[job.head]?.whole ?? []).map { ($0.job, $0.entry) }
+    let blockedTasks = wholeDependents.lazy.flatMap { waiting(entry: $1, of: state.jobs[$0]) }
+    return blockedTasks
+      + elementDependents.flatMap { number, entry in
         let start = state.jobs[number].layout.indices(ofEntry: entry).lowerBound
         return waiting(entry: entry, of: state.jobs[number], in: start + element..<start + element + 1)
       }
   }
 
   /// All targets that some tasks of one entry wait for.
-  private static func targets(of places: Range<Int>, _ entry: Int, _ job: Job) -> [ExternalTarget] {
+  private static func targets(of taskIndices: Range<Int>, _ entry: Int, _ job: Job) -> [ExternalTarget] {
     let start = job.layout.indices(ofEntry: entry).lowerBound
-    func target(_ places: Range<Int>, sameElements all: Range<Int>, of job: JobNumber) -> ExternalTarget {
-      let shift = all.lowerBound - start
-      return ExternalTarget(places.lowerBound + shift..<places.upperBound + shift, of: job)
+    func target(_ taskIndices: Range<Int>, sameElements arrayIndices: Range<Int>, of job: JobNumber) -> ExternalTarget {
+      let shift = arrayIndices.lowerBound - start
+      return ExternalTarget(taskIndices.lowerBound + shift..<taskIndices.upperBound + shift, of: job)
     }
     let inner = job.spec.dependencyRange(entry).map { edge in
-      let all = job.layout.indices(ofEntry: Int(job.spec.dependencies[edge]))
+      let arrayIndices = job.layout.indices(ofEntry: Int(job.spec.dependencies[edge]))
       return job.spec.dependencyKind(edge).isEach
-        ? target(places, sameElements: all, of: job.number) : ExternalTarget(all, of: job.number)
+        ? target(taskIndices, sameElements: arrayIndices, of: job.number) : ExternalTarget(arrayIndices, of: job.number)
     }
     let external = job.spec.outerRange(entry).map { i in
-      let all = job.externalTargets[i]
+      let wholeTarget = job.externalTargets[i]
       return job.spec.externalDependencies[i].kind.isEach
-        ? target(places, sameElements: all.indices, of: all.job) : all
+        ? target(taskIndices, sameElements: wholeTarget.indices, of: wholeTarget.job) : wholeTarget
     }
     return inner + external
   }
 
   /// These jobs, and all unfinished jobs that they depend on directly or indirectly.
   private static func upstream(of jobs: Set<JobNumber>, in state: ClusterState) -> Set<JobNumber> {
-    var found = jobs
-    var open = Array(jobs)
-    while let next = open.popLast() {
+    var upstreamJobs = jobs
+    var unvisited = Array(jobs)
+    while let next = unvisited.popLast() {
       for target in state.jobs[next].externalTargets {
         for part in state.jobs.parts(of: target)
-        where state.jobs[part].counts.unfinished > 0 && found.insert(part).inserted { open.append(part) }
+        where state.jobs[part].counts.unfinished > 0 && upstreamJobs.insert(part).inserted { unvisited.append(part) }
       }
     }
-    return found
+    return upstreamJobs
   }
 
   /// Whether a dependency of these tasks inherits a priority, which may come from them.
-  private func hasPassedOn(from places: Range<Int>, of job: Job, _ state: ClusterState) -> Bool {
-    var place = places.lowerBound
-    while place < places.upperBound {
-      let entry = job.layout.entry(at: place)
-      let own = job.layout.indices(ofEntry: entry).clamped(to: place..<places.upperBound)
-      for target in Self.targets(of: own, entry, job) {
+  private func hasPassedOn(from taskIndices: Range<Int>, of job: Job, _ state: ClusterState) -> Bool {
+    var taskIndex = taskIndices.lowerBound
+    while taskIndex < taskIndices.upperBound {
+      let entry = job.layout.entry(at: taskIndex)
+      let entryIndices = job.layout.indices(ofEntry: entry).clamped(to: taskIndex..<taskIndices.upperBound)
+      for target in Self.targets(of: entryIndices, entry, job) {
         for part in state.jobs.parts(of: target) where jobs[part] != nil {
-          let known = target.job == job.number ? job : state.jobs[part]
-          let places = target.isWhole ? 0..<known.count : target.indices
-          guard let first = known.firstUnfinished(in: places) else { continue }
-          if places.count > 1 || value(at: first, of: known) != nil { return true }
+          let targetJob = target.job == job.number ? job : state.jobs[part]
+          let taskIndices = target.isWhole ? 0..<targetJob.count : target.indices
+          guard let first = targetJob.firstUnfinished(in: taskIndices) else { continue }
+          if taskIndices.count > 1 || value(at: first, of: targetJob) != nil { return true }
         }
       }
-      place = own.upperBound
+      taskIndex = entryIndices.upperBound
     }
     return false
   }
@@ -251,17 +251,17 @@ extension InheritedPriorities {
     // The last job is reused for neighbours, because each lookup copies it.
     var job: Job?
     for first in waiting.sorted(by: { InheritedPriority.goesBefore($0.value, $1.value) }) {
-      var open = [first]
-      while let next = open.popLast() {
-        let own = job?.number == next.job ? job ?? state.jobs[next.job] : state.jobs[next.job]
-        job = own
-        for target in Self.targets(of: next.places, next.entry, own) {
-          for part in target.job == own.number ? [own.number] : state.jobs.parts(of: target) {
-            let of = part == own.number ? own : state.jobs[part]
-            let places = target.isWhole ? 0..<of.count : target.indices
-            guard raise(places, of: of, isWhole: target.isWhole, to: next.value) else { continue }
-            raised.append(of.run(places))
-            open += target.isWhole ? of.waitingOutside(next.value) : of.waiting(in: places, next.value)
+      var unvisited = [first]
+      while let next = unvisited.popLast() {
+        let nextJob = job?.number == next.job ? job ?? state.jobs[next.job] : state.jobs[next.job]
+        job = nextJob
+        for target in Self.targets(of: next.places, next.entry, nextJob) {
+          for part in target.job == nextJob.number ? [nextJob.number] : state.jobs.parts(of: target) {
+            let partJob = part == nextJob.number ? nextJob : state.jobs[part]
+            let taskIndices = target.isWhole ? 0..<partJob.count : target.indices
+            guard raise(taskIndices, of: partJob, isWhole: target.isWhole, to: next.value) else { continue }
+            raised.append(partJob.run(taskIndices))
+            unvisited += target.isWhole ? partJob.waitingOutside(next.value) : partJob.waiting(in: taskIndices, next.value)
           }
         }
       }
@@ -272,17 +272,17 @@ extension InheritedPriorities {
   /// Raises the inherited priority of tasks.
   /// - Returns: Whether a task had a lower priority.
   private mutating func raise(
-    _ places: Range<Int>,
+    _ taskIndices: Range<Int>,
     of job: Job,
     isWhole: Bool,
     to value: InheritedPriority
   ) -> Bool {
-    guard job.counts.unfinished > 0, job.lowestPriority(in: places) < value.priority,
-      job.firstUnfinished(in: places) != nil
+    guard job.counts.unfinished > 0, job.lowestPriority(in: taskIndices) < value.priority,
+      job.firstUnfinished(in: taskIndices) != nil
     else { return false }
     return isWhole
       ? jobs[job.number, default: JobInheritance()].raiseAll(to: value)
-      : jobs[job.number, default: JobInheritance()].raise(places, to: value, job.layout)
+      : jobs[job.number, default: JobInheritance()].raise(taskIndices, to: value, job.layout)
   }
 
   /// Removes ended jobs when the table has doubled in size.
@@ -294,11 +294,11 @@ extension InheritedPriorities {
 }
 
 extension Job {
-  fileprivate func blocked(in places: Range<Int>) -> [Range<Int>] {
-    if places.count == 1 { return states[places.lowerBound] == .blocked ? [places] : [] }
-    var found: [Range<Int>] = []
-    forEachRun(in: places) { state, _, places in if state == .blocked { found.append(places) } }
-    return found
+  fileprivate func blocked(in taskIndices: Range<Int>) -> [Range<Int>] {
+    if taskIndices.count == 1 { return states[taskIndices.lowerBound] == .blocked ? [taskIndices] : [] }
+    var blockedRanges: [Range<Int>] = []
+    forEachRun(in: taskIndices) { state, _, taskIndices in if state == .blocked { blockedRanges.append(taskIndices) } }
+    return blockedRanges
   }
 
   /// Blocked tasks with external dependencies, for a job whose tasks all inherited a priority.
@@ -310,20 +310,20 @@ extension Job {
   }
 
   /// Blocked tasks among those that inherited a priority.
-  fileprivate func waiting(in places: Range<Int>, _ value: InheritedPriority) -> [InheritedPriorities
+  fileprivate func waiting(in taskIndices: Range<Int>, _ value: InheritedPriority) -> [InheritedPriorities
     .BlockedTasks]
   {
     guard spec.hasDependencies, counts[.blocked] > 0 else { return [] }
-    return blocked(in: places).flatMap { places -> [InheritedPriorities.BlockedTasks] in
-      var found: [InheritedPriorities.BlockedTasks] = []
-      var place = places.lowerBound
-      while place < places.upperBound {
-        let entry = layout.entry(at: place)
-        let own = layout.indices(ofEntry: entry).clamped(to: place..<places.upperBound)
-        found.append(InheritedPriorities.BlockedTasks(value: value, job: number, entry: entry, places: own))
-        place = own.upperBound
+    return blocked(in: taskIndices).flatMap { taskIndices -> [InheritedPriorities.BlockedTasks] in
+      var blockedTasks: [InheritedPriorities.BlockedTasks] = []
+      var taskIndex = taskIndices.lowerBound
+      while taskIndex < taskIndices.upperBound {
+        let entry = layout.entry(at: taskIndex)
+        let entryIndices = layout.indices(ofEntry: entry).clamped(to: taskIndex..<taskIndices.upperBound)
+        blockedTasks.append(InheritedPriorities.BlockedTasks(value: value, job: number, entry: entry, places: entryIndices))
+        taskIndex = entryIndices.upperBound
       }
-      return found
+      return blockedTasks
     }
   }
 }

@@ -13,16 +13,16 @@ extension Job {
   }
 
   /// Template of a task as submitted, without memory steps.
-  private func submittedTemplate(at place: Int) -> TaskTemplate {
-    spec.templates[Int(spec.taskTemplates[layout.entry(at: place)])]
+  private func submittedTemplate(at taskIndex: Int) -> TaskTemplate {
+    spec.templates[Int(spec.taskTemplates[layout.entry(at: taskIndex)])]
   }
 
   /// Chooses the next memory step for a task that ran out of memory.
   /// - Returns: The step, counted from 1. 0: the task already had its maximum.
   func memoryStep(after end: TaskEnd) -> UInt8 {
-    let place = place(end.task)
-    let step = submittedTemplate(at: place).memoryStep(
-      after: Int(memorySteps[place] ?? 0),
+    let taskIndex = place(end.task)
+    let step = submittedTemplate(at: taskIndex).memoryStep(
+      after: Int(memorySteps[taskIndex] ?? 0),
       peak: end.usage.memoryPeak
     )
     return UInt8(step ?? 0)

@@ -79,35 +79,35 @@ package struct Job: Equatable, Sendable {
   package var count: Int { layout.count }
   var isOfOpenJob: Bool { spec.isOpen || !spec.addition.isEmpty }
 
-  package func task(_ place: Int) -> TaskNumber { TaskNumber(firstTask.rawValue + UInt64(place)) }
+  package func task(_ taskIndex: Int) -> TaskNumber { TaskNumber(firstTask.rawValue + UInt64(taskIndex)) }
   @inline(__always) package func place(_ task: TaskNumber) -> Int {
     Int(task.rawValue) - Int(firstTask.rawValue)
   }
   @inline(__always) package func has(_ task: TaskNumber) -> Bool {
     task >= firstTask && place(task) < layout.count
   }
-  func run(_ places: Range<Int>) -> TaskRange {
-    TaskRange(first: task(places.lowerBound), count: UInt32(places.count))
+  func run(_ taskIndices: Range<Int>) -> TaskRange {
+    TaskRange(first: task(taskIndices.lowerBound), count: UInt32(taskIndices.count))
   }
   func places(_ run: TaskRange) -> Range<Int> { place(run.first)..<place(run.first) + Int(run.count) }
 
-  @inline(__always) func template(at place: Int) -> TemplateNumber {
-    let own = spec.taskTemplates[layout.entry(at: place)]
-    if !memorySteps.isEmpty, let step = memorySteps[place] {
-      return TemplateNumber(firstTemplate.rawValue + stepTemplates[Int(own)] + UInt32(step) - 1)
+  @inline(__always) func template(at taskIndex: Int) -> TemplateNumber {
+    let templateIndex = spec.taskTemplates[layout.entry(at: taskIndex)]
+    if !memorySteps.isEmpty, let step = memorySteps[taskIndex] {
+      return TemplateNumber(firstTemplate.rawValue + stepTemplates[Int(templateIndex)] + UInt32(step) - 1)
     }
-    return TemplateNumber(firstTemplate.rawValue + own)
+    return TemplateNumber(firstTemplate.rawValue + templateIndex)
   }
 
-  package func name(at place: Int) -> String { spec.taskName(at: place, layout) }
+  package func name(at taskIndex: Int) -> String { spec.taskName(at: taskIndex, layout) }
 
-  /// End of the range of tasks like the one at `place`. They share its template and array.
-  func end(ofTasksLike place: Int, before limit: Int) -> Int {
-    let limit = memorySteps.isEmpty ? limit : memorySteps.run(in: place..<limit).indices.upperBound
-    if let array = layout.array(at: place) { return min(limit, layout.arrays[array].end) }
+  /// End of the range of tasks like the one at `taskIndex`. They share its template and array.
+  func end(ofTasksLike taskIndex: Int, before limit: Int) -> Int {
+    let limit = memorySteps.isEmpty ? limit : memorySteps.run(in: taskIndex..<limit).indices.upperBound
+    if let array = layout.array(at: taskIndex) { return min(limit, layout.arrays[array].end) }
     if spec.templates.count == 1, layout.arrays.isEmpty { return limit }
-    let template = template(at: place)
-    var end = place + 1
+    let template = template(at: taskIndex)
+    var end = taskIndex + 1
     while end < limit, layout.array(at: end) == nil, self.template(at: end) == template { end += 1 }
     return end
   }
@@ -117,16 +117,16 @@ package struct Job: Equatable, Sendable {
 extension Job {
   /// Changes the state of a task.
   /// - Returns: The old state.
-  @inline(__always) @discardableResult mutating func move(_ place: Int, to next: TaskState) -> TaskState {
-    let state = states[place]
+  @inline(__always) @discardableResult mutating func move(_ taskIndex: Int, to next: TaskState) -> TaskState {
+    let state = states[taskIndex]
     precondition(
       state.canBecome(next),
-      "task \(place) of \(spec.id) cannot go from \(state) to \(next)"
+      "task \(taskIndex) of \(spec.id) cannot go from \(state) to \(next)"
     )
-    states[place] = next
+    states[taskIndex] = next
     counts[state] -= 1
     counts[next] += 1
-    guard !outcomes.isEmpty, state.isTerminal || next.isTerminal, let array = layout.array(at: place) else {
+    guard !outcomes.isEmpty, state.isTerminal || next.isTerminal, let array = layout.array(at: taskIndex) else {
       return state
     }
     outcomes[array].count(state, -1)
@@ -134,59 +134,59 @@ extension Job {
     return state
   }
 
-  mutating func setHeld(_ isHeld: Bool, _ places: Range<Int>) { states.setHeld(isHeld, at: places) }
+  mutating func setHeld(_ isHeld: Bool, _ taskIndices: Range<Int>) { states.setHeld(isHeld, at: taskIndices) }
 
   /// Compresses the states of an ended job, if all its tasks ended the same way.
   mutating func compact() { states.compact() }
 
   /// Restores the states from a snapshot.
   /// - Returns: `false` if the snapshot doesn't fit the tasks of this job.
-  mutating func restore(_ saved: SnapshotJob) -> Bool {
-    guard saved.states.count == count, let priorities = RunLengthMap(saved.priorities, end: count),
-      let unstartedEnds = RunLengthMap(saved.unstartedEnds, end: count),
-      let memorySteps = RunLengthMap(saved.memorySteps, end: count), areSteps(memorySteps)
+  mutating func restore(_ savedJob: SnapshotJob) -> Bool {
+    guard savedJob.states.count == count, let priorities = RunLengthMap(savedJob.priorities, end: count),
+      let unstartedEnds = RunLengthMap(savedJob.unstartedEnds, end: count),
+      let memorySteps = RunLengthMap(savedJob.memorySteps, end: count), areSteps(memorySteps)
     else { return false }
-    ended = saved.ended
-    lastEnd = saved.lastEnd
-    locality = saved.locality
+    ended = savedJob.ended
+    lastEnd = savedJob.lastEnd
+    locality = savedJob.locality
     (self.priorities, self.unstartedEnds, self.memorySteps) = (priorities, unstartedEnds, memorySteps)
-    wasReopened = saved.wasReopened
+    wasReopened = savedJob.wasReopened
     countDependencyFailures()
-    states = saved.states
+    states = savedJob.states
     counts = TaskCounts()
-    forEachRun(in: 0..<count) { state, _, places in counts[state] += places.count }
-    for (array, places) in layout.arrays.enumerated() {
-      forEachRun(in: places.start..<places.end) { outcomes[array].count($0, $2.count) }
+    forEachRun(in: 0..<count) { state, _, taskIndices in counts[state] += taskIndices.count }
+    for (array, taskIndices) in layout.arrays.enumerated() {
+      forEachRun(in: taskIndices.start..<taskIndices.end) { outcomes[array].count($0, $2.count) }
     }
     return true
   }
 
   /// Calls `body` with each range of tasks that have the same state.
-  func forEachRun(in places: Range<Int>, _ body: (TaskState, _ isHeld: Bool, Range<Int>) -> Void) {
-    var place = places.lowerBound
-    while place < places.upperBound {
-      let run = states.run(in: place..<places.upperBound)
+  func forEachRun(in taskIndices: Range<Int>, _ body: (TaskState, _ isHeld: Bool, Range<Int>) -> Void) {
+    var taskIndex = taskIndices.lowerBound
+    while taskIndex < taskIndices.upperBound {
+      let run = states.run(in: taskIndex..<taskIndices.upperBound)
       body(run.state, run.isHeld, run.indices)
-      place = run.indices.upperBound
+      taskIndex = run.indices.upperBound
     }
   }
 
   /// Index of the first task in a range that hasn't ended.
-  func firstUnfinished(in places: Range<Int>) -> Int? {
-    var rest = places
-    while !rest.isEmpty {
-      let run = states.run(in: rest)
+  func firstUnfinished(in taskIndices: Range<Int>) -> Int? {
+    var remainingIndices = taskIndices
+    while !remainingIndices.isEmpty {
+      let run = states.run(in: remainingIndices)
       guard run.state.isTerminal else { return run.indices.lowerBound }
-      rest = run.indices.upperBound..<rest.upperBound
+      remainingIndices = run.indices.upperBound..<remainingIndices.upperBound
     }
     return nil
   }
 
   /// Ranges of tasks whose state satisfies a condition.
-  func runs(in places: Range<Int>, where isWanted: (TaskState, _ isHeld: Bool) -> Bool) -> [TaskRange] {
+  func runs(in taskIndices: Range<Int>, where isWanted: (TaskState, _ isHeld: Bool) -> Bool) -> [TaskRange] {
     var runs: [TaskRange] = []
-    forEachRun(in: places) { state, isHeld, places in
-      if isWanted(state, isHeld) { runs.append(run(places), joining: true) }
+    forEachRun(in: taskIndices) { state, isHeld, taskIndices in
+      if isWanted(state, isHeld) { runs.append(run(taskIndices), joining: true) }
     }
     return runs
   }
@@ -194,10 +194,10 @@ extension Job {
 
 // Settings that users change.
 extension Job {
-  func priority(at place: Int) -> Int32 {
+  func priority(at taskIndex: Int) -> Int32 {
     // `??` would copy the whole job for its right side.
-    if !priorities.isEmpty, let priority = priorities[place] { return priority }
-    return spec.templates[Int(spec.taskTemplates[layout.entry(at: place)])].priority
+    if !priorities.isEmpty, let priority = priorities[taskIndex] { return priority }
+    return spec.templates[Int(spec.taskTemplates[layout.entry(at: taskIndex)])].priority
   }
 
   /// Whether all tasks have the same priority.
@@ -209,34 +209,34 @@ extension Job {
       || spec.templates[Int(spec.taskTemplates[entry])].priority > templatePriorities.lowerBound
   }
 
-  /// Lower bound for the priorities of some tasks. `places` must be one task, an entry or the whole job.
-  func lowestPriority(in places: Range<Int>) -> Int32 {
-    if places.count == 1 || hasOnePriority, let first = places.first { return priority(at: first) }
+  /// Lower bound for the priorities of some tasks. `taskIndices` must be one task, an entry or the whole job.
+  func lowestPriority(in taskIndices: Range<Int>) -> Int32 {
+    if taskIndices.count == 1 || hasOnePriority, let first = taskIndices.first { return priority(at: first) }
     return priorities.runs.reduce(templatePriorities.lowerBound) { min($0, $1.value) }
   }
 
-  mutating func setPriority(_ priority: Int32, _ places: [Range<Int>]) {
-    priorities.set(places, to: priority)
+  mutating func setPriority(_ priority: Int32, _ indexRanges: [Range<Int>]) {
+    priorities.set(indexRanges, to: priority)
   }
 
-  mutating func setMemoryStep(_ step: UInt8, at place: Int) {
-    memorySteps.set([place..<place + 1], to: step)
+  mutating func setMemoryStep(_ step: UInt8, at taskIndex: Int) {
+    memorySteps.set([taskIndex..<taskIndex + 1], to: step)
   }
 
-  mutating func noteUnstartedEnds(_ places: [Range<Int>], _ end: UnstartedEnd) {
-    unstartedEnds.set(places, to: end)
-    if end.reason == .dependencyFailed { dependencyFailures += places.reduce(0) { $0 + $1.count } }
+  mutating func noteUnstartedEnds(_ indexRanges: [Range<Int>], _ end: UnstartedEnd) {
+    unstartedEnds.set(indexRanges, to: end)
+    if end.reason == .dependencyFailed { dependencyFailures += indexRanges.reduce(0) { $0 + $1.count } }
   }
 
   /// Number of tasks that failed by themselves, not because of a dependency.
   var ownFailures: Int { counts[.failed] - dependencyFailures }
 
   /// Blocks ended tasks again, so that they can run in a new round.
-  mutating func reopen(_ places: [Range<Int>]) {
-    for places in places {
-      for place in places { move(place, to: .blocked) }
+  mutating func reopen(_ indexRanges: [Range<Int>]) {
+    for taskIndices in indexRanges {
+      for taskIndex in taskIndices { move(taskIndex, to: .blocked) }
     }
-    unstartedEnds.set(places, to: nil)
+    unstartedEnds.set(indexRanges, to: nil)
     countDependencyFailures()
     ended = .none
     wasReopened = true
@@ -280,31 +280,31 @@ extension Job {
     return outcomes.verdict(condition, isOver: isOver)
   }
 
-  /// Whether a target meets a condition. `places` must be one task or a whole entry.
-  func isMet(_ condition: DependencyKind.Condition, by places: Range<Int>) -> Bool {
-    guard places.count == 1 else { return isMet(condition, byEntry: layout.entry(at: places.lowerBound)) }
-    let state = states[places.lowerBound]
+  /// Whether a target meets a condition. `taskIndices` must be one task or a whole entry.
+  func isMet(_ condition: DependencyKind.Condition, by taskIndices: Range<Int>) -> Bool {
+    guard taskIndices.count == 1 else { return isMet(condition, byEntry: layout.entry(at: taskIndices.lowerBound)) }
+    let state = states[taskIndices.lowerBound]
     return state.isTerminal && DependencyOutcome(state).meet(condition)
   }
 
-  func verdict(_ condition: DependencyKind.Condition, by places: Range<Int>) -> FailureReason {
-    guard places.count == 1 else { return verdict(condition, byEntry: layout.entry(at: places.lowerBound)) }
-    let state = states[places.lowerBound]
+  func verdict(_ condition: DependencyKind.Condition, by taskIndices: Range<Int>) -> FailureReason {
+    guard taskIndices.count == 1 else { return verdict(condition, byEntry: layout.entry(at: taskIndices.lowerBound)) }
+    let state = states[taskIndices.lowerBound]
     return DependencyOutcome(state).verdict(condition, isOver: state.isTerminal)
   }
 
   /// Whether all dependencies of a task are met, except external `each` dependencies.
-  func isReady(_ place: Int) -> Bool {
+  func isReady(_ taskIndex: Int) -> Bool {
     guard !unmet.isEmpty else { return true }
-    let entry = layout.entry(at: place)
+    let entry = layout.entry(at: taskIndex)
     return unmet[entry] == 0
-      && eachTargets(of: place, entry).allSatisfy { isMet($0.condition, by: $0.place..<$0.place + 1) }
+      && eachTargets(of: taskIndex, entry).allSatisfy { isMet($0.condition, by: $0.place..<$0.place + 1) }
   }
 
   /// Tasks of the same job that an array task waits for through `each` dependencies.
-  func eachTargets(of place: Int, _ entry: Int) -> [(place: Int, condition: DependencyKind.Condition)] {
+  func eachTargets(of taskIndex: Int, _ entry: Int) -> [(place: Int, condition: DependencyKind.Condition)] {
     guard !spec.dependencyKinds.isEmpty else { return [] }
-    let element = place - layout.indices(ofEntry: entry).lowerBound
+    let element = taskIndex - layout.indices(ofEntry: entry).lowerBound
     return spec.dependencyRange(entry).compactMap { edge in
       let kind = spec.dependencyKind(edge)
       guard kind.isEach else { return nil }

@@ -20,12 +20,12 @@ struct JobInheritance: Sendable {
   /// Priorities of single tasks in arrays.
   private var parts = RunLengthMap<InheritedPriority>()
 
-  func value(at place: Int, _ layout: TaskLayout) -> InheritedPriority? {
+  func value(at taskIndex: Int, _ layout: TaskLayout) -> InheritedPriority? {
     var highest = all
-    if !entries.isEmpty, let value = entries[layout.entry(at: place)], value.isAbove(highest) {
+    if !entries.isEmpty, let value = entries[layout.entry(at: taskIndex)], value.isAbove(highest) {
       highest = value
     }
-    if !parts.isEmpty, let value = parts[place], value.isAbove(highest) { highest = value }
+    if !parts.isEmpty, let value = parts[taskIndex], value.isAbove(highest) { highest = value }
     return highest
   }
 
@@ -51,19 +51,19 @@ struct JobInheritance: Sendable {
 
   /// Raises the priority of tasks in one entry.
   /// - Returns: Whether a task had a lower priority.
-  mutating func raise(_ places: Range<Int>, to value: InheritedPriority, _ layout: TaskLayout) -> Bool {
-    let entry = layout.entry(at: places.lowerBound)
+  mutating func raise(_ taskIndices: Range<Int>, to value: InheritedPriority, _ layout: TaskLayout) -> Bool {
+    let entry = layout.entry(at: taskIndices.lowerBound)
     guard value.isAbove(all), value.isAbove(entries[entry]) else { return false }
-    guard places != layout.indices(ofEntry: entry) else {
+    guard taskIndices != layout.indices(ofEntry: entry) else {
       entries[entry] = value
       return true
     }
     var lower: [Range<Int>] = []
-    var rest = places
-    while !rest.isEmpty {
-      let run = parts.run(in: rest)
+    var remainingIndices = taskIndices
+    while !remainingIndices.isEmpty {
+      let run = parts.run(in: remainingIndices)
       if value.isAbove(run.value) { lower.append(run.indices) }
-      rest = run.indices.upperBound..<rest.upperBound
+      remainingIndices = run.indices.upperBound..<remainingIndices.upperBound
     }
     parts.set(lower, to: value)
     return !lower.isEmpty

@@ -25,53 +25,53 @@ package struct JobTable: Equatable, Sendable {
     // The span avoids a copy.
     @inline(__always) _read { yield jobs.span[number.index - 1] }
     @inline(__always) _modify {
-      let before = jobs[number.index - 1].counts
+      let previousCounts = jobs[number.index - 1].counts
       yield &jobs[number.index - 1]
-      recount(number, since: before)
+      recount(number, since: previousCounts)
     }
   }
 
-  @inline(__always) private mutating func recount(_ part: JobNumber, since before: TaskCounts) {
-    let after = jobs[part.index - 1].counts
-    guard after != before else { return }
-    counts -= before
-    counts += after
+  @inline(__always) private mutating func recount(_ part: JobNumber, since previousCounts: TaskCounts) {
+    let newCounts = jobs[part.index - 1].counts
+    guard newCounts != previousCounts else { return }
+    counts -= previousCounts
+    counts += newCounts
     if jobs[part.index - 1].isOfOpenJob {
       let head = self[part].head
-      openJobs[head]?.counts -= before
-      openJobs[head]?.counts += after
+      openJobs[head]?.counts -= previousCounts
+      openJobs[head]?.counts += newCounts
     } else {
-      unfinishedCount += (after.unfinished > 0 ? 1 : 0) - (before.unfinished > 0 ? 1 : 0)
+      unfinishedCount += (newCounts.unfinished > 0 ? 1 : 0) - (previousCounts.unfinished > 0 ? 1 : 0)
     }
   }
 
   /// Faster version of `Job.template(at:)`. Calling a method of a job in this table would copy the job.
-  func template(at place: Int, of job: JobNumber) -> TemplateNumber {
-    guard self[job].memorySteps.isEmpty else { return self[job].template(at: place) }
-    let entry = self[job].layout.entry(at: place)
+  func template(at taskIndex: Int, of job: JobNumber) -> TemplateNumber {
+    guard self[job].memorySteps.isEmpty else { return self[job].template(at: taskIndex) }
+    let entry = self[job].layout.entry(at: taskIndex)
     return TemplateNumber(self[job].firstTemplate.rawValue + self[job].spec.taskTemplates[entry])
   }
 
   /// Moves one task to another state. The subscript does the same, but compares all counts after each change.
-  mutating func move(_ place: Int, of job: JobNumber, to next: TaskState) {
-    let before = jobs[job.index - 1].move(place, to: next)
-    counts[before] -= 1
+  mutating func move(_ taskIndex: Int, of job: JobNumber, to next: TaskState) {
+    let previousState = jobs[job.index - 1].move(taskIndex, to: next)
+    counts[previousState] -= 1
     counts[next] += 1
     if jobs[job.index - 1].isOfOpenJob {
       let head = self[job].head
-      openJobs[head]?.counts[before] -= 1
+      openJobs[head]?.counts[previousState] -= 1
       openJobs[head]?.counts[next] += 1
-    } else if before.isTerminal != next.isTerminal {
+    } else if previousState.isTerminal != next.isTerminal {
       let unfinished = jobs[job.index - 1].counts.unfinished
       if next.isTerminal, unfinished == 0 { unfinishedCount -= 1 }
-      if before.isTerminal, unfinished == 1 { unfinishedCount += 1 }
+      if previousState.isTerminal, unfinished == 1 { unfinishedCount += 1 }
     }
   }
 
   mutating func setHeld(_ isHeld: Bool, _ run: TaskRange) {
     let job = job(of: run.first)
-    let places = self[job].places(run)
-    self[job].setHeld(isHeld, places)
+    let taskIndices = self[job].places(run)
+    self[job].setHeld(isHeld, taskIndices)
   }
 
   mutating func noteLastEnd(_ end: LastEnd, of job: JobNumber) { jobs[job.index - 1].lastEnd = end }
@@ -113,13 +113,13 @@ package struct JobTable: Equatable, Sendable {
 
   /// Converts task numbers to indices in their jobs. Consecutive ranges of one job are grouped.
   func places(of runs: [TaskRange]) -> [(job: JobNumber, places: [Range<Int>])] {
-    var found: [(job: JobNumber, places: [Range<Int>])] = []
+    var indicesByJob: [(job: JobNumber, places: [Range<Int>])] = []
     for run in runs {
-      let job = job(of: run.first, guess: found.last?.job ?? JobNumber(0))
-      if found.last?.job != job { found.append((job, [])) }
-      found[found.count - 1].places.append(self[job].places(run))
+      let job = job(of: run.first, guess: indicesByJob.last?.job ?? JobNumber(0))
+      if indicesByJob.last?.job != job { indicesByJob.append((job, [])) }
+      indicesByJob[indicesByJob.count - 1].places.append(self[job].places(run))
     }
-    return found
+    return indicesByJob
   }
 
   /// Adds a job.
@@ -193,7 +193,7 @@ extension JobTable {
   /// Results of a job's tasks. An open job that was stopped counts as one more cancelled task.
   func outcomes(of head: JobNumber) -> DependencyOutcome {
     var outcomes = DependencyOutcome(counts(of: head))
-    if let open = openJobs[head], open.isStopped { outcomes.count(.cancelled, 1) }
+    if let openJob = openJobs[head], openJob.isStopped { outcomes.count(.cancelled, 1) }
     outcomes.excuseSkipped(isOver: isOver(head))
     return outcomes
   }
@@ -206,13 +206,13 @@ extension JobTable {
   /// Sets the end of an open job if it is over. Called when a part ends or the job is closed.
   mutating func noteEnd(of part: JobNumber) {
     let head = self[part].head
-    guard let open = openJobs[head], open.isOver else { return }
-    let ended = open.parts.reduce(open.closed) { max($0, self[$1].ended) }
-    openJobs[head]?.ended = ended
+    guard let openJob = openJobs[head], openJob.isOver else { return }
+    let endedAt = openJob.parts.reduce(openJob.closed) { max($0, self[$1].ended) }
+    openJobs[head]?.ended = endedAt
   }
 
-  mutating func reopen(_ job: JobNumber, _ places: [Range<Int>]) {
-    self[job].reopen(places)
+  mutating func reopen(_ job: JobNumber, _ indexRanges: [Range<Int>]) {
+    self[job].reopen(indexRanges)
     let head = self[job].head
     openJobs[head]?.ended = .none
   }

@@ -12,8 +12,8 @@ extension MasterCore {
   func select(_ selector: TaskSelector, _ names: inout EntryFinder) -> Result<[TaskRange], Refusal> {
     do throws(Refusal) {
       guard selector.job.isEmpty else {
-        let found = try places(of: selector, &names)
-        return .success(found.flatMap { narrow($0.places, of: $0.job, by: selector) })
+        let selectedIndices = try places(of: selector, &names)
+        return .success(selectedIndices.flatMap { narrow($0.places, of: $0.job, by: selector) })
       }
       return .success(
         cluster.state.jobs.jobs.reduce(into: []) { runs, job in
@@ -27,8 +27,8 @@ extension MasterCore {
   func select(_ selector: TaskSelector, onto page: inout TaskPage) throws(Refusal) {
     guard selector.job.isEmpty else {
       var names = EntryFinder()
-      for (job, places) in try places(of: selector, &names) {
-        select(places, of: job, by: selector, onto: &page)
+      for (job, indexRanges) in try places(of: selector, &names) {
+        select(indexRanges, of: job, by: selector, onto: &page)
         if page.next != 0 { return }
       }
       return
@@ -51,19 +51,19 @@ extension MasterCore {
         hint: "list all nodes with `reeve nodes`"
       )
     }
-    let wanted = try selector.job.isEmpty ? nil : places(of: selector)
-    let there = cluster.state.active.lazy.filter { [last = page.last] task, attempt in
+    let selectedIndices = try selector.job.isEmpty ? nil : places(of: selector)
+    let attemptsOnNode = cluster.state.active.lazy.filter { [last = page.last] task, attempt in
       task.rawValue > last && attempt.node == number
     }
-    for task in there.map(\.key).sorted() {
-      let (job, own) = (cluster.state.jobs.job(of: task), TaskRange(first: task, count: 1))
-      let places = cluster.state.jobs[job].places(own)
-      if let wanted, !wanted.contains(where: { $0.job == job && $0.places.contains { $0.overlaps(places) } })
+    for task in attemptsOnNode.map(\.key).sorted() {
+      let (job, taskRange) = (cluster.state.jobs.job(of: task), TaskRange(first: task, count: 1))
+      let taskIndices = cluster.state.jobs[job].places(taskRange)
+      if let selectedIndices, !selectedIndices.contains(where: { $0.job == job && $0.places.contains { $0.overlaps(taskIndices) } })
       {
         continue
       }
       guard page.looksLeft > 0 else { return page.cut() }
-      page.take(narrow([places], of: job, by: selector), of: own, looks: 1)
+      page.take(narrow([taskIndices], of: job, by: selector), of: taskRange, looks: 1)
     }
   }
 
@@ -73,13 +73,13 @@ extension MasterCore {
   }
 
   private func select(
-    _ places: [Range<Int>],
+    _ indexRanges: [Range<Int>],
     of job: JobNumber,
     by selector: TaskSelector,
     onto page: inout TaskPage
   ) {
     let first = Int(cluster.state.jobs[job].firstTask.rawValue)
-    for range in places {
+    for range in indexRanges {
       while true {
         let start = max(range.lowerBound, Int(page.last) + 1 - first)
         guard start < range.upperBound else { break }
@@ -90,8 +90,8 @@ extension MasterCore {
         // Checking states is cheap, so more tasks are checked at once without a label.
         let (reach, cost) = selector.label == nil ? (Self.statesMax, 32) : (page.looksLeft, 1)
         let part = start..<min(range.upperBound, start + reach)
-        let found = narrow([part], of: job, by: selector)
-        page.take(found, of: cluster.state.jobs[job].run(part), looks: 1 + found.count + part.count / cost)
+        let selectedRanges = narrow([part], of: job, by: selector)
+        page.take(selectedRanges, of: cluster.state.jobs[job].run(part), looks: 1 + selectedRanges.count + part.count / cost)
       }
     }
   }
@@ -118,14 +118,14 @@ extension MasterCore {
     in head: JobNumber,
     _ names: inout EntryFinder
   ) throws(Refusal) -> (JobNumber, [Range<Int>]) {
-    if let place = names.find(name, in: head, of: cluster.state.jobs) {
-      return (place.part, [cluster.state.jobs[place.part].layout.indices(ofEntry: place.entry)])
+    if let entryLocation = names.find(name, in: head, of: cluster.state.jobs) {
+      return (entryLocation.part, [cluster.state.jobs[entryLocation.part].layout.indices(ofEntry: entryLocation.entry)])
     }
     if let indexed = TaskSelector.indexed(name),
-      let place = names.find(indexed.name, in: head, of: cluster.state.jobs),
-      let array = cluster.state.jobs[place.part].layout.array(ofEntry: place.entry)
+      let entryLocation = names.find(indexed.name, in: head, of: cluster.state.jobs),
+      let array = cluster.state.jobs[entryLocation.part].layout.array(ofEntry: entryLocation.entry)
     {
-      return (place.part, try places(indexed.ranges, of: array, in: place.part))
+      return (entryLocation.part, try places(indexed.ranges, of: array, in: entryLocation.part))
     }
     throw Refusal(
       .notFound,
@@ -159,7 +159,7 @@ extension MasterCore {
     in number: JobNumber
   ) throws(Refusal) -> [Range<Int>] {
     let start = cluster.state.jobs[number].layout.arrays[array].start
-    var found: [Range<Int>] = []
+    var selectedIndices: [Range<Int>] = []
     for range in ranges {
       let elements = cluster.state.jobs[number].spec.arrays[array].elements(within: range)
       guard !elements.isEmpty else {
@@ -171,9 +171,9 @@ extension MasterCore {
           hint: "list its tasks with `reeve ps \(cluster.state.jobs[number].spec.id)`"
         )
       }
-      found.append(start + elements.lowerBound..<start + elements.upperBound)
+      selectedIndices.append(start + elements.lowerBound..<start + elements.upperBound)
     }
-    return Self.merged(found)
+    return Self.merged(selectedIndices)
   }
 
   /// Sorts ranges and joins those that overlap or touch.
@@ -189,16 +189,16 @@ extension MasterCore {
     return merged
   }
 
-  private func narrow(_ places: [Range<Int>], of job: JobNumber, by selector: TaskSelector) -> [TaskRange] {
+  private func narrow(_ indexRanges: [Range<Int>], of job: JobNumber, by selector: TaskSelector) -> [TaskRange] {
     if hasNothing(job, of: selector) { return [] }
     var runs: [TaskRange] = []
-    for range in places where !range.isEmpty {
+    for range in indexRanges where !range.isEmpty {
       for run in labelled(range, of: job, selector.label) {
         guard let state = selector.state else {
           runs.append(cluster.state.jobs[job].run(run), joining: true)
           continue
         }
-        runs += cluster.state.jobs[job].runs(in: run) { known, _ in known.shown == state }
+        runs += cluster.state.jobs[job].runs(in: run) { taskState, _ in taskState.shown == state }
       }
     }
     return runs
@@ -229,49 +229,49 @@ extension MasterCore {
       return [range]
     }
     let job = cluster.state.jobs[number]
-    var found: [Range<Int>] = []
+    var labelledRanges: [Range<Int>] = []
     // The last result is reused, because neighbouring tasks mostly share a template.
-    var (template, bears) = (UInt32.max, false)
-    var place = range.lowerBound
-    while place < range.upperBound {
-      let entry = job.layout.entry(at: place)
+    var (template, hasLabel) = (UInt32.max, false)
+    var taskIndex = range.lowerBound
+    while taskIndex < range.upperBound {
+      let entry = job.layout.entry(at: taskIndex)
       let end = min(job.layout.indices(ofEntry: entry).upperBound, range.upperBound)
-      defer { place = end }
-      let own = job.spec.taskTemplates[entry]
-      if own != template { (template, bears) = (own, job.spec.templates[Int(own)].labels.contains(label)) }
-      guard bears else { continue }
-      if let last = found.last, last.upperBound == place {
-        found[found.count - 1] = last.lowerBound..<end
+      defer { taskIndex = end }
+      let templateIndex = job.spec.taskTemplates[entry]
+      if templateIndex != template { (template, hasLabel) = (templateIndex, job.spec.templates[Int(templateIndex)].labels.contains(label)) }
+      guard hasLabel else { continue }
+      if let last = labelledRanges.last, last.upperBound == taskIndex {
+        labelledRanges[labelledRanges.count - 1] = last.lowerBound..<end
       } else {
-        found.append(place..<end)
+        labelledRanges.append(taskIndex..<end)
       }
     }
-    return found
+    return labelledRanges
   }
 
-  func meansNothing(_ what: TaskSelector) -> Refusal {
+  func meansNothing(_ selector: TaskSelector) -> Refusal {
     var narrowed: [String] = []
-    if let state = what.state { narrowed.append("is \(state)") }
-    if let label = what.label { narrowed.append("has the label \(label.name)=\(label.value)") }
-    if let user = what.user { narrowed.append("belongs to the user \(user)") }
+    if let state = selector.state { narrowed.append("is \(state)") }
+    if let label = selector.label { narrowed.append("has the label \(label.name)=\(label.value)") }
+    if let user = selector.user { narrowed.append("belongs to the user \(user)") }
     if narrowed.isEmpty {
-      return Refusal(.notFound, field: "task", "\(what.description.quoted) has no tasks")
+      return Refusal(.notFound, field: "task", "\(selector.description.quoted) has no tasks")
     }
-    let place = what.job.isEmpty ? "" : " of \(what.description.quoted)"
+    let jobSuffix = selector.job.isEmpty ? "" : " of \(selector.description.quoted)"
     return Refusal(
       .notFound,
       field: "task",
-      "no task\(place) \(narrowed.joined(separator: " and "))",
+      "no task\(jobSuffix) \(narrowed.joined(separator: " and "))",
       hint: "list the jobs with `reeve ps`"
     )
   }
 
-  func severalTasks(_ what: TaskSelector, _ runs: [TaskRange]) -> Refusal {
+  func severalTasks(_ selector: TaskSelector, _ runs: [TaskRange]) -> Refusal {
     guard let first = runs.first, let job = cluster.state.jobs.number(of: first.first) else {
       return Refusal(
         .notFound,
         field: "task",
-        "no task matches \(what.description.quoted)",
+        "no task matches \(selector.description.quoted)",
         hint: "list the jobs with `reeve ps`"
       )
     }
@@ -279,7 +279,7 @@ extension MasterCore {
     return Refusal(
       .invalid,
       field: "task",
-      "\(what.description.quoted) selects \(runs.taskCount) tasks",
+      "\(selector.description.quoted) selects \(runs.taskCount) tasks",
       hint: "name one, such as \(cluster.state.jobs[job].spec.id)/\(example), or list them with `reeve "
         + "ps \(state.jobs[job].spec.id)`"
     )

@@ -10,22 +10,22 @@ extension MasterCore {
     default: return
     }
     guard cluster.state.policy.looksAtPriorities else { return }
-    let changed: [TaskRange]
+    let changedTasks: [TaskRange]
     switch entry {
     case .jobSubmitted(let job):
       // The job's own tasks are already being queued. A second entry would count them twice.
-      changed = queue.factors.priorities.add(job.number, in: cluster.state).filter {
+      changedTasks = queue.factors.priorities.add(job.number, in: cluster.state).filter {
         $0.first < job.firstTask
       }
-    case .calledOff(let runs, _, _): changed = queue.factors.priorities.remove(runs, in: cluster.state)
+    case .calledOff(let runs, _, _): changedTasks = queue.factors.priorities.remove(runs, in: cluster.state)
     case .prioritySet(let runs, _), .roundBegan(let runs):
       let jobs = cluster.state.jobs.places(of: runs).map(\.job).filter(cluster.state.hasEdges)
-      changed = jobs.isEmpty ? [] : queue.factors.priorities.refresh(Set(jobs), in: cluster.state)
+      changedTasks = jobs.isEmpty ? [] : queue.factors.priorities.refresh(Set(jobs), in: cluster.state)
     default: return
     }
-    guard !changed.isEmpty else { return }
-    queue.pending += changed
-    for run in changed { sendUrgency(of: run) }
+    guard !changedTasks.isEmpty else { return }
+    queue.pending += changedTasks
+    for run in changedTasks { sendUrgency(of: run) }
   }
 
   /// Sends the new priority of attempts to their racks, and recalls waiting tasks.
@@ -40,29 +40,29 @@ extension MasterCore {
       state.hasAttempt
     }
     for number in active.flatMap({ $0.first.rawValue..<$0.end.rawValue }) {
-      guard let known = cluster.state.active[TaskNumber(number)] else { continue }
-      sendKnownAttempts(TaskNumber(number), known, to: known.rack)
-      let place = cluster.state.jobs[job].place(TaskNumber(number))
-      let template = cluster.state.launchTemplate(of: TaskNumber(number), at: place, in: job, queue.suspicion)
-      guard !known.hasStarted, let shape = cluster.shapes.known(cluster.state.shape(of: template)) else {
+      guard let activeTask = cluster.state.active[TaskNumber(number)] else { continue }
+      sendKnownAttempts(TaskNumber(number), activeTask, to: activeTask.rack)
+      let taskIndex = cluster.state.jobs[job].place(TaskNumber(number))
+      let template = cluster.state.launchTemplate(of: TaskNumber(number), at: taskIndex, in: job, queue.suspicion)
+      guard !activeTask.hasStarted, let shape = cluster.shapes.known(cluster.state.shape(of: template)) else {
         continue
       }
-      cluster.define(shape, on: known.rack)
-      cluster.racks.recallAll(of: shape, on: known.rack)
+      cluster.define(shape, on: activeTask.rack)
+      cluster.racks.recallAll(of: shape, on: activeTask.rack)
     }
   }
 
   /// Priority of a task: its own, or a higher one that it inherits.
-  func urgency(at place: Int, of job: JobNumber) -> Int32 {
-    cluster.state.urgency(at: place, of: job, queue.factors.priorities)
+  func urgency(at taskIndex: Int, of job: JobNumber) -> Int32 {
+    cluster.state.urgency(at: taskIndex, of: job, queue.factors.priorities)
   }
 
   /// Task that a priority is inherited from. `nil`: the priority is the task's own.
-  func prioritySource(at place: Int, of job: Job) -> TaskView.PrioritySource? {
-    guard queue.factors.priorities.has(job.number), !job.states[place].isTerminal,
-      let value = queue.factors.priorities.value(at: place, of: job)
+  func prioritySource(at taskIndex: Int, of job: Job) -> TaskView.PrioritySource? {
+    guard queue.factors.priorities.has(job.number), !job.states[taskIndex].isTerminal,
+      let value = queue.factors.priorities.value(at: taskIndex, of: job)
     else { return nil }
-    let task = queue.factors.priorities.source(of: value, at: place, of: job, in: cluster.state)
+    let task = queue.factors.priorities.source(of: value, at: taskIndex, of: job, in: cluster.state)
     let source = cluster.state.jobs[cluster.state.jobs.job(of: task)]
     let name = source.name(at: source.place(task))
     return TaskView.PrioritySource(priority: value.priority, task: "\(source.spec.id)/\(name)")

@@ -114,11 +114,11 @@ package struct Restoration: Sendable {
       registry.keep(node.node.number, node.isKept)
       if node.isForgotten { registry.forget(node.node.number) }
     }
-    for saved in head.frameworks {
-      guard saved.framework.number == frameworks.next, frameworks[saved.framework.info.id] == nil else {
-        throw SnapshotFlaw("framework \(saved.framework.number) does not follow \(frameworks.rows.count - 1)")
+    for savedFramework in head.frameworks {
+      guard savedFramework.framework.number == frameworks.next, frameworks[savedFramework.framework.info.id] == nil else {
+        throw SnapshotFlaw("framework \(savedFramework.framework.number) does not follow \(frameworks.rows.count - 1)")
       }
-      frameworks.restore(saved)
+      frameworks.restore(savedFramework)
     }
     for role in head.roles { frameworks.set(role) }
     self.head = head
@@ -153,32 +153,32 @@ package struct Restoration: Sendable {
   /// Upper bound for preallocation. Otherwise a wrong count in the head could exhaust the memory.
   private static let reservedMax = 4 << 20
 
-  private mutating func take(_ saved: SnapshotJob) throws(SnapshotFlaw) {
-    let job = jobs.shareEnvironment(of: saved.job)
+  private mutating func take(_ savedJob: SnapshotJob) throws(SnapshotFlaw) {
+    let job = jobs.shareEnvironment(of: savedJob.job)
     guard head != nil, active.isEmpty, job.number == jobs.next, job.firstTask == jobs.nextTask,
       job.firstTemplate.index == templates.count, let head = head(of: job),
       job.externalTargets.count == job.spec.externalDependencies.count,
       zip(job.spec.externalDependencies, job.spec.externalDependencies.dropFirst()).allSatisfy({
         $0.entry <= $1.entry
       }),
-      saved.closed == .none || job.spec.isOpen
+      savedJob.closed == .none || job.spec.isOpen
     else { throw SnapshotFlaw("job \(job.number) \"\(job.spec.id)\" does not follow \(jobs.jobs.count)") }
-    var new = Job(job, head: head, framework: frameworks.framework(ofJob: head))
-    guard new.restore(saved) else {
-      throw SnapshotFlaw("job \(job.number) doesn't have \(new.count) tasks, or has results of other tasks")
+    var newJob = Job(job, head: head, framework: frameworks.framework(ofJob: head))
+    guard newJob.restore(savedJob) else {
+      throw SnapshotFlaw("job \(job.number) doesn't have \(newJob.count) tasks, or has results of other tasks")
     }
     for (external, target) in zip(job.spec.externalDependencies, job.externalTargets) {
-      guard isTarget(target, of: new, external) else {
+      guard isTarget(target, of: newJob, external) else {
         throw SnapshotFlaw("job \(job.number) cannot wait for \(target.count) tasks of job \(target.job)")
       }
     }
-    guard (new.counts.unfinished == 0) == (new.ended != .none) else {
+    guard (newJob.counts.unfinished == 0) == (newJob.ended != .none) else {
       throw SnapshotFlaw(
-        "job \(job.number) ended at \(new.ended) with \(new.counts.unfinished) unfinished tasks"
+        "job \(job.number) ended at \(newJob.ended) with \(newJob.counts.unfinished) unfinished tasks"
       )
     }
-    guard jobs.append(new) else { throw SnapshotFlaw("duplicate job ID \"\(job.spec.id)\"") }
-    if saved.closed != .none { closed.append((job.number, saved.closedFor, saved.closed)) }
+    guard jobs.append(newJob) else { throw SnapshotFlaw("duplicate job ID \"\(job.spec.id)\"") }
+    if savedJob.closed != .none { closed.append((job.number, savedJob.closedFor, savedJob.closed)) }
     templates.append(contentsOf: job.templates)
   }
 
@@ -262,8 +262,8 @@ package struct Restoration: Sendable {
   }
 
   private func checkBlocked(_ job: Job, _ state: ClusterState) throws(SnapshotFlaw) {
-    for place in 0..<job.count where job.states[place] == .blocked && state.isReady(place, of: job.number) {
-      throw SnapshotFlaw("task \(job.task(place)) is blocked without a dependency")
+    for taskIndex in 0..<job.count where job.states[taskIndex] == .blocked && state.isReady(taskIndex, of: job.number) {
+      throw SnapshotFlaw("task \(job.task(taskIndex)) is blocked without a dependency")
     }
   }
 }

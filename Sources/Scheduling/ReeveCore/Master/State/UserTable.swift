@@ -25,7 +25,7 @@ struct UserTable: Equatable, Sendable {
 
   /// Number of a user. Users are numbered from 1 when their name first occurs.
   mutating func number(of name: String) -> UserNumber {
-    if let known = numbers[name] { return known }
+    if let existingNumber = numbers[name] { return existingNumber }
     users.append(RegisteredUser(name: name))
     let number = UserNumber(UInt32(users.count))
     numbers[name] = number

@@ -24,14 +24,14 @@ struct DependencyCascade {
   }
 
   /// Adds tasks with a dependency on ended tasks that can't be met.
-  mutating func add(whatWaitsFor places: Range<Int>, of job: JobNumber, in state: ClusterState) {
+  mutating func add(whatWaitsFor taskIndices: Range<Int>, of job: JobNumber, in state: ClusterState) {
     guard state.jobs[job].hasDependents || !state.externalDependents.isEmpty else { return }
-    var place = places.lowerBound
-    while place < places.upperBound {
-      let entry = state.jobs[job].layout.entry(at: place)
-      let own = state.jobs[job].layout.indices(ofEntry: entry).clamped(to: places)
-      goOn(from: Lost(job: job, places: own, reason: .none), in: state)
-      place = own.upperBound
+    var taskIndex = taskIndices.lowerBound
+    while taskIndex < taskIndices.upperBound {
+      let entry = state.jobs[job].layout.entry(at: taskIndex)
+      let entryIndices = state.jobs[job].layout.indices(ofEntry: entry).clamped(to: taskIndices)
+      goOn(from: Lost(job: job, places: entryIndices, reason: .none), in: state)
+      taskIndex = entryIndices.upperBound
     }
     goOn(in: state)
   }
@@ -51,108 +51,108 @@ struct DependencyCascade {
   }
 
   /// Adds a task whose dependencies can't be met, and its dependents.
-  mutating func add(_ place: Int, of job: JobNumber, _ reason: FailureReason, in state: ClusterState) {
-    doom(place, of: job, reason, in: state)
+  mutating func add(_ taskIndex: Int, of job: JobNumber, _ reason: FailureReason, in state: ClusterState) {
+    doom(taskIndex, of: job, reason, in: state)
     goOn(in: state)
   }
 
   /// Tasks found, by reason and number. Each range belongs to one job.
   func runs(in state: ClusterState) -> [(reason: FailureReason, runs: [TaskRange])] {
-    var found: [(reason: FailureReason, runs: [TaskRange])] = []
+    var rangesByReason: [(reason: FailureReason, runs: [TaskRange])] = []
     for reason in [FailureReason.dependencyFailed, .notNeeded] {
       let runs = state.jobs.ranges(ofSorted: doomed.filter { $0.value == reason }.keys.sorted())
-      if !runs.isEmpty { found.append((reason, runs)) }
+      if !runs.isEmpty { rangesByReason.append((reason, runs)) }
     }
-    return found
+    return rangesByReason
   }
 
   private mutating func doom(entry: Int, of job: JobNumber, _ reason: FailureReason, in state: ClusterState) {
     guard state.jobs[job].counts[.blocked] > 0 else { return }
-    for place in state.jobs[job].layout.indices(ofEntry: entry) { doom(place, of: job, reason, in: state) }
+    for taskIndex in state.jobs[job].layout.indices(ofEntry: entry) { doom(taskIndex, of: job, reason, in: state) }
   }
 
   private mutating func doom(
-    _ place: Int,
+    _ taskIndex: Int,
     of job: JobNumber,
     _ reason: FailureReason,
     in state: ClusterState
   ) {
-    let task = state.jobs[job].task(place)
-    guard state.jobs[job].states[place] == .blocked, doomed[task] == nil else { return }
+    let task = state.jobs[job].task(taskIndex)
+    guard state.jobs[job].states[taskIndex] == .blocked, doomed[task] == nil else { return }
     doomed[task] = reason
-    open.append(Lost(job: job, places: place..<place + 1, reason: reason))
+    open.append(Lost(job: job, places: taskIndex..<taskIndex + 1, reason: reason))
   }
 
   /// Visits the dependents of all tasks in `open`.
   private mutating func goOn(in state: ClusterState) {
-    while let lost = open.popLast() { goOn(from: lost, in: state) }
+    while let lostTasks = open.popLast() { goOn(from: lostTasks, in: state) }
   }
 
-  private mutating func goOn(from lost: Lost, in state: ClusterState) {
-    let layout = state.jobs[lost.job].layout
-    let entry = layout.entry(at: lost.places.lowerBound)
-    let own = ExternalTarget(layout.indices(ofEntry: entry), of: lost.job)
-    let isNew = isNew(own, lost, in: state)
-    if state.jobs[lost.job].hasDependents {
-      let waiting = state.jobs[lost.job].dependents(ofEntry: entry)
-      for edge in waiting.each { doomEach(ExternalEdge(of: edge, to: own), lost, in: state) }
-      if isNew { for edge in waiting.whole { doom(ExternalEdge(of: edge, to: own), lost, in: state) } }
+  private mutating func goOn(from lostTasks: Lost, in state: ClusterState) {
+    let layout = state.jobs[lostTasks.job].layout
+    let entry = layout.entry(at: lostTasks.places.lowerBound)
+    let entryTarget = ExternalTarget(layout.indices(ofEntry: entry), of: lostTasks.job)
+    let isNew = isNew(entryTarget, lostTasks, in: state)
+    if state.jobs[lostTasks.job].hasDependents {
+      let waiting = state.jobs[lostTasks.job].dependents(ofEntry: entry)
+      for edge in waiting.each { doomEach(ExternalEdge(of: edge, to: entryTarget), lostTasks, in: state) }
+      if isNew { for edge in waiting.whole { doom(ExternalEdge(of: edge, to: entryTarget), lostTasks, in: state) } }
     }
     guard !state.externalDependents.isEmpty else { return }
-    if let waiting = state.externalDependents[lost.job] {
-      var (edges, each): ([ExternalEdge], [ExternalEdge]) = ([], [])
-      waiting.forEachTask(in: lost.places) { edges += $0 }
-      waiting.forEachArray(of: lost.places, layout) { _, waiting in
+    if let waiting = state.externalDependents[lostTasks.job] {
+      var (edges, elementEdges): ([ExternalEdge], [ExternalEdge]) = ([], [])
+      waiting.forEachTask(in: lostTasks.places) { edges += $0 }
+      waiting.forEachArray(of: lostTasks.places, layout) { _, waiting in
         if isNew { edges += waiting.whole }
-        each = waiting.each
+        elementEdges = waiting.each
       }
-      for edge in edges { doom(edge, lost, in: state) }
-      for edge in each { doomEach(edge, lost, in: state) }
+      for edge in edges { doom(edge, lostTasks, in: state) }
+      for edge in elementEdges { doomEach(edge, lostTasks, in: state) }
     }
-    let head = state.jobs[lost.job].head
+    let head = state.jobs[lostTasks.job].head
     guard let edges = state.externalDependents[head]?.whole, !edges.isEmpty,
-      self.isNew(.whole(head), lost, in: state)
+      self.isNew(.whole(head), lostTasks, in: state)
     else { return }
-    for edge in edges { doom(edge, lost, in: state) }
+    for edge in edges { doom(edge, lostTasks, in: state) }
   }
 
   /// Whether the edges to all tasks of a target must be visited.
   ///
   /// `false`: they already were, or no condition has become impossible.
-  private mutating func isNew(_ target: ExternalTarget, _ lost: Lost, in state: ClusterState) -> Bool {
-    if target.count != 1, !seen.insert(Whole(target: target, reason: lost.reason)).inserted { return false }
-    return DependencyKind.Condition.allCases.contains { verdict($0, target, lost, in: state) != .none }
+  private mutating func isNew(_ target: ExternalTarget, _ lostTasks: Lost, in state: ClusterState) -> Bool {
+    if target.count != 1, !seen.insert(Whole(target: target, reason: lostTasks.reason)).inserted { return false }
+    return DependencyKind.Condition.allCases.contains { verdict($0, target, lostTasks, in: state) != .none }
   }
 
   private func verdict(
     _ condition: DependencyKind.Condition,
     _ target: ExternalTarget,
-    _ lost: Lost,
+    _ lostTasks: Lost,
     in state: ClusterState
   ) -> FailureReason {
     // A job can complete without a task that isn't needed. The next cascade decides when the job is over.
-    if target.isWhole, lost.reason == .notNeeded { return .none }
-    return lost.reason == .none
+    if target.isWhole, lostTasks.reason == .notNeeded { return .none }
+    return lostTasks.reason == .none
       ? state.verdict(condition, by: target)
-      : DependencyOutcome(lost.reason.outcome).verdict(condition, isOver: target.count == 1)
+      : DependencyOutcome(lostTasks.reason.outcome).verdict(condition, isOver: target.count == 1)
   }
 
-  private mutating func doom(_ edge: ExternalEdge, _ lost: Lost, in state: ClusterState) {
-    let reason = verdict(edge.kind.condition, edge.target, lost, in: state)
+  private mutating func doom(_ edge: ExternalEdge, _ lostTasks: Lost, in state: ClusterState) {
+    let reason = verdict(edge.kind.condition, edge.target, lostTasks, in: state)
     if reason != .none { doom(entry: edge.entry, of: edge.job, reason, in: state) }
   }
 
-  private mutating func doomEach(_ edge: ExternalEdge, _ lost: Lost, in state: ClusterState) {
+  private mutating func doomEach(_ edge: ExternalEdge, _ lostTasks: Lost, in state: ClusterState) {
     let start = state.jobs[edge.job].layout.indices(ofEntry: edge.entry).lowerBound
-    for place in lost.places {
+    for taskIndex in lostTasks.places {
       let reason = verdict(
         edge.kind.condition,
-        ExternalTarget(place..<place + 1, of: lost.job),
-        lost,
+        ExternalTarget(taskIndex..<taskIndex + 1, of: lostTasks.job),
+        lostTasks,
         in: state
       )
       guard reason != .none else { continue }
-      doom(start + place - edge.target.indices.lowerBound, of: edge.job, reason, in: state)
+      doom(start + taskIndex - edge.target.indices.lowerBound, of: edge.job, reason, in: state)
     }
   }
 }
@@ -170,9 +170,9 @@ extension JobTable {
     var ranges: [TaskRange] = []
     var last = JobNumber(0)
     for task in tasks {
-      let own = job(of: task, guess: last)
-      ranges.append(TaskRange(first: task, count: 1), joining: own == last)
-      last = own
+      let owningJob = job(of: task, guess: last)
+      ranges.append(TaskRange(first: task, count: 1), joining: owningJob == last)
+      last = owningJob
     }
     return ranges
   }

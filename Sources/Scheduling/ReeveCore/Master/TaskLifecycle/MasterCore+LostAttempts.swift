@@ -5,59 +5,59 @@ extension MasterCore {
   /// Requeues tasks whose attempts were returned before their start. Tasks with a kill command end instead.
   mutating func takeBack(_ attempts: [TaskAttempt], at now: Now, into effects: inout [MasterEffect]) {
     guard !attempts.isEmpty else { return }
-    var again: [TaskAttempt] = []
-    var over: [TaskEnd] = []
-    var seen: Set<TaskNumber> = []
+    var requeued: [TaskAttempt] = []
+    var finalEnds: [TaskEnd] = []
+    var seenTasks: Set<TaskNumber> = []
     for a in attempts {
-      guard let known = cluster.state.current(a.task, a.attempt), seen.insert(a.task).inserted else {
+      guard let activeTask = cluster.state.current(a.task, a.attempt), seenTasks.insert(a.task).inserted else {
         continue
       }
-      if known.ordered != .none {
-        over.append(end(of: a, known, at: now.wall, known.ordered))
+      if activeTask.ordered != .none {
+        finalEnds.append(end(of: a, activeTask, at: now.wall, activeTask.ordered))
       } else {
-        again.append(a)
+        requeued.append(a)
       }
     }
-    requeue(again, lost: false, into: &effects)
-    finish(over, at: now, into: &effects)
+    requeue(requeued, lost: false, into: &effects)
+    finish(finalEnds, at: now, into: &effects)
   }
 
   /// Handles attempts whose node was lost, or returned without them. The task's `onNodeLoss` decides if it is
   /// retried.
   mutating func lose(_ attempts: [LostAttempt], at now: Now, into effects: inout [MasterEffect]) {
     guard !attempts.isEmpty else { return }
-    var again: [TaskAttempt] = []
-    var awaited: [LostAttempt] = []
-    var over: [TaskEnd] = []
+    var requeued: [TaskAttempt] = []
+    var awaitedAttempts: [LostAttempt] = []
+    var finalEnds: [TaskEnd] = []
     var failed: [TaskEnd] = []
-    var seen: Set<TaskNumber> = []
+    var seenTasks: Set<TaskNumber> = []
     let interrupted = membership.interruptedNodes(in: cluster.state)
     for a in attempts {
-      guard let known = cluster.state.current(a.name.task, a.name.attempt), seen.insert(a.name.task).inserted
+      guard let activeTask = cluster.state.current(a.name.task, a.name.attempt), seenTasks.insert(a.name.task).inserted
       else { continue }
-      let choice = cluster.state.templates[known.template.index].onNodeLoss
+      let choice = cluster.state.templates[activeTask.template.index].onNodeLoss
       let losses = cluster.state.retryStates[a.name.task]?.losses ?? 0
-      if known.ordered != .none {
-        over.append(end(of: a.name, known, at: now.wall, known.ordered))
+      if activeTask.ordered != .none {
+        finalEnds.append(end(of: a.name, activeTask, at: now.wall, activeTask.ordered))
       } else if choice == .wait, mayReturn(a) {
-        if cluster.state.awaited[a.name.task] != a.node { awaited.append(a) }
+        if cluster.state.awaited[a.name.task] != a.node { awaitedAttempts.append(a) }
       } else if choice == .fail {
-        over.append(end(of: a.name, known, at: now.wall, .nodeLost))
-      } else if known.hasStarted, interrupted.contains(known.node) {
+        finalEnds.append(end(of: a.name, activeTask, at: now.wall, .nodeLost))
+      } else if activeTask.hasStarted, interrupted.contains(activeTask.node) {
         // The machine has ended before its agent could report. The task isn't the cause.
-        over.append(end(of: a.name, known, at: now.wall, .interrupted))
-      } else if known.hasStarted, losses + 1 >= settings.lossesMax {
-        failed.append(end(of: a.name, known, at: now.wall, .nodeLost))
+        finalEnds.append(end(of: a.name, activeTask, at: now.wall, .interrupted))
+      } else if activeTask.hasStarted, losses + 1 >= settings.lossesMax {
+        failed.append(end(of: a.name, activeTask, at: now.wall, .nodeLost))
       } else {
-        again.append(a.name)
+        requeued.append(a.name)
       }
     }
-    if !awaited.isEmpty {
-      commit(.nodeAwaited(awaited), into: &effects)
-      for a in awaited { markChanged(a.name.task) }
+    if !awaitedAttempts.isEmpty {
+      commit(.nodeAwaited(awaitedAttempts), into: &effects)
+      for a in awaitedAttempts { markChanged(a.name.task) }
     }
-    requeue(again, lost: true, into: &effects)
-    finish(over, at: now, into: &effects)
+    requeue(requeued, lost: true, into: &effects)
+    finish(finalEnds, at: now, into: &effects)
     finish(failed, mayBeRetried: false, at: now, into: &effects)
   }
 
@@ -70,22 +70,22 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     guard !cluster.state.retryStates.isEmpty else { return }
-    var back: [TaskStart] = []
-    var seen: Set<TaskNumber> = []
+    var resumedStarts: [TaskStart] = []
+    var seenTasks: Set<TaskNumber> = []
     for start in starts {
       guard cluster.state.retryStates[start.task]?.missing?.attempt == start.attempt,
         cluster.state.state(of: start.task) == .queued, cluster.state.registry.has(start.node),
-        cluster.state.registry[start.node].rack == rack, seen.insert(start.task).inserted
+        cluster.state.registry[start.node].rack == rack, seenTasks.insert(start.task).inserted
       else { continue }
-      back.append(start)
+      resumedStarts.append(start)
     }
-    guard !back.isEmpty else { return }
-    commit(.resumed(back), into: &effects)
-    for start in back {
+    guard !resumedStarts.isEmpty else { return }
+    commit(.resumed(resumedStarts), into: &effects)
+    for start in resumedStarts {
       markChanged(start.task)
       queue.backoffs.remove(start.task)
-      guard let known = cluster.state.active[start.task] else { continue }
-      if let key = cluster.state.arrayKey(of: start.task, known.job) {
+      guard let activeTask = cluster.state.active[start.task] else { continue }
+      if let key = cluster.state.arrayKey(of: start.task, activeTask.job) {
         queue.throttle.note(start.task, of: key)
       }
       if cluster.state.registry.drains[start.node] != nil { evict(started: start.task) }
@@ -104,11 +104,11 @@ extension MasterCore {
   ) {
     guard !cluster.state.awaited.isEmpty else { return }
     // Reports about nodes that now belong to another rack are ignored.
-    let known = nodes.filter {
+    let registeredNodes = nodes.filter {
       ($0.state == .up || $0.state == .lost) && cluster.state.registry.has($0.number)
         && cluster.state.registry[$0.number].rack == rack
     }
-    let numbers = Set(known.map(\.number) + [NodeNumber(0)])
+    let numbers = Set(registeredNodes.map(\.number) + [NodeNumber(0)])
     guard cluster.state.awaited.values.contains(where: numbers.contains) else { return }
     loseAwaited(on: numbers, at: now, into: &effects)
   }
@@ -122,21 +122,21 @@ extension MasterCore {
     // Looked up once for each rack. Many attempts may be on any of its nodes.
     var openRacks: [RackNumber: (isUnheard: Bool, lostBefore: AttemptID)] = [:]
     let movingBefore = movingBefore
-    var over: [LostAttempt] = []
+    var lostAttempts: [LostAttempt] = []
     for (task, node) in cluster.state.awaited where nodes.contains(node) {
-      guard let known = cluster.state.active[task] else { continue }
+      guard let activeTask = cluster.state.active[task] else { continue }
       if node == NodeNumber(0) {
         let rack =
-          openRacks[known.rack] ?? (isUnheard(known.rack), cluster.state.registry.lostBefore(in: known.rack))
-        openRacks[known.rack] = rack
-        let waits = cluster.state.templates[known.template.index].onNodeLoss == .wait
-        if rack.isUnheard || known.attempt < movingBefore || waits && known.attempt < rack.lostBefore {
+          openRacks[activeTask.rack] ?? (isUnheard(activeTask.rack), cluster.state.registry.lostBefore(in: activeTask.rack))
+        openRacks[activeTask.rack] = rack
+        let waitsForNode = cluster.state.templates[activeTask.template.index].onNodeLoss == .wait
+        if rack.isUnheard || activeTask.attempt < movingBefore || waitsForNode && activeTask.attempt < rack.lostBefore {
           continue
         }
       }
-      over.append(LostAttempt(TaskAttempt(attempt: known.attempt, task: task), on: node))
+      lostAttempts.append(LostAttempt(TaskAttempt(attempt: activeTask.attempt, task: task), on: node))
     }
-    lose(over.sorted { $0.name.task < $1.name.task }, at: now, into: &effects)
+    lose(lostAttempts.sorted { $0.name.task < $1.name.task }, at: now, into: &effects)
   }
 
   /// Whether a lost node may still return with the attempt.
@@ -182,13 +182,13 @@ extension MasterCore {
 
   private func end(
     of attempt: TaskAttempt,
-    _ known: ActiveTask,
+    _ activeTask: ActiveTask,
     at wall: WallTime,
     _ reason: FailureReason
   ) -> TaskEnd {
-    var end = TaskEnd(attempt: attempt.attempt, task: attempt.task, node: known.node, ended: wall)
-    end.started = known.started
-    end.placement = known.placement
+    var end = TaskEnd(attempt: attempt.attempt, task: attempt.task, node: activeTask.node, ended: wall)
+    end.started = activeTask.started
+    end.placement = activeTask.placement
     end.reason = reason
     return end
   }

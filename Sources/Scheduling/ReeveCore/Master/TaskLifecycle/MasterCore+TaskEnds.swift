@@ -13,18 +13,18 @@ extension MasterCore {
   ) {
     guard !ends.isEmpty else { return }
     var final: [TaskEnd] = []
-    var again: [TaskEnd] = []
+    var retriedEnds: [TaskEnd] = []
     final.reserveCapacity(ends.count)
     for var end in ends {
       end.memoryStep = memoryStep(after: end)
       if end.reason == .dataMissing { namePowerCut(in: &end) }
       if end.reason != .none, mayBeRetried, isToBeRetried(end) {
-        again.append(end)
+        retriedEnds.append(end)
       } else {
         final.append(counted(end))
       }
     }
-    retry(again, at: now, into: &effects)
+    retry(retriedEnds, at: now, into: &effects)
     guard !final.isEmpty else { return }
     let kinds = queue.kinds(of: final, in: cluster.state)
     commit(.ended(final), into: &effects)
@@ -53,27 +53,27 @@ extension MasterCore {
 
   /// Next memory step for a task that ran out of memory. 0: no retry with more memory.
   private func memoryStep(after end: TaskEnd) -> UInt8 {
-    guard end.reason == .outOfMemory, let known = cluster.state.active[end.task], known.ordered == .none
+    guard end.reason == .outOfMemory, let activeTask = cluster.state.active[end.task], activeTask.ordered == .none
     else {
       return 0
     }
-    return cluster.state.jobs[known.job].memoryStep(after: end)
+    return cluster.state.jobs[activeTask.job].memoryStep(after: end)
   }
 
   private func isToBeRetried(_ end: TaskEnd) -> Bool {
-    guard let known = cluster.state.active[end.task], known.ordered == .none else { return false }
+    guard let activeTask = cluster.state.active[end.task], activeTask.ordered == .none else { return false }
     if end.reason.isEviction || end.memoryStep > 0 { return true }
-    if end.reason.isNodeLoss, cluster.state.templates[known.template.index].onNodeLoss != .fail {
+    if end.reason.isNodeLoss, cluster.state.templates[activeTask.template.index].onNodeLoss != .fail {
       // A node that was shut down in order isn't the fault of its tasks.
       return end.reason == .nodeLost
         || (cluster.state.retryStates[end.task]?.losses ?? 0) + 1 < settings.lossesMax
     }
-    return allowsRetry(after: end, of: known)
+    return allowsRetry(after: end, of: activeTask)
   }
 
-  private func allowsRetry(after end: TaskEnd, of known: ActiveTask) -> Bool {
+  private func allowsRetry(after end: TaskEnd, of activeTask: ActiveTask) -> Bool {
     let retries = cluster.state.retryStates[end.task]?.retries ?? 0
-    return cluster.state.templates[known.template.index].retry
+    return cluster.state.templates[activeTask.template.index].retry
       .allows(end.reason, status: end.status, after: retries)
   }
 
@@ -81,10 +81,10 @@ extension MasterCore {
   ///
   /// The result waits for the driver's clean-up, which can take seconds. It stands if the command has ended
   /// before the kill command reached it, and no retry would follow.
-  func outranksCancel(_ end: TaskEnd, of known: ActiveTask) -> Bool {
-    guard end.detail?.image != nil, known.ordered != .dataMissing else { return false }
+  func outranksCancel(_ end: TaskEnd, of activeTask: ActiveTask) -> Bool {
+    guard end.detail?.image != nil, activeTask.ordered != .dataMissing else { return false }
     return end.reason == .none
-      || [.exitCode, .signal].contains(end.reason) && !allowsRetry(after: end, of: known)
+      || [.exitCode, .signal].contains(end.reason) && !allowsRetry(after: end, of: activeTask)
   }
 
   private mutating func retry(_ ends: [TaskEnd], at now: Now, into effects: inout [MasterEffect]) {
@@ -128,14 +128,14 @@ extension MasterCore {
     at wall: WallTime,
     into effects: inout [MasterEffect]
   ) {
-    var found = cascade.runs(in: cluster.state)
-    while !found.isEmpty {
-      for (reason, runs) in found {
+    var rangesByReason = cascade.runs(in: cluster.state)
+    while !rangesByReason.isEmpty {
+      for (reason, runs) in rangesByReason {
         commit(.calledOff(runs, reason, at: wall), into: &effects)
         markChanged(runs)
         queue.leave(runs, in: &cluster)
       }
-      found = self.cascade(of: found.flatMap(\.runs)).runs(in: cluster.state)
+      rangesByReason = self.cascade(of: rangesByReason.flatMap(\.runs)).runs(in: cluster.state)
     }
   }
 
@@ -145,16 +145,16 @@ extension MasterCore {
     at wall: WallTime,
     into effects: inout [MasterEffect]
   ) {
-    let most = Int(cluster.state.jobs[head].spec.failuresMax)
+    let failuresMax = Int(cluster.state.jobs[head].spec.failuresMax)
     let parts = cluster.state.jobs.parts(of: head)
-    guard most > 0, parts.reduce(0, { $0 + cluster.state.jobs[$1].ownFailures }) >= most,
+    guard failuresMax > 0, parts.reduce(0, { $0 + cluster.state.jobs[$1].ownFailures }) >= failuresMax,
       !cluster.state.jobs.isOver(head)
     else { return }
     _ = close(head, .jobStopped, at: wall, into: &effects)
-    let all = parts.filter { cluster.state.jobs[$0].count > 0 }.map {
+    let allParts = parts.filter { cluster.state.jobs[$0].count > 0 }.map {
       cluster.state.jobs[$0].run(0..<cluster.state.jobs[$0].count)
     }
-    _ = end(all, .jobStopped, at: wall, into: &effects)
+    _ = end(allParts, .jobStopped, at: wall, into: &effects)
   }
 
   /// Jobs with a limit for failed tasks in which more tasks have failed.
@@ -169,14 +169,14 @@ extension MasterCore {
     return heads.sorted()
   }
 
-  /// Ends tasks of a job whose dependencies can't be met. `places`: tasks to check, or `nil` for all.
+  /// Ends tasks of a job whose dependencies can't be met. `indexRanges`: tasks to check, or `nil` for all.
   mutating func endUnmeetable(
     in job: JobNumber,
-    _ places: [Range<Int>]? = nil,
+    _ indexRanges: [Range<Int>]? = nil,
     at wall: WallTime,
     into effects: inout [MasterEffect]
   ) {
-    endUnstarted(cascade(in: job, places ?? [0..<cluster.state.jobs[job].count]), at: wall, into: &effects)
+    endUnstarted(cascade(in: job, indexRanges ?? [0..<cluster.state.jobs[job].count]), at: wall, into: &effects)
   }
 
   /// Ends tasks with a dependency on a finished job that can't be met.
@@ -205,23 +205,23 @@ extension MasterCore {
     var cascade = DependencyCascade()
     guard cluster.state.jobs[number].counts[.blocked] > 0 else { return cascade }
     var last = -1
-    for place in ranges.joined() where cluster.state.jobs[number].states[place] == .blocked {
-      let entry = cluster.state.jobs[number].layout.entry(at: place)
+    for taskIndex in ranges.joined() where cluster.state.jobs[number].states[taskIndex] == .blocked {
+      let entry = cluster.state.jobs[number].layout.entry(at: taskIndex)
       if entry != last {
         last = entry
         let reason = verdict(onEntry: entry, of: number)
         if reason != .none { cascade.add(entry: entry, of: number, reason, in: cluster.state) }
       }
-      let inner = cluster.state.jobs[number].eachTargets(of: place, entry).lazy.map {
+      let inner = cluster.state.jobs[number].eachTargets(of: taskIndex, entry).lazy.map {
         cluster.state.jobs[number].verdict($0.condition, by: $0.place..<$0.place + 1)
       }
-      let external = cluster.state.externalEachTargets(of: place, in: number).lazy.map {
+      let external = cluster.state.externalEachTargets(of: taskIndex, in: number).lazy.map {
         cluster.state.verdict($0.condition, by: $0.target)
       }
       guard let reason = inner.first(where: { $0 != .none }) ?? external.first(where: { $0 != .none }) else {
         continue
       }
-      cascade.add(place, of: number, reason, in: cluster.state)
+      cascade.add(taskIndex, of: number, reason, in: cluster.state)
     }
     return cascade
   }

@@ -27,10 +27,10 @@ struct UnrunDependents {
   private mutating func visit(_ index: Int, of job: JobNumber, in state: ClusterState) {
     let layout = state.jobs[job].layout
     let entry = layout.entry(at: index)
-    let own = ExternalTarget(layout.indices(ofEntry: entry), of: job)
-    let isFirst = followed.insert(state.jobs[job].task(own.indices.lowerBound)).inserted
+    let entryTarget = ExternalTarget(layout.indices(ofEntry: entry), of: job)
+    let isFirst = followed.insert(state.jobs[job].task(entryTarget.indices.lowerBound)).inserted
     let row = state.jobs[job].dependents(ofEntry: entry)
-    var edges = (isFirst ? row.each + row.whole : row.each).map { ExternalEdge(of: $0, to: own) }
+    var edges = (isFirst ? row.each + row.whole : row.each).map { ExternalEdge(of: $0, to: entryTarget) }
     state.externalDependents[job]?.forEachTask(in: index..<index + 1) { edges += $0 }
     state.externalDependents[job]?.forEachArray(of: index..<index + 1, layout) {
       edges += isFirst ? $1.each + $1.whole : $1.each

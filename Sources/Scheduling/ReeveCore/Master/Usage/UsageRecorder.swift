@@ -25,15 +25,15 @@ struct UsageRecorder: Sendable {
   /// Adds preempted attempts to the wasted work of their roles.
   mutating func noteWasted(_ ends: [TaskEnd], in state: ClusterState) {
     for end in ends where end.reason == .preempted {
-      guard let known = state.active[end.task] else { continue }
-      let role = state.role(ofJob: known.job)
-      let cores = state.templates[known.template.index].resources.cpuMillis
+      guard let activeTask = state.active[end.task] else { continue }
+      let role = state.role(ofJob: activeTask.job)
+      let cores = state.templates[activeTask.template.index].resources.cpuMillis
       let span = end.started == .none ? 0 : max(0, end.runTime.microseconds)
-      let before = wasted[role] ?? WastedWork()
+      let previousWaste = wasted[role] ?? WastedWork()
       // If the clock of a node was wrong, the times can be decades apart.
-      let coreTime = before.coreTime.microseconds.saturatingAdd(cores.saturatingMultiply(span) / 1_000)
+      let coreTime = previousWaste.coreTime.microseconds.saturatingAdd(cores.saturatingMultiply(span) / 1_000)
       wasted[role] = WastedWork(
-        preempted: before.preempted + 1,
+        preempted: previousWaste.preempted + 1,
         coreTime: TimeSpan(microseconds: coreTime.clamped(to: Limits.amounts))
       )
     }
@@ -61,8 +61,8 @@ struct UsageRecorder: Sendable {
     let total = cluster.total
     var roles: [String: SharePair] = [:]
     for name in cluster.state.frameworks.roleNames {
-      let use = frameworks.use(ofRole: name, in: cluster.state.frameworks)
-      roles[name] = SharePair(share: use.dominantShare(of: total), fairShare: fairShares[name] ?? 0)
+      let usage = frameworks.use(ofRole: name, in: cluster.state.frameworks)
+      roles[name] = SharePair(share: usage.dominantShare(of: total), fairShare: fairShares[name] ?? 0)
     }
     roleShares.note(roles, at: now)
     userShares.note(cluster.state.userShares(of: total), at: now)
@@ -89,14 +89,14 @@ extension ClusterState {
   /// Shares of users whose tasks hold resources. The fair share divides their total use by weight.
   fileprivate func userShares(of total: ResourceSet) -> [String: SharePair] {
     let users = jobs.users.active
-    let all = users.reduce(ResourceSet.zero) { $0 + $1.used }.dominantShare(of: total)
-    let dues = users.map { policy.criteria.due(of: $0.name) }
-    let sum = dues.reduce(0, +)
+    let totalShare = users.reduce(ResourceSet.zero) { $0 + $1.used }.dominantShare(of: total)
+    let entitledShares = users.map { policy.criteria.due(of: $0.name) }
+    let sum = entitledShares.reduce(0, +)
     return Dictionary(
-      zip(users, dues).map { user, due in
+      zip(users, entitledShares).map { user, fairAmount in
         (
           user.name,
-          SharePair(share: user.used.dominantShare(of: total), fairShare: sum > 0 ? all * due / sum : 0)
+          SharePair(share: user.used.dominantShare(of: total), fairShare: sum > 0 ? totalShare * fairAmount / sum : 0)
         )
       }
     ) { first, _ in first }

@@ -13,34 +13,34 @@ extension MasterCore {
     // The report of a node that isn't up may be older than results that another rack scheduler has passed on.
     guard node.state == .up, let writes = node.writes else { return }
     if cluster.state.writes.isChanged(by: writes, of: node.number) {
-      var hit = NodesOfTasks()
+      var affectedTasks = NodesOfTasks()
       for row in cluster.state.writes.unsynced[node.number] ?? []
       where writes.lost?.contains(row.epoch) == true {
-        hit.set(node.number, of: row.tasks, in: cluster.state.jobs)
+        affectedTasks.set(node.number, of: row.tasks, in: cluster.state.jobs)
         markChanged(row.tasks)
       }
       commit(.writesSettled(node.number, writes), into: &effects)
-      if !hit.isEmpty { stopDependents(of: hit, on: node.number, at: now.wall, into: &effects) }
+      if !affectedTasks.isEmpty { stopDependents(of: affectedTasks, on: node.number, at: now.wall, into: &effects) }
     }
-    guard let lost = writes.lost else { return }
-    cluster.racks.acknowledge(RecordedPowerCut(node: node.number, epoch: lost.upperBound), on: rack)
+    guard let lostEpochs = writes.lost else { return }
+    cluster.racks.acknowledge(RecordedPowerCut(node: node.number, epoch: lostEpochs.upperBound), on: rack)
   }
 
   /// Fails the dependents that are about to start, or that started after the node was given up.
   ///
   /// Blocked and held tasks fail when they would enter the queue, unless their dependency is retried before.
   private mutating func stopDependents(
-    of hit: NodesOfTasks,
+    of affectedTasks: NodesOfTasks,
     on node: NodeNumber,
     at wall: WallTime,
     into effects: inout [MasterEffect]
   ) {
-    var tasks = cluster.state.candidates(after: hit) { $0 == .assigned || $0 == .queued && !$1 }
+    var tasks = cluster.state.candidates(after: affectedTasks) { $0 == .assigned || $0 == .queued && !$1 }
     if let first = queue.powerCuts.firstUnguardedAttempt(of: node) {
-      let late = cluster.state.active.filter { $0.value.hasStarted && $0.value.attempt >= first }
-      tasks += cluster.state.jobs.ranges(ofSorted: late.keys.sorted())
+      let lateAttempts = cluster.state.active.filter { $0.value.hasStarted && $0.value.attempt >= first }
+      tasks += cluster.state.jobs.ranges(ofSorted: lateAttempts.keys.sorted())
     }
-    _ = end(cluster.state.dependents(among: tasks.distinct, of: hit), .dataMissing, at: wall, into: &effects)
+    _ = end(cluster.state.dependents(among: tasks.distinct, of: affectedTasks), .dataMissing, at: wall, into: &effects)
   }
 
   /// Pauses the dependents of unsynced tasks while their nodes are away, and resumes them afterwards.
@@ -48,10 +48,10 @@ extension MasterCore {
     guard queue.powerCuts.needsReview || queue.powerCuts.nextDeadline.map({ $0 <= now }) ?? false else {
       return
     }
-    let changed = queue.powerCuts.review(cluster, limit: settings.nodeTimeout, at: now)
-    guard !changed.isEmpty else { return }
-    dequeue(changed)
-    queue.pending += changed
+    let changedTasks = queue.powerCuts.review(cluster, limit: settings.nodeTimeout, at: now)
+    guard !changedTasks.isEmpty else { return }
+    dequeue(changedTasks)
+    queue.pending += changedTasks
   }
 
   /// Fails the tasks that couldn't enter the queue because of a power cut.
@@ -83,19 +83,19 @@ extension MasterCore {
 
   /// Adds the message to the result of an attempt that was stopped because of a power cut.
   func namePowerCut(in end: inout TaskEnd) {
-    guard let known = cluster.state.active[end.task], known.ordered == .dataMissing else { return }
+    guard let activeTask = cluster.state.active[end.task], activeTask.ordered == .dataMissing else { return }
     var detail = end.detail ?? TaskEnd.Detail()
     detail.message = cluster.state.powerCutMessage(
-      of: cluster.state.jobs[known.job].place(end.task),
-      in: known.job
+      of: cluster.state.jobs[activeTask.job].place(end.task),
+      in: activeTask.job
     )
     end.detail = detail
   }
 
   /// Explains that a task waits for the report of a node. `nil`: it doesn't.
-  func waitsForNode(_ view: TaskView, _ job: JobNumber, _ place: Int) -> Explanation? {
+  func waitsForNode(_ view: TaskView, _ job: JobNumber, _ taskIndex: Int) -> Explanation? {
     guard queue.powerCuts.isPaused(view.number),
-      let source = cluster.state.firstSource(among: queue.powerCuts.doubted, of: place, in: job)
+      let source = cluster.state.firstSource(among: queue.powerCuts.doubted, of: taskIndex, in: job)
     else { return nil }
     let sentence =
       "Waiting for node \(cluster.state.registry[source.node].name.quoted) to report, or to be lost. A "

@@ -16,26 +16,26 @@ struct NodesOfTasks: Equatable, Sendable {
   /// The jobs with tasks in the set, sorted.
   var jobs: [JobNumber] { nodes.keys.sorted() }
 
-  func has(_ place: Int, of job: JobNumber) -> Bool { !isEmpty && nodes[job]?[place] != nil }
+  func has(_ taskIndex: Int, of job: JobNumber) -> Bool { !isEmpty && nodes[job]?[taskIndex] != nil }
 
   /// Adds tasks, or removes them if `node` is `nil`.
   mutating func set(_ node: NodeNumber?, of tasks: [TaskRange], in jobs: JobTable) {
-    for (job, places) in jobs.places(of: tasks.distinct) {
-      nodes[job, default: RunLengthMap()].set(places, to: node)
+    for (job, indexRanges) in jobs.places(of: tasks.distinct) {
+      nodes[job, default: RunLengthMap()].set(indexRanges, to: node)
       if nodes[job]?.isEmpty == true { nodes[job] = nil }
     }
   }
 
   /// The tasks of the set in a range of one job.
-  func runs(in places: Range<Int>, of job: JobNumber) -> [EndedRun] {
+  func runs(in taskIndices: Range<Int>, of job: JobNumber) -> [EndedRun] {
     guard let map = nodes[job] else { return [] }
-    var (found, rest): ([EndedRun], Range<Int>) = ([], places)
-    while !rest.isEmpty {
-      let run = map.run(in: rest)
-      if let node = run.value { found.append(EndedRun(job: job, places: run.indices, node: node)) }
-      rest = run.indices.upperBound..<rest.upperBound
+    var (endedRanges, remainingIndices): ([EndedRun], Range<Int>) = ([], taskIndices)
+    while !remainingIndices.isEmpty {
+      let run = map.run(in: remainingIndices)
+      if let node = run.value { endedRanges.append(EndedRun(job: job, places: run.indices, node: node)) }
+      remainingIndices = run.indices.upperBound..<remainingIndices.upperBound
     }
-    return found
+    return endedRanges
   }
 
   /// The tasks of the set that belong to the target of a dependency.

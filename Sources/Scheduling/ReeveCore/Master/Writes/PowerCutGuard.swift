@@ -44,13 +44,13 @@ struct PowerCutGuard: Sendable {
   /// Finds the nodes to wait for, each for at most `limit`.
   /// - Returns: The tasks that must leave the queue and be screened again.
   mutating func review(_ cluster: Cluster, limit: TimeSpan, at now: Instant) -> [TaskRange] {
-    let (before, state) = (absences, cluster.state)
+    let (previousAbsences, state) = (absences, cluster.state)
     (absences, needsReview, nextDeadline) = ([:], false, nil)
     var tasks = NodesOfTasks()
     for (node, rows) in state.writes.unsynced where state.registry.has(node) {
       let rack = state.registry[node].rack
       guard !cluster.racks[rack].isSynchronized || !cluster.isUp(node) else { continue }
-      absences[node] = before[node] ?? .awaited(until: now + limit)
+      absences[node] = previousAbsences[node] ?? .awaited(until: now + limit)
       guard case .awaited(let end) = absences[node] else { continue }
       let isTakenAway = cluster.racks[rack].nodes[node]?.health.interruption != nil
       if end <= now || state.registry[node].isLostForGood || isTakenAway {
@@ -63,8 +63,8 @@ struct PowerCutGuard: Sendable {
     guard tasks != doubted else { return [] }
     let queued = state.candidates(after: tasks) { state, isHeld in state == .queued && !isHeld }
     let waiting = state.dependents(among: queued, of: tasks).distinct
-    let changed = paused.subtracting(waiting) + waiting.subtracting(paused)
+    let changedTasks = paused.subtracting(waiting) + waiting.subtracting(paused)
     (doubted, paused) = (tasks, waiting)
-    return changed
+    return changedTasks
   }
 }

@@ -23,22 +23,22 @@ extension [TaskRange] {
     return i < count && self[i].first <= task
   }
 
-  /// The tasks that aren't in `others`, which must be distinct.
-  func subtracting(_ others: [TaskRange]) -> [TaskRange] {
-    guard !others.isEmpty else { return self }
-    var left: [TaskRange] = []
+  /// The tasks that aren't in `removedRanges`, which must be distinct.
+  func subtracting(_ removedRanges: [TaskRange]) -> [TaskRange] {
+    guard !removedRanges.isEmpty else { return self }
+    var remainingRanges: [TaskRange] = []
     func keep(from first: TaskNumber, to end: TaskNumber) {
-      if first < end { left.append(TaskRange(first: first, count: UInt32(end.rawValue - first.rawValue))) }
+      if first < end { remainingRanges.append(TaskRange(first: first, count: UInt32(end.rawValue - first.rawValue))) }
     }
     for run in self {
       var first = run.first
-      for other in others[others.partitioningIndex { $0.end > run.first }...] {
+      for other in removedRanges[removedRanges.partitioningIndex { $0.end > run.first }...] {
         guard other.first < run.end else { break }
         keep(from: first, to: other.first)
         first = other.end
       }
       keep(from: first, to: run.end)
     }
-    return left
+    return remainingRanges
   }
 }

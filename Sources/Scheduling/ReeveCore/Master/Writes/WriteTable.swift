@@ -21,12 +21,12 @@ struct WriteTable: Equatable, Sendable {
     return unsynced[node]?.contains { !writes.unsynced.contains($0.epoch) } ?? false
   }
 
-  mutating func add(_ end: TaskEnd, at place: Int, of job: JobNumber, in jobs: JobTable) {
+  mutating func add(_ end: TaskEnd, at taskIndex: Int, of job: JobNumber, in jobs: JobTable) {
     let task = TaskRange(first: end.task, count: 1)
     if !jobs[job].references.isEmpty { readers[jobs[job].head, default: 0] += 1 }
     if lost[end.node]?.contains(end.epoch) == true { return marked.set(end.node, of: [task], in: jobs) }
     // No range may span two jobs.
-    Self.add(task, in: end.epoch, joining: place > 0, to: &unsynced[end.node, default: []])
+    Self.add(task, in: end.epoch, joining: taskIndex > 0, to: &unsynced[end.node, default: []])
   }
 
   private static func add(_ task: TaskRange, in epoch: WriteEpoch, joining: Bool, to rows: inout [EpochTasks])
@@ -41,35 +41,35 @@ struct WriteTable: Equatable, Sendable {
   /// - Returns: The jobs whose values are no longer needed.
   mutating func settle(_ writes: NodeWrites?, of node: NodeNumber, in jobs: JobTable) -> [JobNumber] {
     if let epochs = writes?.lost { lost[node] = epochs }
-    var (left, released): ([EpochTasks], [JobNumber]) = ([], [])
+    var (remainingEpochs, released): ([EpochTasks], [JobNumber]) = ([], [])
     for row in unsynced[node] ?? [] {
       if writes?.lost?.contains(row.epoch) == true {
         marked.set(node, of: row.tasks, in: jobs)
       } else if writes?.unsynced.contains(row.epoch) == true {
-        left.append(row)
+        remainingEpochs.append(row)
       } else if !readers.isEmpty {
         released += countReaders(among: row.tasks, -1, in: jobs)
       }
     }
-    unsynced[node] = left.isEmpty ? nil : left
+    unsynced[node] = remainingEpochs.isEmpty ? nil : remainingEpochs
     return released
   }
 
   /// Forgets the results of tasks that begin a new round.
   mutating func reopen(_ tasks: [TaskRange], in jobs: JobTable) {
     let tasks = tasks.distinct
-    var gone = markedTasks(among: tasks, in: jobs)
-    marked.set(nil, of: gone, in: jobs)
+    var removedRanges = markedTasks(among: tasks, in: jobs)
+    marked.set(nil, of: removedRanges, in: jobs)
     for (node, rows) in unsynced {
-      var left: [EpochTasks] = []
+      var remainingEpochs: [EpochTasks] = []
       for row in rows {
-        let rest = row.tasks.subtracting(tasks)
-        if rest != row.tasks { gone += row.tasks.subtracting(rest.distinct) }
-        if !rest.isEmpty { left.append(EpochTasks(epoch: row.epoch, tasks: rest)) }
+        let remainingTasks = row.tasks.subtracting(tasks)
+        if remainingTasks != row.tasks { removedRanges += row.tasks.subtracting(remainingTasks.distinct) }
+        if !remainingTasks.isEmpty { remainingEpochs.append(EpochTasks(epoch: row.epoch, tasks: remainingTasks)) }
       }
-      unsynced[node] = left.isEmpty ? nil : left
+      unsynced[node] = remainingEpochs.isEmpty ? nil : remainingEpochs
     }
-    countReaders(among: gone, -1, in: jobs)
+    countReaders(among: removedRanges, -1, in: jobs)
   }
 
   func markedTasks(among tasks: [TaskRange], in jobs: JobTable) -> [TaskRange] {
@@ -110,10 +110,10 @@ struct WriteTable: Equatable, Sendable {
     }
   }
 
-  mutating func restore(_ saved: SnapshotWrites, in jobs: JobTable) {
-    unsynced[saved.node] = saved.unsynced.isEmpty ? nil : saved.unsynced
-    lost[saved.node] = saved.lost
-    marked.set(saved.node, of: saved.marked, in: jobs)
-    countReaders(among: saved.unsynced.flatMap(\.tasks) + saved.marked, 1, in: jobs)
+  mutating func restore(_ savedWrites: SnapshotWrites, in jobs: JobTable) {
+    unsynced[savedWrites.node] = savedWrites.unsynced.isEmpty ? nil : savedWrites.unsynced
+    lost[savedWrites.node] = savedWrites.lost
+    marked.set(savedWrites.node, of: savedWrites.marked, in: jobs)
+    countReaders(among: savedWrites.unsynced.flatMap(\.tasks) + savedWrites.marked, 1, in: jobs)
   }
 }

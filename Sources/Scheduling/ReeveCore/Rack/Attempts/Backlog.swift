@@ -83,14 +83,14 @@ package struct Backlog: Sendable {
     version += 1
   }
 
-  /// Removes up to `wanted` launches of a shape, the last one first.
+  /// Removes up to `limit` launches of a shape, the last one first.
   /// - Returns: their indices in `RackAttempts`.
-  package mutating func takeLast(_ wanted: Int, of shape: RackShape) -> [Int] {
-    var lasts = Heap(queues(of: shape).compactMap { last(of: $0) })
+  package mutating func takeLast(_ limit: Int, of shape: RackShape) -> [Int] {
+    var lastEntries = Heap(queues(of: shape).compactMap { last(of: $0) })
     var indices: [Int] = []
-    while indices.count < wanted, let last = lasts.popMax(), let index = queues[last.queue].popLast() {
+    while indices.count < limit, let last = lastEntries.popMax(), let index = queues[last.queue].popLast() {
       indices.append(index)
-      if let next = self.last(of: last.queue) { lasts.insert(next) }
+      if let next = self.last(of: last.queue) { lastEntries.insert(next) }
     }
     count -= indices.count
     version += 1
@@ -117,19 +117,19 @@ package struct Backlog: Sendable {
 
   /// The indices in `RackAttempts` of the launches in stalled queues. The caller must remove them.
   mutating func stalled(at now: Instant) -> [Int] {
-    guard let due = nextStallCheck, due <= now else { return [] }
+    guard let dueAt = nextStallCheck, dueAt <= now else { return [] }
     defer { lastStarted = 0 }
     nextStallCheck = nil
-    var found: [Int] = []
+    var stalledQueues: [Int] = []
     for queue in queues {
       guard let since = queue.blockedSince, let first = queue.firstSequence else { continue }
       if since + (first < lastStarted ? Self.passedAfter : Self.stalledAfter) <= now {
-        found += queue.indices
+        stalledQueues += queue.indices
       } else {
         nextStallCheck = now + Self.passedAfter
       }
     }
-    return found
+    return stalledQueues
   }
 
   private func queues(of shape: RackShape) -> [Int] {
@@ -169,7 +169,7 @@ package struct Backlog: Sendable {
   /// Until when the launches of this queue wait for a node with their data.
   package func delay(of head: Head) -> Instant? { queues[head.queue].delayedUntil }
 
-  package mutating func delay(_ head: Head, until due: Instant?) { queues[head.queue].delayedUntil = due }
+  package mutating func delay(_ head: Head, until dueAt: Instant?) { queues[head.queue].delayedUntil = dueAt }
 
   private func head(of queue: Int) -> Head? { queues[queue].firstSequence.map { item($0, of: queue) } }
   private func last(of queue: Int) -> Head? { queues[queue].lastSequence.map { item($0, of: queue) } }
@@ -182,9 +182,9 @@ package struct Backlog: Sendable {
     if last < queues.count, queues[last].shape == kind.shape, queues[last].inputs == kind.inputs {
       return last
     }
-    if let known = queueOfKind[kind] {
-      last = known
-      return known
+    if let existingQueue = queueOfKind[kind] {
+      last = existingQueue
+      return existingQueue
     }
     last = queues.count
     queues.append(ShapeQueue(shape: kind.shape, inputs: kind.inputs))
@@ -208,13 +208,13 @@ package struct Backlog: Sendable {
   package var indices: [Int] { queues.flatMap(\.indices) }
 
   package func violations() -> [String] {
-    var found = queues.flatMap { $0.violations() }
-    if queues.reduce(0, { $0 + $1.count }) != count { found.append("backlog counts \(count) wrongly") }
+    var violations = queues.flatMap { $0.violations() }
+    if queues.reduce(0, { $0 + $1.count }) != count { violations.append("backlog counts \(count) wrongly") }
     for (i, queue) in queues.enumerated()
     where queueOfKind[QueueKey(shape: queue.shape, inputs: queue.inputs)] != i {
-      found.append("backlog does not find shape \(queue.shape)")
+      violations.append("backlog does not find shape \(queue.shape)")
     }
-    return found
+    return violations
   }
 }
 
@@ -305,16 +305,16 @@ struct ShapeQueue: Sendable {
   }
 
   func violations() -> [String] {
-    var found: [String] = []
+    var violations: [String] = []
     if items.count(where: { $0.index < 0 }) != removed {
-      found.append("shape \(shape): marks miscounted")
+      violations.append("shape \(shape): marks miscounted")
     }
     if let first = items.first, let last = items.last, first.index < 0 || last.index < 0 {
-      found.append("shape \(shape): a mark at an end")
+      violations.append("shape \(shape): a mark at an end")
     }
     for (a, b) in zip(items, items.dropFirst()) where a.sequence >= b.sequence {
-      found.append("shape \(shape): \(a.sequence) before \(b.sequence)")
+      violations.append("shape \(shape): \(a.sequence) before \(b.sequence)")
     }
-    return found
+    return violations
   }
 }

@@ -139,10 +139,10 @@ package struct RackAttempts: Sendable {
   }
 
   /// Stores the role and priority that the master reports for an attempt.
-  package mutating func learn(_ known: AttemptFacts) {
-    guard let index = indexOf[known.attempt] else { return }
+  package mutating func learn(_ facts: AttemptFacts) {
+    guard let index = indexOf[facts.attempt] else { return }
     uses.remove(rows[index])
-    (rows[index].role, rows[index].priority) = (known.role, known.priority)
+    (rows[index].role, rows[index].priority) = (facts.role, facts.priority)
     uses.add(rows[index])
     prioritiesVersion += 1
   }
@@ -168,10 +168,10 @@ package struct RackAttempts: Sendable {
   }
 
   /// Adds a running attempt that the rack didn't know.
-  package mutating func adopt(_ held: NodeRegistration.HeldAttempt, on node: Int) {
-    let name = TaskAttempt(attempt: held.start.attempt, task: held.start.task)
+  package mutating func adopt(_ reportedAttempt: NodeRegistration.HeldAttempt, on node: Int) {
+    let name = TaskAttempt(attempt: reportedAttempt.start.attempt, task: reportedAttempt.start.task)
     let index = insert(RackAttempt(name: name))
-    run(index, on: node, since: held.start.started, holding: held.resources)
+    run(index, on: node, since: reportedAttempt.start.started, holding: reportedAttempt.resources)
   }
 
   package mutating func kill(_ index: Int, _ reason: FailureReason) { rows[index].kill = reason }
@@ -203,8 +203,8 @@ package struct RackAttempts: Sendable {
   }
 
   /// Adds a copy of an attempt that belongs to another node or has ended.
-  package mutating func addStray(_ held: NodeRegistration.HeldAttempt, on node: Int) {
-    strays.append(Stray(node: node, attempt: held.start.attempt, resources: held.resources))
+  package mutating func addStray(_ reportedAttempt: NodeRegistration.HeldAttempt, on node: Int) {
+    strays.append(Stray(node: node, attempt: reportedAttempt.start.attempt, resources: reportedAttempt.resources))
   }
 
   package mutating func removeStray(_ attempt: AttemptID, on node: Int) -> Stray? {
@@ -213,9 +213,9 @@ package struct RackAttempts: Sendable {
   }
 
   package mutating func removeStrays(on node: Int) -> [Stray] {
-    let gone = strays.filter { $0.node == node }
-    if !gone.isEmpty { strays.removeAll { $0.node == node } }
-    return gone
+    let removedStrays = strays.filter { $0.node == node }
+    if !removedStrays.isEmpty { strays.removeAll { $0.node == node } }
+    return removedStrays
   }
 }
 
@@ -236,9 +236,9 @@ extension RackAttempts {
 
   /// Indices of the attempts that hold resources, by node index.
   func held(onEachOf nodes: Int) -> [[Int]] {
-    var held = Array(repeating: [Int](), count: nodes)
-    for index in rows.indices where rows[index].holds { held[rows[index].node].append(index) }
-    return held
+    var attemptsByNode = Array(repeating: [Int](), count: nodes)
+    for index in rows.indices where rows[index].holds { attemptsByNode[rows[index].node].append(index) }
+    return attemptsByNode
   }
 
   package var running: [RackAttempt] { sorted { $0.phase == .running }.map { rows[$0] } }
@@ -262,24 +262,24 @@ extension RackAttempts {
   }
 
   package func violations() -> [String] {
-    var found: [String] = []
+    var violations: [String] = []
     for (index, row) in all {
-      if indexOf[row.name.attempt] != index { found.append("attempt \(row.name.attempt) is not found") }
+      if indexOf[row.name.attempt] != index { violations.append("attempt \(row.name.attempt) is not found") }
       if (row.payload != nil) != (row.phase == .waiting || row.phase == .sent) {
-        found.append("attempt \(row.name.attempt) is \(row.phase), payload kept: \(row.payload != nil)")
+        violations.append("attempt \(row.name.attempt) is \(row.phase), payload kept: \(row.payload != nil)")
       }
       if (row.node < 0) != (row.phase == .waiting) {
-        found.append("attempt \(row.name.attempt) is \(row.phase) on \(row.node)")
+        violations.append("attempt \(row.name.attempt) is \(row.phase) on \(row.node)")
       }
     }
-    var counted = UsageByPriority()
-    for (_, row) in all { counted.add(row) }
-    if counted != uses { found.append("what is held at which priority is miscounted") }
-    if all.count != count { found.append("\(count) attempts are named, \(all.count) are there") }
+    var recounted = UsageByPriority()
+    for (_, row) in all { recounted.add(row) }
+    if recounted != uses { violations.append("what is held at which priority is miscounted") }
+    if all.count != count { violations.append("\(count) attempts are named, \(all.count) are there") }
     if unacknowledged.count != ends.count {
-      found.append("\(ends.count) ends are kept, not all of them ended")
+      violations.append("\(ends.count) ends are kept, not all of them ended")
     }
-    return found
+    return violations
   }
 }
 

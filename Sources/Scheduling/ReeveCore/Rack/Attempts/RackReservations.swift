@@ -42,10 +42,10 @@ package struct RackReservations: Sendable {
     hasGrown = true
   }
 
-  package mutating func hold(_ i: Int, on node: Int) { (rows[i].node, rows[i].isHeld) = (node, true) }
+  package mutating func hold(_ reservationIndex: Int, on node: Int) { (rows[reservationIndex].node, rows[reservationIndex].isHeld) = (node, true) }
 
   /// Sets the node on which a reservation waits for its victims to end.
-  package mutating func gather(_ i: Int, on node: Int) { rows[i].node = node }
+  package mutating func gather(_ reservationIndex: Int, on node: Int) { rows[reservationIndex].node = node }
 
   /// Lowers the amounts that can still be preempted from a role.
   mutating func spend(_ resources: Resources, of role: RoleNumber) {

@@ -26,7 +26,7 @@ package struct TemplateTable: Sendable {
 
   /// Forgets the master's numbers, because a new session sends its templates again.
   package mutating func beginSession() {
-    for own in ownNumber.values.sorted() { leaveSession(own) }
+    for localNumber in ownNumber.values.sorted() { leaveSession(localNumber) }
     ownNumber.removeAll()
   }
 
@@ -39,14 +39,14 @@ package struct TemplateTable: Sendable {
     _ incoming: NumberedTemplate,
     _ constraints: ConstraintNumber = .none
   ) -> TemplateNumber {
-    if let old = ownNumber[incoming.number] { leaveSession(old) }
-    let own = vacant.popLast() ?? TemplateNumber(UInt32(records.count))
+    if let oldNumber = ownNumber[incoming.number] { leaveSession(oldNumber) }
+    let localNumber = vacant.popLast() ?? TemplateNumber(UInt32(records.count))
     lastKind &+= 1
     var template = incoming.template
     template.shareEnvironment(with: &lastEnvironment)
     let record = TemplateRow(
       template: NumberedTemplate(
-        number: own,
+        number: localNumber,
         job: incoming.job,
         role: incoming.role,
         user: incoming.user,
@@ -55,44 +55,44 @@ package struct TemplateTable: Sendable {
       constraints: constraints,
       kind: lastKind
     )
-    if own.index < records.count { records[own.index] = record } else { records.append(record) }
-    ownNumber[incoming.number] = own
-    return own
+    if localNumber.index < records.count { records[localNumber.index] = record } else { records.append(record) }
+    ownNumber[incoming.number] = localNumber
+    return localNumber
   }
 
   /// The rack's own number for a number of the master. `nil`: unknown.
   package func own(_ number: TemplateNumber) -> TemplateNumber? { ownNumber[number] }
 
-  package subscript(own: TemplateNumber) -> NumberedTemplate { records[own.index].template }
+  package subscript(localNumber: TemplateNumber) -> NumberedTemplate { records[localNumber.index].template }
 
-  package func role(of own: TemplateNumber) -> RoleNumber { records[own.index].template.role }
+  package func role(of localNumber: TemplateNumber) -> RoleNumber { records[localNumber.index].template.role }
 
-  package func kind(of own: TemplateNumber) -> FailureTracker.Kind { records[own.index].kind }
+  package func kind(of localNumber: TemplateNumber) -> FailureTracker.Kind { records[localNumber.index].kind }
 
-  package func shape(of own: TemplateNumber) -> RackShape {
-    RackShape(records[own.index].template.template.resources, records[own.index].constraints)
+  package func shape(of localNumber: TemplateNumber) -> RackShape {
+    RackShape(records[localNumber.index].template.template.resources, records[localNumber.index].constraints)
   }
 
   /// Constraints that templates still refer to.
   package var constraints: Set<ConstraintNumber> { Set(records.map(\.constraints)) }
 
-  package mutating func use(_ own: TemplateNumber) { records[own.index].uses += 1 }
+  package mutating func use(_ localNumber: TemplateNumber) { records[localNumber.index].uses += 1 }
 
-  package mutating func release(_ own: TemplateNumber) {
-    records[own.index].uses -= 1
-    dropIfIdle(own)
+  package mutating func release(_ localNumber: TemplateNumber) {
+    records[localNumber.index].uses -= 1
+    dropIfIdle(localNumber)
   }
 
-  private mutating func leaveSession(_ own: TemplateNumber) {
-    records[own.index].isOfSession = false
-    dropIfIdle(own)
+  private mutating func leaveSession(_ localNumber: TemplateNumber) {
+    records[localNumber.index].isOfSession = false
+    dropIfIdle(localNumber)
   }
 
-  private mutating func dropIfIdle(_ own: TemplateNumber) {
-    guard records[own.index].uses == 0, !records[own.index].isOfSession else { return }
-    records[own.index].template.template = TaskTemplate()
-    records[own.index].constraints = .none
-    vacant.append(own)
+  private mutating func dropIfIdle(_ localNumber: TemplateNumber) {
+    guard records[localNumber.index].uses == 0, !records[localNumber.index].isOfSession else { return }
+    records[localNumber.index].template.template = TaskTemplate()
+    records[localNumber.index].constraints = .none
+    vacant.append(localNumber)
   }
 
   /// Number of unstarted launches per template, by the rack's own number.

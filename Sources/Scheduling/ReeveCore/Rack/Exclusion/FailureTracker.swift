@@ -110,8 +110,8 @@ package struct FailureTracker: Sendable {
   }
 
   private func tells(_ failure: RecentFailure, against node: Int) -> Bool {
-    guard failure.kind != 0, let known = kinds[failure.kind] else { return false }
-    return !(known.all - nodes[node].kinds[failure.kind, default: OutcomeCounts()]).failsOften
+    guard failure.kind != 0, let kindRecord = kinds[failure.kind] else { return false }
+    return !(kindRecord.all - nodes[node].kinds[failure.kind, default: OutcomeCounts()]).failsOften
   }
 
   /// Clears the streak of a node.
@@ -124,8 +124,8 @@ package struct FailureTracker: Sendable {
   }
 
   private mutating func forgetKinds(before time: Instant) {
-    let old = kinds.filter { $0.value.failedAt < time }.keys
-    for kind in old {
+    let expiredKinds = kinds.filter { $0.value.failedAt < time }.keys
+    for kind in expiredKinds {
       kinds[kind] = nil
       for node in nodes.indices { nodes[node].kinds[kind] = nil }
     }

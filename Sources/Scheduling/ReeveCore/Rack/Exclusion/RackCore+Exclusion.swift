@@ -29,8 +29,8 @@ extension RackCore {
   private mutating func judge(_ node: Int, _ end: TaskEnd, at now: Instant) {
     switch nodes[node].trust {
     case .trusted:
-      let telling = nodes.failures.telling(against: node)
-      if telling >= FailureTracker.streakMax, mayDistrustAnother { distrust(node, end, at: now) }
+      let countedFailures = nodes.failures.telling(against: node)
+      if countedFailures >= FailureTracker.streakMax, mayDistrustAnother { distrust(node, end, at: now) }
     case .trying(let attempt, _) where attempt == end.attempt:
       if nodes.failures.lastTells(against: node) {
         distrust(node, end, at: now)
@@ -52,12 +52,12 @@ extension RackCore {
   }
 
   private mutating func distrust(_ node: Int, _ end: TaskEnd, at now: Instant) {
-    let rest = min(max(settings.trialAfter, nodes[node].rest + nodes[node].rest), settings.trialAfterMax)
+    let pause = min(max(settings.trialAfter, nodes[node].rest + nodes[node].rest), settings.trialAfterMax)
     let status = end.reason == .exitCode ? " \(end.status)" : ""
     nodes.distrust(
       node,
-      until: now + rest,
-      rest: rest,
+      until: now + pause,
+      rest: pause,
       because:
         "\(FailureTracker.streakMax) tasks in a row failed only on this node: \(end.reason.code)\(status)"
     )

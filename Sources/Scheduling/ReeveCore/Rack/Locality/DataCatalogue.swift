@@ -52,13 +52,13 @@ package struct DataCatalogue: Sendable {
     for item in items {
       let entry = entry(of: item.name)
       held[node].insert(entry)
-      let older = entries[entry].copies.first { $0.node == node }?.item
+      let olderItem = entries[entry].copies.first { $0.node == node }?.item
       entries[entry].copies.removeAll { $0.node == node }
       let index = entries[entry].copies.firstIndex { $0.node > node } ?? entries[entry].copies.count
       entries[entry].copies.insert(Copy(node: node, item: item), at: index)
       // Another copy of the current version changes nothing. This is the usual case, because nodes share
       // files.
-      if entries[entry].best?.isSame(as: item) != true || older?.isSame(as: item) == false {
+      if entries[entry].best?.isSame(as: item) != true || olderItem?.isSame(as: item) == false {
         chooseBest(entry)
       }
       guard let best = entries[entry].best else { continue }
@@ -102,7 +102,7 @@ package struct DataCatalogue: Sendable {
   }
 
   private mutating func entry(of name: DataName) -> Int {
-    if let known = entryOf[name] { return known }
+    if let existingEntry = entryOf[name] { return existingEntry }
     let entry = vacantEntries.popLast() ?? entries.count
     if entry < entries.count {
       entries[entry] = CatalogueEntry(name: name)
@@ -136,9 +136,9 @@ package struct DataCatalogue: Sendable {
   /// - Returns: the number of the list, which is valid until its last use is released.
   package mutating func use(_ names: [DataName]) -> InputsNumber {
     guard !names.isEmpty else { return .none }
-    if let known = setOf[names] {
-      sets[known.rawValue].uses += 1
-      return known
+    if let existingSet = setOf[names] {
+      sets[existingSet.rawValue].uses += 1
+      return existingSet
     }
     let set = InputSet(names: names, entries: names.map { entry(of: $0) }, uses: 1)
     for entry in set.entries { entries[entry].uses += 1 }
@@ -223,17 +223,17 @@ package struct DataCatalogue: Sendable {
   package var uses: [Int] { sets.map(\.uses) }
 
   package func violations() -> [String] {
-    var found: [String] = []
-    for (name, entry) in entryOf where entries[entry].name != name { found.append("\(name) is not found") }
+    var violations: [String] = []
+    for (name, entry) in entryOf where entries[entry].name != name { violations.append("\(name) is not found") }
     for node in held.indices {
       for entry in held[node] where !entries[entry].copies.contains(where: { $0.node == node }) {
-        found.append("node at \(node) has no copy of \(entries[entry].name)")
+        violations.append("node at \(node) has no copy of \(entries[entry].name)")
       }
     }
     if entries.reduce(0, { $0 + $1.copies.count }) != held.reduce(0, { $0 + $1.count }) {
-      found.append("copies are miscounted")
+      violations.append("copies are miscounted")
     }
-    return found.sorted()
+    return violations.sorted()
   }
 }
 

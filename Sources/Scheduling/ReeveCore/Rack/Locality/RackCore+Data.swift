@@ -3,8 +3,8 @@ import ReeveModel
 // Locates files for nodes, for other racks and for the master.
 extension RackCore {
   mutating func take(_ data: NodeData, from node: Int, at now: Instant) {
-    for old in locality.catalogue.note(data.stored, on: node) where nodes[old.node].isConnected {
-      outbox.supersede(old.name, on: old.node)
+    for outdatedCopy in locality.catalogue.note(data.stored, on: node) where nodes[outdatedCopy.node].isConnected {
+      outbox.supersede(outdatedCopy.name, on: outdatedCopy.node)
     }
     for item in data.stored { answerDataLookups(of: item.name) }
     locality.catalogue.drop(data.dropped, on: node)
@@ -27,12 +27,12 @@ extension RackCore {
   ///
   /// Their order differs from node to node. Otherwise all nodes would first ask the same one.
   private func location(of name: DataName, for node: Int?) -> DataLocation? {
-    guard let known = locality.catalogue.location(of: name) else { return nil }
-    let up = known.nodes.filter { $0 != node && nodes[$0].isConnected }
-    guard !up.isEmpty else { return nil }
-    let first = (node ?? 0) % up.count
-    let ordered = up[first...] + up[..<first]
-    return DataLocation(known.item, at: ordered.prefix(Self.addressesMax).map { nodes[$0].address })
+    guard let location = locality.catalogue.location(of: name) else { return nil }
+    let connectedNodes = location.nodes.filter { $0 != node && nodes[$0].isConnected }
+    guard !connectedNodes.isEmpty else { return nil }
+    let first = (node ?? 0) % connectedNodes.count
+    let ordered = connectedNodes[first...] + connectedNodes[..<first]
+    return DataLocation(location.item, at: ordered.prefix(Self.addressesMax).map { nodes[$0].address })
   }
 
   private static let addressesMax = 8
@@ -70,20 +70,20 @@ extension RackCore {
   ///
   /// `.none`: no inputs, or an invalid name. The node reports invalid names.
   mutating func inputs(of launch: LaunchBatch.Launch, line: Int, of batch: LaunchBatch) -> InputsNumber {
-    let shared = launches.templates[launch.template]
-    guard !shared.template.inputs.isEmpty else {
-      return shared.template.hasImage ? image(of: shared.template) : .none
+    let sharedTemplate = launches.templates[launch.template]
+    guard !sharedTemplate.template.inputs.isEmpty else {
+      return sharedTemplate.template.hasImage ? image(of: sharedTemplate.template) : .none
     }
     let placeholders = Placeholders(
-      job: shared.job,
+      job: sharedTemplate.job,
       task: batch.names[line],
       attempt: launch.attempt,
       index: launch.index,
       value: launch.index == nil || batch.values.isEmpty ? nil : batch.values[line],
       outputs: batch.outputs(of: line)
     )
-    let names = try? shared.template.inputs.map {
-      try DataName(parsing: placeholders.expand($0), of: shared.job)
+    let names = try? sharedTemplate.template.inputs.map {
+      try DataName(parsing: placeholders.expand($0), of: sharedTemplate.job)
     }
     guard let names else { return .none }
     return locality.catalogue.use(names)

@@ -22,16 +22,16 @@ extension RackCore {
     }
     let isKnown = locality.overtaken?.launch == first.launch
     if isKnown, let until = locality.overtaken?.until, now >= until { return }
-    var full: Set<RackShape> = []
+    var fullShapes: Set<RackShape> = []
     var next: Backlog.Head? = first
     while let head = next, head.isAsUrgent(as: first) {
       // This check comes first, because `NearNodes` examines every node.
-      if head.inputs != .none, !locality.catalogue.isImage(head.inputs), !full.contains(head.shape) {
+      if head.inputs != .none, !locality.catalogue.isImage(head.inputs), !fullShapes.contains(head.shape) {
         if nodes.bestNode(for: head.shape) == nil {
-          full.insert(head.shape)
-        } else if let near = NearNodes(head.shape, head.inputs, locality.catalogue, nodes),
-          let node = near.bestWithRoom(nodes),
-          near.isNear(node)
+          fullShapes.insert(head.shape)
+        } else if let nearNodes = NearNodes(head.shape, head.inputs, locality.catalogue, nodes),
+          let node = nearNodes.bestWithRoom(nodes),
+          nearNodes.isNear(node)
         {
           if !isKnown, head.launch != first.launch {
             locality.overtaken = (first.launch, now + settings.localityWait + settings.localityWait)
@@ -69,18 +69,18 @@ extension RackCore {
   ) -> LocalityDecision {
     guard settings.locality != .random else { return placeByChance(head, at: now, into: &effects) }
     guard settings.locality == .prefer, nodes.bestNode(for: head.shape) != nil,
-      let near = NearNodes(head.shape, head.inputs, locality.catalogue, nodes)
+      let nearNodes = NearNodes(head.shape, head.inputs, locality.catalogue, nodes)
     else { return .anywhere }
-    guard let node = near.bestWithRoom(nodes) else { return .anywhere }
+    guard let node = nearNodes.bestWithRoom(nodes) else { return .anywhere }
     // No launch waits for a node with its image, because a pull serves all later launches, too.
-    if !near.isNear(node), !locality.catalogue.isImage(head.inputs) {
+    if !nearNodes.isNear(node), !locality.catalogue.isImage(head.inputs) {
       // Computed once, because the estimate grows while no resources become free.
-      let due =
+      let dueAt =
         backlog.delay(of: head) ?? now
-        + locality.releaseRates.wait(for: near.nodes, atMost: settings.localityWait, at: now)
-      backlog.delay(head, until: due)
-      if now < due {
-        locality.delayedUntil = min(locality.delayedUntil ?? due, due)
+        + locality.releaseRates.wait(for: nearNodes.nodes, atMost: settings.localityWait, at: now)
+      backlog.delay(head, until: dueAt)
+      if now < dueAt {
+        locality.delayedUntil = min(locality.delayedUntil ?? dueAt, dueAt)
         return .waits
       }
     }
@@ -91,10 +91,10 @@ extension RackCore {
   /// A node with free resources that has clearly more of a launch's input than another node. `nil`: none.
   func nodeWithMoreInput(of launch: RackAttempts.RackAttempt, than other: Int) -> Int? {
     guard settings.locality == .prefer,
-      let near = NearNodes(launch.shape, launch.inputs, locality.catalogue, nodes),
-      !near.isNear(other), let best = near.bestWithRoom(nodes)
+      let nearNodes = NearNodes(launch.shape, launch.inputs, locality.catalogue, nodes),
+      !nearNodes.isNear(other), let best = nearNodes.bestWithRoom(nodes)
     else { return nil }
-    return NearNodes.isNear(near.bytes[other], most: near.bytes[best]) ? nil : best
+    return NearNodes.isNear(nearNodes.bytes[other], most: nearNodes.bytes[best]) ? nil : best
   }
 
   /// Places a launch by a hash of its attempt ID, so that runs are reproducible.
@@ -103,10 +103,10 @@ extension RackCore {
     at now: Instant,
     into effects: inout [RackEffect]
   ) -> LocalityDecision {
-    let open = nodes.indices.filter { nodes.rooms[$0].isOpen && nodes.fits(head.shape, on: $0) > 0 }
-    guard !open.isEmpty, let first = backlog.first(of: head) else { return .anywhere }
+    let openNodes = nodes.indices.filter { nodes.rooms[$0].isOpen && nodes.fits(head.shape, on: $0) > 0 }
+    guard !openNodes.isEmpty, let first = backlog.first(of: head) else { return .anywhere }
     var hash = SeededRandom(attempts[first].name.attempt.rawValue)
-    let node = open[Int(hash.next() % UInt64(open.count))]
+    let node = openNodes[Int(hash.next() % UInt64(openNodes.count))]
     fill(node, 1, with: head, because: PlacementReason(.bestFit), at: now, into: &effects)
     return .placed
   }
@@ -114,9 +114,9 @@ extension RackCore {
   /// Selects the nodes that can get a launch in advance: only those with its data.
   func mayGoAhead(_ head: Backlog.Head) -> (Int) -> Bool {
     guard head.inputs != .none, settings.locality == .prefer,
-      let near = NearNodes(head.shape, head.inputs, locality.catalogue, nodes)
+      let nearNodes = NearNodes(head.shape, head.inputs, locality.catalogue, nodes)
     else { return { _ in true } }
-    return near.isNear
+    return nearNodes.isNear
   }
 }
 
@@ -135,11 +135,11 @@ struct NearNodes {
     guard let bytes = catalogue.bytes(of: inputs, nodes: table.rooms.count) else { return nil }
     self.shape = shape
     self.bytes = bytes
-    let able = table.indices.filter { table.isInService($0) && table.wouldFit(shape, on: $0) }
-    let most = able.map { bytes[$0] }.max() ?? 0
-    guard most > 0 else { return nil }
-    self.most = most
-    nodes = able.filter { Self.isNear(bytes[$0], most: most) }
+    let capableNodes = table.indices.filter { table.isInService($0) && table.wouldFit(shape, on: $0) }
+    let mostLocalBytes = capableNodes.map { bytes[$0] }.max() ?? 0
+    guard mostLocalBytes > 0 else { return nil }
+    self.most = mostLocalBytes
+    nodes = capableNodes.filter { Self.isNear(bytes[$0], most: mostLocalBytes) }
   }
 
   func isNear(_ node: Int) -> Bool { Self.isNear(bytes[node], most: most) }
@@ -150,9 +150,9 @@ struct NearNodes {
   func bestWithRoom(_ table: NodeTable) -> Int? {
     var best: (node: Int, bytes: Int64, left: Double)?
     for node in table.indices where table.rooms[node].isOpen && table.fits(shape, on: node) > 0 {
-      let left = table.rooms[node].score(for: table.needs(of: shape), by: table.rule(for: shape))
-      if let best, (best.bytes, -best.left) >= (bytes[node], -left) { continue }
-      best = (node, bytes[node], left)
+      let leftoverScore = table.rooms[node].score(for: table.needs(of: shape), by: table.rule(for: shape))
+      if let best, (best.bytes, -best.left) >= (bytes[node], -leftoverScore) { continue }
+      best = (node, bytes[node], leftoverScore)
     }
     return best?.node
   }

@@ -147,10 +147,10 @@ package struct MasterSession: Sendable {
 
   /// Removes the collected report. The caller must send it.
   package mutating func takeReport() -> RackReport {
-    var taken = RackReport()
-    swap(&taken, &report)
+    var takenReport = RackReport()
+    swap(&takenReport, &report)
     newsSince = nil
-    taken.countedIn = countedIn
-    return taken
+    takenReport.countedIn = countedIn
+    return takenReport
   }
 }

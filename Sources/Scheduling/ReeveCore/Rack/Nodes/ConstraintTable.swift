@@ -51,16 +51,16 @@ package struct ConstraintTable: Sendable {
     _ placement: PlacementRequest = .none
   ) -> ConstraintNumber {
     guard !constraints.isEmpty || placement != .none else { return .none }
-    let asked = Requirements(constraints: constraints, placement: placement)
-    if let known = numbers[asked] { return known }
+    let requirements = Requirements(constraints: constraints, placement: placement)
+    if let existingNumber = numbers[requirements] { return existingNumber }
     let record = ConstraintRow(
-      asked: asked,
+      asked: requirements,
       needs: TaskNeeds(.zero, placement),
       isMet: nodes.map { constraints.areMet(by: $0) }
     )
     let number = ConstraintNumber(rawValue: vacant.popLast() ?? records.count)
     if number.rawValue < records.count { records[number.rawValue] = record } else { records.append(record) }
-    numbers[asked] = number
+    numbers[requirements] = number
     return number
   }
 
@@ -107,9 +107,9 @@ package struct ConstraintTable: Sendable {
   }
 
   /// Removes all other constraints, so that their numbers can be reused.
-  package mutating func keep(only used: Set<ConstraintNumber>) {
-    for (asked, number) in numbers where !used.contains(number) {
-      numbers[asked] = nil
+  package mutating func keep(only usedConstraints: Set<ConstraintNumber>) {
+    for (requirements, number) in numbers where !usedConstraints.contains(number) {
+      numbers[requirements] = nil
       records[number.rawValue].asked = Requirements()
       vacant.append(number.rawValue)
     }

@@ -107,9 +107,9 @@ package struct NodeCommandQueue: Sendable {
     }
     due[node] = nil
     hasCommands[node] = false
-    var taken = NodeCommands()
-    swap(&taken, &commands[node])
-    return taken
+    var takenCommands = NodeCommands()
+    swap(&takenCommands, &commands[node])
+    return takenCommands
   }
 
   /// Notes that a node's session carries a template.

@@ -32,7 +32,7 @@ extension NodeTable {
   /// Moves the fraction of an attempt from the predicted GPU to the one that the agent has chosen.
   mutating func confirmSharedGPU(_ grant: SharedGPUGrant, on node: Int) {
     let claimant = Claimant.attempt(grant.attempt, node: node)
-    guard let known = claims[claimant], known.device != grant.device else { return }
-    claim(known.needs, device: grant.device, by: claimant, on: node)
+    guard let existingClaim = claims[claimant], existingClaim.device != grant.device else { return }
+    claim(existingClaim.needs, device: grant.device, by: claimant, on: node)
   }
 }

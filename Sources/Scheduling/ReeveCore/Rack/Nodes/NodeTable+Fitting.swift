@@ -22,11 +22,11 @@ extension NodeTable {
 
   /// Number of nodes on which the shape fits now, up to `PlacementReason.choicesMax`.
   package func choices(for shape: RackShape) -> Int {
-    let (needs, most) = (needs(of: shape), Int(PlacementReason.choicesMax))
+    let (needs, choicesMax) = (needs(of: shape), Int(PlacementReason.choicesMax))
     var count = 0
     for node in rooms.indices where rooms[node].isOpen && rooms[node].fits(needs) {
       if constraints.isMet(shape.constraints, by: node) { count += 1 }
-      if count == most { break }
+      if count == choicesMax { break }
     }
     return count
   }
@@ -64,17 +64,17 @@ extension NodeTable {
 
   /// The node that can get the most launches of a shape beyond its free resources.
   ///
-  /// Nodes that meet `awaited` constraints are excluded, because other launches wait for their resources.
+  /// Nodes that meet `awaitedConstraints` constraints are excluded, because other launches wait for their resources.
   package mutating func aheadNode(
     for shape: RackShape,
-    besides awaited: [ConstraintNumber],
+    besides awaitedConstraints: [ConstraintNumber],
     where mayTake: (Int) -> Bool,
     at now: Instant
   ) -> (node: Int, room: Int)? {
-    guard !awaited.contains(.none), !needs(of: shape).hasClaims else { return nil }
+    guard !awaitedConstraints.contains(.none), !needs(of: shape).hasClaims else { return nil }
     var best: (node: Int, room: Int)?
     for node in indices where constraints.isMet(shape.constraints, by: node) && mayTake(node) {
-      guard !awaited.contains(where: { constraints.isMet($0, by: node) }) else { continue }
+      guard !awaitedConstraints.contains(where: { constraints.isMet($0, by: node) }) else { continue }
       let room = aheadRoom(for: shape.resources, on: node, at: now)
       if room > best?.room ?? 0 { best = (node, room) }
     }

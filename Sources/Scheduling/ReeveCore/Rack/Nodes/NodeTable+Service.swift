@@ -19,16 +19,16 @@ extension NodeTable {
   }
 
   package mutating func note(_ health: NodeHealth, of node: Int) {
-    let before = rows[node].health
-    guard before != health else { return }
+    let previousHealth = rows[node].health
+    guard previousHealth != health else { return }
     rows[node].health = health
     changed(node, .state)
     refreshOpen(node)
     hasGrown = true
   }
 
-  package mutating func note(_ use: NodeUse, of node: Int) {
-    rows[node].use = use
+  package mutating func note(_ usage: NodeUse, of node: Int) {
+    rows[node].use = usage
     changed(node, .figures)
   }
 

@@ -101,8 +101,8 @@ package struct NodeTable: Sendable {
     ///
     /// This is so if its incarnation is new, or if another rack scheduler has commanded it since and
     /// acknowledged its ends.
-    package func hasForgotten(_ said: NodeRegistration) -> Bool {
-      incarnation != 0 && (incarnation != said.incarnation || welcomed < said.obeyed)
+    package func hasForgotten(_ registration: NodeRegistration) -> Bool {
+      incarnation != 0 && (incarnation != registration.incarnation || welcomed < registration.obeyed)
     }
   }
 
@@ -129,11 +129,11 @@ package struct NodeTable: Sendable {
   package mutating func expect(_ nodes: [RegisteredNode], at now: Instant) -> [Int] {
     let expected = Set(nodes.map(\.number))
     for node in nodes { expect(node, at: now) }
-    let gone = indices.filter {
+    let removedNodes = indices.filter {
       !expected.contains(rows[$0].number) && !rows[$0].isConnected && !rows[$0].isStruckOff
     }
-    for index in gone { strikeOff(index) }
-    return gone
+    for index in removedNodes { strikeOff(index) }
+    return removedNodes
   }
 
   /// Adds an expected node. A lost or removed node is expected again.
@@ -163,26 +163,26 @@ package struct NodeTable: Sendable {
   /// Opens the session of a node and stores its registration.
   /// - Returns: the index of the node. `nil`: a newer session or registration is known. The message was then
   ///   delayed on an old stream.
-  package mutating func connect(_ session: SessionNumber, _ said: NodeRegistration, at now: Instant) -> Int? {
-    let node = indexOf[said.node] ?? add(said.node, name: said.name, at: now)
-    if let known = rows[node].session, known >= session { return nil }
-    if rows[node].incarnation == said.incarnation, rows[node].serial > said.serial { return nil }
+  package mutating func connect(_ session: SessionNumber, _ registration: NodeRegistration, at now: Instant) -> Int? {
+    let node = indexOf[registration.node] ?? add(registration.node, name: registration.name, at: now)
+    if let currentSession = rows[node].session, currentSession >= session { return nil }
+    if rows[node].incarnation == registration.incarnation, rows[node].serial > registration.serial { return nil }
     rows[node].session = session
     rows[node].isConnected = true
     rows[node].isStruckOff = false
     rows[node].seen = now
     rows[node].pausedUntil = nil
     rows[node].aheadShape = .zero
-    rows[node].incarnation = said.incarnation
-    rows[node].serial = said.serial
-    rows[node].name = said.name
-    rows[node].address = said.address
+    rows[node].incarnation = registration.incarnation
+    rows[node].serial = registration.serial
+    rows[node].name = registration.name
+    rows[node].address = registration.address
     rows[node].awaitingDriver = []
-    rows[node].writes = said.writes
-    note(said.health, of: node)
-    rooms[node].resize(to: said.total, units: said.units)
-    constraints.note(node, name: said.name, attributes: said.attributes)
-    (rows[node].units, rows[node].diskBytes) = (said.units, said.total.disk)
+    rows[node].writes = registration.writes
+    note(registration.health, of: node)
+    rooms[node].resize(to: registration.total, units: registration.units)
+    constraints.note(node, name: registration.name, attributes: registration.attributes)
+    (rows[node].units, rows[node].diskBytes) = (registration.units, registration.total.disk)
     become(.up, node)
     return node
   }
@@ -376,17 +376,17 @@ package struct NodeTable: Sendable {
   }
 
   package func violations() -> [String] {
-    var found: [String] = []
+    var violations: [String] = []
     for node in indices {
       let row = rows[node]
       let isOpen = isForAll(node)
-      if rooms[node].isOpen != isOpen { found.append("node \(row.number): open is \(!isOpen)") }
+      if rooms[node].isOpen != isOpen { violations.append("node \(row.number): open is \(!isOpen)") }
       if row.isConnected, row.state != .up && row.state != .suspect {
-        found.append("node \(row.number) is connected and \(row.state)")
+        violations.append("node \(row.number) is connected and \(row.state)")
       }
-      if row.running < 0 { found.append("node \(row.number) runs \(row.running)") }
-      if indexOf[row.number] != node { found.append("node \(row.number) is not found") }
+      if row.running < 0 { violations.append("node \(row.number) runs \(row.running)") }
+      if indexOf[row.number] != node { violations.append("node \(row.number) is not found") }
     }
-    return found
+    return violations
   }
 }

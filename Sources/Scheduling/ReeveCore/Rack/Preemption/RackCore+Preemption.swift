@@ -7,13 +7,13 @@ extension RackCore {
   /// The first choice covers all suitable nodes. After that the reservation stays on its node, because the
   /// victims there would otherwise have ended for nothing. No other launch can use the freed resources.
   /// - Parameters:
-  ///   - i: the index of the reservation.
-  ///   - held: the indices of the attempts on each node, by node index.
+  ///   - reservationIndex: the index of the reservation.
+  ///   - attemptsByNode: the indices of the attempts on each node, by node index.
   ///   - now: the time for which the lost work is computed.
   /// - Returns: whether there will be enough resources.
-  mutating func preemptAttempts(for i: Int, among held: [[Int]], at now: Now) -> Bool {
-    let row = reservations.rows[i]
-    let left = limits(of: row, among: held)
+  mutating func preemptAttempts(for reservationIndex: Int, among attemptsByNode: [[Int]], at now: Now) -> Bool {
+    let row = reservations.rows[reservationIndex]
+    let remainingLimits = limits(of: row, among: attemptsByNode)
     // Only the master knows whether a task comes before the one for which a node is reserved.
     let suitable =
       row.node.map { [$0] }
@@ -21,11 +21,11 @@ extension RackCore {
         nodes.mayBeHeld($0, for: row.shape)
           && (!nodes[$0].isReserved || row.preemption == nil || nodes[$0].number == row.suggestedNode)
       }
-    let sites = suitable.map { preemptionSite($0, with: held[$0], for: i, left, at: now) }
-    guard let best = sites.cheapest(for: nodes.needs(of: row.shape), within: left) else { return false }
+    let sites = suitable.map { preemptionSite($0, with: attemptsByNode[$0], for: reservationIndex, remainingLimits, at: now) }
+    guard let best = sites.cheapest(for: nodes.needs(of: row.shape), within: remainingLimits) else { return false }
     if row.node == nil {
       nodes.addPreemptors(1, on: sites[best.site].node)
-      reservations.gather(i, on: sites[best.site].node)
+      reservations.gather(reservationIndex, on: sites[best.site].node)
     }
     for index in best.victims.indices {
       end(index, for: .preempted)
@@ -35,33 +35,33 @@ extension RackCore {
   }
 
   /// Amounts that can still be preempted from roles. Attempts being preempted are already subtracted.
-  private func limits(of reservation: RackReservations.RackReservation, among held: [[Int]])
+  private func limits(of reservation: RackReservations.RackReservation, among attemptsByNode: [[Int]])
     -> VictimSelection.Limits
   {
     guard !reservation.takes.isEmpty else { return [:] }
-    var left = Dictionary(reservation.takes.map { ($0.role, $0.most) }) { a, _ in a }
-    for index in held.joined() where attempts[index].kill == .preempted {
-      left[attempts[index].role]? -= attempts[index].resources
+    var remainingLimits = Dictionary(reservation.takes.map { ($0.role, $0.most) }) { a, _ in a }
+    for index in attemptsByNode.joined() where attempts[index].kill == .preempted {
+      remainingLimits[attempts[index].role]? -= attempts[index].resources
     }
-    return left
+    return remainingLimits
   }
 
   /// A node without the attempts that are being stopped, and with the other preemptors that wait for it.
   private func preemptionSite(
     _ node: Int,
-    with held: [Int],
-    for i: Int,
-    _ left: VictimSelection.Limits,
+    with nodeAttempts: [Int],
+    for reservationIndex: Int,
+    _ remainingLimits: VictimSelection.Limits,
     at now: Now
   ) -> PreemptionSite {
-    let reservation = reservations.rows[i]
+    let reservation = reservations.rows[reservationIndex]
     var room = nodes.rooms[node]
     var candidates: [VictimSelection.Preemptible] = []
-    for index in held {
+    for index in nodeAttempts {
       let candidate = candidate(index, at: now)
       if attempts[index].kill != .none {
         room.remove(candidate.needs, device: candidate.device)
-      } else if left[candidate.role] != nil
+      } else if remainingLimits[candidate.role] != nil
         || reservation.preemption?.allows(role: candidate.role, priority: candidate.priority) == true
       {
         candidates.append(candidate)

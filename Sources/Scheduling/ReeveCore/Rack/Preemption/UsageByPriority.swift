@@ -35,15 +35,15 @@ package struct UsageByPriority: Equatable, Sendable {
     rows.partitioningIndex { ($0.role, $0.priority) >= (row.role, row.priority) }
   }
 
-  private func isFor(_ row: RackAttempts.RackAttempt, _ i: Int) -> Bool {
-    rows[i].role == row.role && rows[i].priority == row.priority
+  private func isFor(_ row: RackAttempts.RackAttempt, _ reservationIndex: Int) -> Bool {
+    rows[reservationIndex].role == row.role && rows[reservationIndex].priority == row.priority
   }
 
   /// The lowest priority of each role.
   var lowest: [RackOffer.RolePriority] {
-    rows.reduce(into: []) { found, row in
-      if found.last?.role != row.role {
-        found.append(RackOffer.RolePriority(role: row.role, priority: row.priority))
+    rows.reduce(into: []) { collected, row in
+      if collected.last?.role != row.role {
+        collected.append(RackOffer.RolePriority(role: row.role, priority: row.priority))
       }
     }
   }

@@ -59,8 +59,8 @@ package struct Candidate: Sendable {
   /// Value of a label. Labels of the task take precedence over those of its job.
   func label(_ name: String) -> String? {
     for labels in [labels, jobLabels] {
-      let place = labels.partitioningIndex { $0.name >= name }
-      if place < labels.count, labels[place].name == name { return labels[place].value }
+      let labelIndex = labels.partitioningIndex { $0.name >= name }
+      if labelIndex < labels.count, labels[labelIndex].name == name { return labels[labelIndex].value }
     }
     return nil
   }
