@@ -20,8 +20,8 @@ import Testing
     }
     #expect(!words.isEmpty)
     for word in words {
-      let isTold = heads.contains { $0.contains("`\(word)`") || $0 == "\(word) " }
-      #expect(isTold, "\(name) has no table row for \(word)")
+      let wasNotified = heads.contains { $0.contains("`\(word)`") || $0 == "\(word) " }
+      #expect(wasNotified, "\(name) has no table row for \(word)")
     }
   }
 
@@ -85,8 +85,8 @@ import Testing
     let submit = try Program.run(["submit", "--help"]).output
     let text = try page("guides/") + page("reference/")
     for option in submit.matches(of: /^  (?:-\w, )?(--[a-z-]+)/.anchorsMatchLineEndings()) {
-      let isTold = ["--help", "--version"].contains(option.output.1) || text.contains(option.output.1)
-      #expect(isTold, "\(option.output.1) is on no page")
+      let wasNotified = ["--help", "--version"].contains(option.output.1) || text.contains(option.output.1)
+      #expect(wasNotified, "\(option.output.1) is on no page")
     }
   }
 

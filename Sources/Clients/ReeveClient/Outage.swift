@@ -48,7 +48,7 @@ package final class Outage: Sendable {
   private var length: Duration { state.withLock { $0.began.map { .now - $0 } ?? .zero } }
 
   /// Time until the outage reaches its limit. `nil`: unlimited.
-  var left: Duration? { outagePolicy.limit.map { max(.zero, $0 - length) } }
+  var remainingTime: Duration? { outagePolicy.limit.map { max(.zero, $0 - length) } }
 
   /// Calls `onOutage` if the outage lasts and hasn't been announced.
   func announce(_ failure: Refusal) {
@@ -74,7 +74,7 @@ package final class Outage: Sendable {
   /// - Throws: the failure, if the outage has lasted too long.
   package func pause(after failure: Refusal) throws(Refusal) -> Duration {
     begin(at: .now)
-    let remainingTime = left
+    let remainingTime = remainingTime
     if let remainingTime, remainingTime == .zero { throw failure }
     announce(failure)
     let pause = min(max(length / 10, Self.pauses.lowerBound), Self.pauses.upperBound)

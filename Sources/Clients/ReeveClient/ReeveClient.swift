@@ -47,7 +47,7 @@ package final class ReeveClient: Sendable {
   /// Takes over the connection of a client that hasn't made a call yet.
   package convenience init(continuing other: ReeveClient, outagePolicy: OutagePolicy) {
     self.init(other.cluster, outagePolicy: outagePolicy)
-    let connection = other.state.withLock { state -> Connection? in state.connection.take() }
+    let connection = other.state.withLock { state -> Connection? in state.connection.takeDueRecords() }
     state.withLock { $0.connection = connection }
   }
 
@@ -59,7 +59,7 @@ package final class ReeveClient: Sendable {
 
   /// Closes the connection. Calls in progress throw an error.
   package func close() {
-    let connection = state.withLock { state -> Connection? in state.connection.take() }
+    let connection = state.withLock { state -> Connection? in state.connection.takeDueRecords() }
     connection?.opened.close()
   }
 
@@ -151,7 +151,7 @@ package final class ReeveClient: Sendable {
         guard let refusal = Refusal(error) else { throw noMaster(error, at: connection.address) ?? error }
         guard MasterEndpoints.isGone(error) else { throw refusal }
         failure = connection.contact.distrust.value?.refusal ?? explain(refusal, at: connection.address)
-        moveOn(from: connection)
+        switchMaster(from: connection)
         if !connection.contact.isMade { outage.begin(at: start) }
         mayHaveArrived = once && connection.contact.isMade
         guard !mayHaveArrived else {
@@ -175,7 +175,7 @@ package final class ReeveClient: Sendable {
   ) async throws -> R {
     let start = ContinuousClock.now
     let silence = Refusal(.unavailable, "it accepts connections but sends nothing")
-    let remainingTime = outage.left ?? OutagePolicy.usualLimit
+    let remainingTime = outage.remainingTime ?? OutagePolicy.usualLimit
     let limit = remainingTime == .zero ? Self.greetingMax : max(remainingTime, Outage.silentMax)
     return try await withThrowingTaskGroup(of: R?.self) { group in
       group.addTask { try await body(connection) }
@@ -261,11 +261,11 @@ package final class ReeveClient: Sendable {
 
   /// Closes a failed connection and moves to the next address. Otherwise the next call would wait for the old
   /// connection's back-off.
-  private func moveOn(from failed: Connection) {
+  private func switchMaster(from failed: Connection) {
     state.withLock { state in
       // Another call may have opened a new connection already.
       guard state.connection?.contact === failed.contact else { return }
-      endpoints.moveOn(from: failed.address)
+      endpoints.switchMaster(from: failed.address)
       state.connection = nil
     }
     failed.opened.close()

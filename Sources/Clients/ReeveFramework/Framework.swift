@@ -57,7 +57,7 @@ public final class Framework: Sendable {
         }
         // The master had already processed this request before the stream broke. Since then it has received
         // the older, higher demand again. A pending demand replaces that anyway.
-        if acceptedRequest.isAgain, !pending.values.contains(where: \.isDemand) { sendDemand() }
+        if acceptedRequest.isResent, !pending.values.contains(where: \.isDemand) { sendDemand() }
       }
     }
 
@@ -72,7 +72,7 @@ public final class Framework: Sendable {
     let consequence: Consequence
     let reply: Promise<Result<Void, ClusterError>>
     /// Whether the request was already sent on an earlier stream.
-    var isAgain = false
+    var isResent = false
     var isDemand: Bool { if case .demand = consequence { true } else { false } }
   }
 
@@ -186,7 +186,7 @@ public final class Framework: Sendable {
     fill(&message)
     let reply = Promise<Result<Void, ClusterError>>()
     state.withLock { [message] state in
-      if let end = state.end { return reply.give(.failure(end)) }
+      if let end = state.end { return reply.fulfill(.failure(end)) }
       state.lastSerial += 1
       var message = message
       message.serial = state.lastSerial
@@ -218,9 +218,9 @@ public final class Framework: Sendable {
           return finish(ClusterError(refusal))
         }
       }
-      if state.withLock({ $0.outbox.take() != nil }) { hasConnected = true }
+      if state.withLock({ $0.outbox.takeDueRecords() != nil }) { hasConnected = true }
       if BootClock.boot() - opened > .seconds(1) { backoff.reset() }
-      masters.moveOn(from: address)
+      masters.switchMaster(from: address)
       try? await Task.sleep(for: backoff.delay())
     }
     finish(ClusterError(Refusal(.unavailable, "the framework has ended")))
@@ -233,7 +233,7 @@ public final class Framework: Sendable {
       defer { state.pending = [:] }
       return state.pending
     }
-    for pending in pending.values { pending.reply.give(.failure(end)) }
+    for pending in pending.values { pending.reply.fulfill(.failure(end)) }
     mailboxes.close()
   }
 
@@ -294,7 +294,7 @@ public final class Framework: Sendable {
       if let pending, refusal == nil { state.follow(pending) }
       return pending
     }
-    pending?.reply.give(refusal.map { .failure($0) } ?? .success(()))
+    pending?.reply.fulfill(refusal.map { .failure($0) } ?? .success(()))
   }
 
   /// Starts a new stream with the last accepted demand and all unanswered requests.
@@ -310,12 +310,12 @@ public final class Framework: Sendable {
         if case .decline = pending.message.request {
           voidRequests.append(state.pending.removeValue(forKey: serial) ?? pending)
         } else {
-          state.pending[serial]?.isAgain = true
+          state.pending[serial]?.isResent = true
           outbox.post(pending.message)
         }
       }
       return voidRequests
     }
-    for pending in voidRequests { pending.reply.give(.success(())) }
+    for pending in voidRequests { pending.reply.fulfill(.success(())) }
   }
 }

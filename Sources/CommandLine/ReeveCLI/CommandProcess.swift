@@ -4,7 +4,7 @@ import ReeveOutput
 import ReeveRuntime
 
 /// A command with an exit status.
-package protocol Verb: ParsableCommand, Sendable {
+package protocol Command: ParsableCommand, Sendable {
   /// - Returns: the exit status.
   @concurrent func perform() async throws -> Int32
 
@@ -12,7 +12,7 @@ package protocol Verb: ParsableCommand, Sendable {
   var yields: Bool { get }
 }
 
-extension Verb { package var yields: Bool { false } }
+extension Command { package var yields: Bool { false } }
 
 extension BatchPolicy {
   /// Whether this batch process should also get a high niceness. Benchmarks set the variable, so that the
@@ -79,11 +79,11 @@ package enum CommandProcess {
       let words = try words.get()
       try ProcessEnvironment.check(for: words.first)
       if words.isEmpty || words[0] == "help" {
-        StandardOutput.write(try HelpText.asked(Array(words.dropFirst()), root: root))
+        StandardOutput.write(try HelpText.requestedPage(Array(words.dropFirst()), root: root))
         return ExitStatus.done
       }
       var command = try parse(words)
-      if let reeveCommand = command as? any Verb {
+      if let reeveCommand = command as? any Command {
         return try await reeveCommand.yields ? performYielding(reeveCommand) : reeveCommand.perform()
       }
       try command.run()
@@ -99,7 +99,7 @@ package enum CommandProcess {
   ///
   /// Dispatch sets the niceness of pool threads by the priority of their tasks, not by the niceness of the
   /// process.
-  private static func performYielding(_ reeveCommand: any Verb) async throws -> Int32 {
+  private static func performYielding(_ reeveCommand: any Command) async throws -> Int32 {
     try await withCheckedThrowingContinuation { continuation in
       // Awaiting the task itself would raise its priority to that of this task.
       Task(priority: .background) {

@@ -10,12 +10,12 @@ enum EarlyConnection {
   private static let ageMax = Duration.milliseconds(100)
 
   /// Commands that scripts run often.
-  private static let verbs = ["logs", "ps", "run", "submit", "wait"]
+  private static let commandNames = ["logs", "ps", "run", "submit", "wait"]
   private static let offlineOptions = ["--dry-run", "--help", "-h"]
 
   /// Starts to connect if these words will need the cluster.
   static func begin(for words: [String]) {
-    guard let commandName = words.first, verbs.contains(commandName), !words.contains(where: offlineOptions.contains)
+    guard let commandName = words.first, commandNames.contains(commandName), !words.contains(where: offlineOptions.contains)
     else { return }
     // Only the parser can tell which cluster this option names.
     if words.contains(where: { $0.utf8.starts(with: "--cluster".utf8) }) { return }
@@ -29,7 +29,7 @@ enum EarlyConnection {
   }
 
   /// Returns the client once. `nil`: there is none, it is too old, or no cluster was found.
-  static func take() async -> ReeveClient? {
+  static func takeClient() async -> ReeveClient? {
     let earlyOpening = opening.withLock { opening -> Opening? in opening.take() }
     guard let earlyOpening, let client = await earlyOpening.task.value else { return nil }
     if ContinuousClock.now - earlyOpening.start < ageMax { return client }

@@ -96,7 +96,7 @@ struct ErrorReport {
       StandardError.write(JSON.line(.object(fields)) + "\n")
     } else {
       let prefix = showsField ? "\(field): " : ""
-      StandardError.notice(Self.shown(prefix + message), hint: Self.shown(hint))
+      StandardError.notice(Self.escaped(prefix + message), hint: Self.escaped(hint))
     }
     return status
   }
@@ -110,7 +110,7 @@ struct ErrorReport {
 
   /// Escapes control characters, because messages may repeat words as they were typed. Otherwise they could
   /// move the terminal's cursor.
-  private static func shown(_ message: String) -> String {
+  private static func escaped(_ message: String) -> String {
     message.unicodeScalars.reduce(into: "") { text, scalar in
       let isControl = scalar.properties.generalCategory == .control && scalar != "\n"
       text += isControl ? scalar.escaped(asASCII: true) : String(scalar)

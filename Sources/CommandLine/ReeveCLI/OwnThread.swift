@@ -7,6 +7,6 @@ import ReeveRuntime
 /// stops until Dispatch adds a thread, which takes up to a second.
 func onOwnThread<Result: Sendable>(_ body: @escaping @Sendable () -> Result) async -> Result {
   let reply = Promise<Result>()
-  Thread.detachNewThread { reply.give(body()) }
+  Thread.detachNewThread { reply.fulfill(body()) }
   return await reply.value
 }

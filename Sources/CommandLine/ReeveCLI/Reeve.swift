@@ -46,7 +46,7 @@ package struct Reeve: ParsableCommand {
       CommandGroup(
         name: "Tools",
         subcommands: [
-          InsideTask.self, Completions.self, Schema.self, DriverTools.self, WorkflowVerb.self, Bench.self,
+          InsideTask.self, Completions.self, Schema.self, DriverTools.self, WorkflowCommand.self, Bench.self,
           Simulate.self, PrintVersion.self, WriteManPages.self,
         ]
       ),

@@ -42,7 +42,7 @@ extension ClusterClient {
       let end = try await services.tasks.streamLogs(next, options: services.options) { response in
         var end = LogsEnd()
         for try await message in response.messages {
-          if !message.attemptID.isEmpty, let piece = delivered.news(in: message) {
+          if !message.attemptID.isEmpty, let piece = delivered.undeliveredPiece(in: message) {
             heard()
             await onOutput(piece)
           }
@@ -84,7 +84,7 @@ private final class DeliveredOutput: Sendable {
   var count: Int { state.withLock { $0.count } }
 
   /// Returns the bytes that haven't been delivered. `nil`: there are none.
-  func news(in reply: Reeve_Api_V1_StreamLogsResponse) -> LogsPiece? {
+  func undeliveredPiece(in reply: Reeve_Api_V1_StreamLogsResponse) -> LogsPiece? {
     state.withLock { state in
       if state.attempt != reply.attemptID {
         if !state.attempt.isEmpty { state.ends = [0, 0] }

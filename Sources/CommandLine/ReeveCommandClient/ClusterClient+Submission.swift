@@ -11,17 +11,17 @@ package struct Submitted: Hashable, Sendable {
   package var id: JobID
   package var tasks: Int
   /// Whether an earlier call had submitted the same job.
-  package var known: Bool
+  package var isDuplicate: Bool
 
-  package init(id: JobID, tasks: Int, known: Bool) {
+  package init(id: JobID, tasks: Int, isDuplicate: Bool) {
     self.id = id
     self.tasks = tasks
-    self.known = known
+    self.isDuplicate = isDuplicate
   }
 
   init(wire: Reeve_V1_SubmitReply) throws {
     if wire.hasProblem { throw try Refusal(wire: wire.problem) }
-    self.init(id: JobID(wire.id), tasks: Int(clamping: wire.tasks), known: wire.known)
+    self.init(id: JobID(wire.id), tasks: Int(clamping: wire.tasks), isDuplicate: wire.known)
   }
 }
 

@@ -26,7 +26,7 @@ package struct TaskSocketClient: ~Copyable {
     self.outagePolicy = outagePolicy
   }
 
-  package borrowing func tell(_ progress: TaskProgress) throws(Refusal) {
+  package borrowing func reportProgress(_ progress: TaskProgress) throws(Refusal) {
     var progressMessage = Reeve_V1_TaskProgress()
     (progressMessage.fraction, progressMessage.message) = (progress.fraction, progress.message)
     _ = try ask(.progress(progressMessage))

@@ -40,7 +40,7 @@ extension BenchCluster {
     let (cluster, extraFigures) = try await start(directory.path)
     let record = JournalArchive(of: "\(directory.path)/data/master", in: "\(directory.path)/record")
     var flaws: [String] = []
-    do { try await cluster.whileItMoves { try await body(cluster, extraFigures) } } catch {
+    do { try await cluster.withStallCheck { try await body(cluster, extraFigures) } } catch {
       flaws.append("\(error)")
     }
     cluster.end()
@@ -48,8 +48,8 @@ extension BenchCluster {
     try Task.checkCancellation()
     let begin = ContinuousClock.now
     var audit = RecordAudit()
-    do { try record.read { for entry in $0 { audit.take(entry) } } } catch { flaws.append("\(error)") }
-    cluster.promises.close(&audit)
+    do { try record.read { for entry in $0 { audit.checkEntry(entry) } } } catch { flaws.append("\(error)") }
+    cluster.observations.close(&audit)
     flaws += audit.findings
     guard flaws.isEmpty else {
       isKept = true
@@ -66,7 +66,7 @@ extension BenchCluster {
   private static let timeout = Duration.seconds(60)
 
   /// Runs `body`, and throws if unfinished tasks make no progress for a minute.
-  private func whileItMoves(_ body: @escaping @Sendable () async throws -> Void) async throws {
+  private func withStallCheck(_ body: @escaping @Sendable () async throws -> Void) async throws {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await body() }
       group.addTask {
@@ -96,23 +96,23 @@ final class ClientObservations: Sendable {
     var shown: [Reeve_Api_V1_Job] = []
   }
 
-  private let told = Mutex(ReceivedAnswers())
+  private let received = Mutex(ReceivedAnswers())
 
-  func note(_ answer: Submitted) {
-    told.withLock { receivedAnswers in
+  func recordAnswer(_ answer: Submitted) {
+    received.withLock { receivedAnswers in
       receivedAnswers.acknowledged[answer.id] = answer.tasks
       receivedAnswers.latest = receivedAnswers.latest.suffix(ClientLoad.jobsPerQuery - 1) + [answer.id.text]
     }
   }
 
   /// The IDs of the jobs that were acknowledged last.
-  var latest: [String] { told.withLock { $0.latest } }
+  var latest: [String] { received.withLock { $0.latest } }
 
-  func note(_ ends: [Reeve_Api_V1_Job]) { told.withLock { $0.shown += ends } }
+  func recordAnswer(_ ends: [Reeve_Api_V1_Job]) { received.withLock { $0.shown += ends } }
 
   /// Compares a journal with these answers.
   fileprivate func close(_ audit: inout RecordAudit) {
-    let receivedAnswers = told.withLock { $0 }
+    let receivedAnswers = received.withLock { $0 }
     audit.close(acknowledged: receivedAnswers.acknowledged, shown: receivedAnswers.shown.map(\.journalCounts))
   }
 }

@@ -12,7 +12,7 @@ struct BenchCluster: Sendable {
   let variables: [String: String]
   let directory: String
   let executable: String
-  let promises = ClientObservations()
+  let observations = ClientObservations()
   /// The parent process of the roles.
   let starter: pid_t
   /// The number of nodes with a supervisor.
@@ -160,7 +160,7 @@ struct BenchCluster: Sendable {
   func run(_ jobs: [JobSpec], mayFail: Bool = false) async throws -> Duration {
     let start = ContinuousClock.now
     try await withThrowingTaskGroup(of: Void.self) { group in
-      for job in jobs { group.addTask { promises.note(try await client.submit(job)) } }
+      for job in jobs { group.addTask { observations.recordAnswer(try await client.submit(job)) } }
       try await group.waitForAll()
     }
     try await waitForEnds(of: jobs, mayFail: mayFail)
@@ -176,7 +176,7 @@ struct BenchCluster: Sendable {
   /// - Throws: a refusal if a task doesn't succeed, unless it `mayFail`.
   func waitForEnds(of jobs: [JobSpec], mayFail: Bool = false) async throws {
     let ends = try await client.watch(jobs.map(\.id))
-    promises.note(ends)
+    observations.recordAnswer(ends)
     for (job, end) in zip(jobs, ends) where !mayFail && end.taskCounts.completed != job.count {
       throw Refusal(
         .unavailable,

@@ -16,8 +16,8 @@ struct ChainScenario: Scenario {
       }
       let hops = Samples(times.map { $0 / Double(Self.hops) })
       report(Figure("chain.hop", hops.median, "ms"))
-      report(Figure("chain.hop_min", hops.least, "ms"))
-      accounts.tell("chain", tasks: Self.hops * setting.repeats, report)
+      report(Figure("chain.hop_min", hops.minimum, "ms"))
+      accounts.reportFigures("chain", tasks: Self.hops * setting.repeats, report)
     }
   }
 

@@ -66,7 +66,7 @@ struct ClientLoad: Sendable {
         try await client.submissions {
           outbox.next()
         } onAnswer: {
-          cluster.promises.note(try $0.get())
+          cluster.observations.recordAnswer(try $0.get())
           outbox.noteAnswer()
         }
       } catch let refusal as Refusal where refusal.code == .unavailable {
@@ -84,7 +84,7 @@ struct ClientLoad: Sendable {
     var times: [Double] = []
     while !Task.isCancelled {
       let start = ContinuousClock.now
-      if case let jobs = cluster.promises.latest, !jobs.isEmpty {
+      if case let jobs = cluster.observations.latest, !jobs.isEmpty {
         do {
           _ = try await client.jobs(withIDs: jobs)
           times += repeatElement((ContinuousClock.now - start).milliseconds, count: jobs.count)
@@ -102,32 +102,32 @@ struct ClientLoad: Sendable {
       if let overview = try? await cluster.client.overview(), overview.taskCounts.unfinished == 0 { break }
       try await Task.sleep(for: .milliseconds(20))
     }
-    cluster.promises.note(try await cluster.client.jobs())
+    cluster.observations.recordAnswer(try await cluster.client.jobs())
   }
 }
 
 /// The jobs of a client. Each is created when it is sent, and kept until it is answered.
 private final class SubmissionQueue: Sendable {
   private struct SubmissionQueueState {
-    var left: Range<Int>
+    var unsentJobs: Range<Int>
     var sent: [JobSpec] = []
     /// The number of sent jobs that must be sent again.
-    var again = 0
+    var resendCount = 0
   }
 
   private let state: Mutex<SubmissionQueueState>
 
-  init(_ jobs: Range<Int>) { state = Mutex(SubmissionQueueState(left: jobs)) }
+  init(_ jobs: Range<Int>) { state = Mutex(SubmissionQueueState(unsentJobs: jobs)) }
 
-  var isEmpty: Bool { state.withLock { $0.left.isEmpty && $0.sent.isEmpty } }
+  var isEmpty: Bool { state.withLock { $0.unsentJobs.isEmpty && $0.sent.isEmpty } }
 
   func next() -> JobSpec? {
     state.withLock { state in
-      if state.again > 0 {
-        state.again -= 1
-        return state.sent[state.sent.count - state.again - 1]
+      if state.resendCount > 0 {
+        state.resendCount -= 1
+        return state.sent[state.sent.count - state.resendCount - 1]
       }
-      guard let number = state.left.popFirst() else { return nil }
+      guard let number = state.unsentJobs.popFirst() else { return nil }
       state.sent.append(.distinct(ClientLoad.jobSize, from: number * ClientLoad.jobSize))
       return state.sent.last
     }
@@ -135,5 +135,5 @@ private final class SubmissionQueue: Sendable {
 
   /// Removes the oldest job, because answers come in the order of the jobs.
   func noteAnswer() { state.withLock { _ = $0.sent.removeFirst() } }
-  func rewind() { state.withLock { $0.again = $0.sent.count } }
+  func rewind() { state.withLock { $0.resendCount = $0.sent.count } }
 }

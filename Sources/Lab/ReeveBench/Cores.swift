@@ -26,7 +26,7 @@ struct CoresScenario: Scenario {
       rates.append(Double(load.ended) / load.deciding.time.seconds)
     }
     report(Figure("cores.master_cycles_per_second", Samples(rates).median, "1/s"))
-    report(Figure("cores.master_cycles_per_second_min", Samples(rates).least, "1/s"))
+    report(Figure("cores.master_cycles_per_second_min", Samples(rates).minimum, "1/s"))
   }
 }
 

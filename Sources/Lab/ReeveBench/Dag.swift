@@ -21,14 +21,14 @@ struct DagScenario: Scenario {
       let time = try await accounts.during { try await cluster.run(workflows) }
       let tasks = workflows.count * size
       report(Figure("dag.tasks_per_second", Double(tasks) / time.seconds, "tasks/s"))
-      accounts.tell("dag", tasks: tasks, report)
+      accounts.reportFigures("dag", tasks: tasks, report)
     }
   }
 
   private func measureEdges(_ cluster: BenchCluster, _ report: @Sendable (Figure) -> Void) async throws {
     let job = JobSpec.layers(100, of: 1_000, edges: 10)
     let start = ContinuousClock.now
-    cluster.promises.note(try await cluster.client.submit(job))
+    cluster.observations.recordAnswer(try await cluster.client.submit(job))
     report(Figure("dag.edges_accepted", (ContinuousClock.now - start).seconds, "s"))
     try await cluster.waitForEnds(of: [job])
     let rate = Double(job.count) / (ContinuousClock.now - start).seconds

@@ -19,7 +19,7 @@ struct FailoverScenario: Scenario {
       try await start(Self.tasks, on: cluster.client)
       let accounts = ProcessCosts(cluster)
       try await accounts.during { try await measure(cluster, accounts, report) }
-      accounts.tell(name, Self.kills + Self.handOvers, of: "succession", report)
+      accounts.reportFigures(name, Self.kills + Self.handOvers, of: "succession", report)
     }
   }
 
@@ -58,7 +58,7 @@ struct FailoverScenario: Scenario {
     }
     let samples = Samples(times)
     report(Figure("failover.\(name)_p50", samples.median, "ms"))
-    report(Figure("failover.\(name)_max", samples.most, "ms"))
+    report(Figure("failover.\(name)_max", samples.maximum, "ms"))
   }
 
   /// Waits until all masters are up and have read the journal.

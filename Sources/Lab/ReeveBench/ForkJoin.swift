@@ -18,7 +18,7 @@ struct ForkJoinScenario: Scenario {
       return Samples(times)
     }
     report(Figure("forkjoin.seconds", times.median, "s"))
-    report(Figure("forkjoin.seconds_min", times.least, "s"))
+    report(Figure("forkjoin.seconds_min", times.minimum, "s"))
     report(Figure("forkjoin.floor_seconds", Double(Self.width + 2) / floors.best(.session), "s"))
   }
 

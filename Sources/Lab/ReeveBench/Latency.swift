@@ -16,13 +16,13 @@ struct LatencyScenario: Scenario {
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     try await BenchCluster.with(setting) { cluster in
       for _ in 0..<10 { _ = try await cluster.run(.trues(1)) }
-      try tellFloors(report)
+      try reportBaselines(report)
       try await measure(cluster, "latency.api", tries: Self.tries, report)
       var times: [Double] = []
       for _ in 0..<Self.commands {
         times.append(try cluster.command(["run", "--", "true"]).milliseconds)
       }
-      tell(times, "latency.run", report)
+      reportFigures(times, "latency.run", report)
     }
     try await BenchCluster.with(setting.virtual()) { cluster in
       _ = try await cluster.run(.array(20_000))
@@ -53,18 +53,18 @@ struct LatencyScenario: Scenario {
     }
     let endedCount = try await cluster.client.overview().taskCounts.ended - endedBefore
     let rate = Double(endedCount) / (ContinuousClock.now - start).seconds
-    tell(times, name, report)
-    accounts.tell(name, tasks: endedCount, report)
+    reportFigures(times, name, report)
+    accounts.reportFigures(name, tasks: endedCount, report)
     return rate
   }
 
-  private func tell(_ times: [Double], _ name: String, _ report: @Sendable (Figure) -> Void) {
+  private func reportFigures(_ times: [Double], _ name: String, _ report: @Sendable (Figure) -> Void) {
     let samples = Samples(times)
     for percent in [50, 90, 99] { report(Figure("\(name)_p\(percent)", samples.percentile(percent), "ms")) }
   }
 
   /// Reports the cost of a process and of a small durable write, without a cluster.
-  private func tellFloors(_ report: @Sendable (Figure) -> Void) throws {
+  private func reportBaselines(_ report: @Sendable (Figure) -> Void) throws {
     let spawns = try SpawnFloor.session.latencies(Self.tries)
     report(Figure("latency.floor_spawn_p50", spawns.percentile(50), "ms"))
     let syncs = try SyncFloor.latencies(Self.tries)
@@ -73,20 +73,20 @@ struct LatencyScenario: Scenario {
 
   /// The number of tasks for measuring the maximum load.
   private static let burst = 200_000
-  private static let pulse = Duration.milliseconds(10)
+  private static let submitInterval = Duration.milliseconds(10)
 
-  /// Submits an array in each `pulse`, until this is cancelled.
+  /// Submits an array in each `submitInterval`, until this is cancelled.
   private static func load(_ cluster: BenchCluster, tasksPerSecond rate: Double) async throws {
     let client = try cluster.connect()
     defer { client.close() }
     let next = Mutex(ContinuousClock.now)
     try await client.submissions {
       let dueAt = next.withLock { next in
-        next += pulse
+        next += submitInterval
         return next
       }
       try? await Task.sleep(until: dueAt, clock: .continuous)
-      return Task.isCancelled ? nil : .array(max(1, Int(rate * pulse.seconds)))
+      return Task.isCancelled ? nil : .array(max(1, Int(rate * submitInterval.seconds)))
     } onAnswer: {
       _ = try $0.get()
     }

@@ -12,14 +12,14 @@ struct MixedScenario: Scenario {
       let result = try await accounts.during {
         try await ClientLoad(cluster: cluster, tasks: setting.tasks).run()
       }
-      result.tell(name, tasks: setting.tasks, report)
-      accounts.tell(name, tasks: setting.tasks, report)
+      result.reportFigures(name, tasks: setting.tasks, report)
+      accounts.reportFigures(name, tasks: setting.tasks, report)
     }
   }
 }
 
 extension ClientLoad.Result {
-  func tell(_ scenario: String, tasks: Int, _ report: @Sendable (Figure) -> Void) {
+  func reportFigures(_ scenario: String, tasks: Int, _ report: @Sendable (Figure) -> Void) {
     report(Figure("\(scenario).accepted_per_second", Double(tasks) / accepting.seconds, "tasks/s"))
     report(Figure("\(scenario).tasks_per_second", Double(tasks) / ending.seconds, "tasks/s"))
     report(Figure("\(scenario).status_per_second", Double(questions.count) / ending.seconds, "1/s"))

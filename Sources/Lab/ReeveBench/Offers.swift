@@ -23,28 +23,28 @@ struct OffersScenario: Scenario {
     (variedSetting.nodes, variedSetting.racks, variedSetting.isVirtual, variedSetting.cpus, variedSetting.memory) = (1, 1, true, "1", "1GiB")
     variedSetting.runTime = "20ms"
     try await BenchCluster.with(variedSetting) { cluster in
-      Self.tell("freed", try await Self.letGo(on: cluster), report)
-      Self.tell("ended", try await Self.ended(on: cluster), report)
+      Self.reportFigures("freed", try await Self.letGo(on: cluster), report)
+      Self.reportFigures("ended", try await Self.ended(on: cluster), report)
     }
     var largeSetting = setting
     (largeSetting.nodes, largeSetting.isVirtual, largeSetting.cpus, largeSetting.memory) = (50, true, "64", "64GiB")
     try await BenchCluster.with(largeSetting) { cluster in
       try await Self.with(["busy"], on: cluster) { frameworks in
         // The first run is a warm-up.
-        _ = try await Self.rate(of: frameworks[0], Self.each(Self.accept))
+        _ = try await Self.rate(of: frameworks[0], Self.answeringEach(Self.accept))
         let accounts = ProcessCosts(cluster)
         var rates: [Double] = []
         for _ in 0..<setting.repeats {
           rates.append(
-            try await accounts.during { try await Self.rate(of: frameworks[0], Self.each(Self.accept)) }
+            try await accounts.during { try await Self.rate(of: frameworks[0], Self.answeringEach(Self.accept)) }
           )
         }
         report(Figure("offers.answered_per_second", Samples(rates).median, "1/s"))
-        report(Figure("offers.answered_per_second_max", Samples(rates).most, "1/s"))
-        accounts.tell("offers", tasks: setting.repeats * Self.answers, report)
+        report(Figure("offers.answered_per_second_max", Samples(rates).maximum, "1/s"))
+        accounts.reportFigures("offers", tasks: setting.repeats * Self.answers, report)
         rates = []
         for _ in 0..<setting.repeats {
-          rates.append(try await Self.rate(of: frameworks[0], isDeclined: true, Self.each(Self.decline)))
+          rates.append(try await Self.rate(of: frameworks[0], isDeclined: true, Self.answeringEach(Self.decline)))
         }
         report(Figure("offers.declined_per_second", Samples(rates).median, "1/s"))
         rates = []
@@ -56,7 +56,7 @@ struct OffersScenario: Scenario {
     }
   }
 
-  private static func tell(_ variant: String, _ samples: Samples, _ report: @Sendable (Figure) -> Void) {
+  private static func reportFigures(_ variant: String, _ samples: Samples, _ report: @Sendable (Figure) -> Void) {
     report(Figure("offers.\(variant)_to_offer_p50", samples.median * 1e3, "ms"))
     report(Figure("offers.\(variant)_to_offer_p99", samples.percentile(99) * 1e3, "ms"))
   }
@@ -112,11 +112,11 @@ struct OffersScenario: Scenario {
         try await frameworks[from].accept(openOffer, [task])
         try await frameworks[to].demand([Demand(key: UInt32(turn), resources: slot, count: 1)])
         guard let next = await offers[to].next() else { throw noOffer }
-        let inHands = BootClock().now().wall
+        let receivedAt = BootClock().now().wall
         openOffer = next
         let selector = TaskSelector(job: from == 0 ? "three" : "four", task: task.taskID)
         let end = try await cluster.client.task(selector, details: false).endTime.wall
-        waitTimes.append(Double(inHands.microseconds - end.microseconds) / 1e6)
+        waitTimes.append(Double(receivedAt.microseconds - end.microseconds) / 1e6)
       }
       return Samples(waitTimes)
     }
@@ -145,7 +145,7 @@ struct OffersScenario: Scenario {
         return 0
       }
       group.addTask {
-        try await want(of: framework, renewing: isDeclined, answered)
+        try await requestSlices(of: framework, renewing: isDeclined, answered)
         return 0
       }
       group.addTask {
@@ -186,7 +186,7 @@ struct OffersScenario: Scenario {
   }
 
   /// Requests a slice for each key, again and again.
-  private static func want(
+  private static func requestSlices(
     of framework: Framework,
     renewing: Bool,
     _ answered: AsyncStream<ArraySlice<Offer>>
@@ -203,7 +203,7 @@ struct OffersScenario: Scenario {
   private typealias Answer = @Sendable (Framework, ArraySlice<Offer>) async throws -> Void
 
   /// Answers each offer separately.
-  private static func each(_ answer: @escaping @Sendable (Framework, Offer) async throws -> Void) -> Answer {
+  private static func answeringEach(_ answer: @escaping @Sendable (Framework, Offer) async throws -> Void) -> Answer {
     { framework, offers in
       try await withThrowingTaskGroup(of: Void.self) { group in
         for offer in offers { group.addTask { try await answer(framework, offer) } }

@@ -31,9 +31,9 @@ final class ProcessCosts {
   init(_ cluster: BenchCluster) { self.cluster = cluster }
 
   func during<R>(_ body: () async throws -> R) async rethrows -> R {
-    let startSample = look()
+    let startSample = takeSample()
     let result = try await body()
-    let endSample = look()
+    let endSample = takeSample()
     for (process, seconds) in endSample.seconds {
       let owner = Owner(process: process.name, role: process.role)
       used[owner, default: 0] += seconds - (startSample.seconds[process] ?? 0)
@@ -53,18 +53,18 @@ final class ProcessCosts {
     }
   }
 
-  private func look() -> CostSample {
+  private func takeSample() -> CostSample {
     noteMemory()
     var sample = CostSample()
     for process in cluster.processes {
       let times = ProcessTimes(of: process.pid)
-      sample.seconds[process] = times.own
+      sample.seconds[process] = times.ownSeconds
       // The tasks are children of the supervisors, which have waited for them.
       guard process.role == "supervisor" else { continue }
       sample.seconds[ClusterProcess(name: "tasks", role: "task", pid: 0), default: 0] += times.children
     }
     let client = ClusterProcess(name: "client", role: "client", pid: getpid())
-    sample.seconds[client] = ProcessTimes(of: client.pid).own
+    sample.seconds[client] = ProcessTimes(of: client.pid).ownSeconds
     sample.ended = ProcessTimes(of: cluster.starter).children
     sample.bytes = Self.loopbackBytes - cluster.relayedBytes()
     return sample
@@ -80,12 +80,12 @@ final class ProcessCosts {
   }
 
   /// Reports all costs, in total and per task.
-  func tell(_ scenario: String, tasks: Int, _ report: @Sendable (Figure) -> Void) {
-    tell(scenario, tasks, of: "task", report)
+  func reportFigures(_ scenario: String, tasks: Int, _ report: @Sendable (Figure) -> Void) {
+    reportFigures(scenario, tasks, of: "task", report)
   }
 
   /// Reports all costs, in total and per `noun`.
-  func tell(_ scenario: String, _ count: Int, of noun: String, _ report: @Sendable (Figure) -> Void) {
+  func reportFigures(_ scenario: String, _ count: Int, of noun: String, _ report: @Sendable (Figure) -> Void) {
     var roles: OrderedDictionary<String, Double> = [:]
     for (owner, seconds) in used {
       report(Figure("\(scenario).cpu.\(owner.process)", seconds, "s"))

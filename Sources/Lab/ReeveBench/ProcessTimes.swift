@@ -2,7 +2,7 @@ import Glibc
 
 /// The CPU time of a process, and of the children that it has waited for, in seconds.
 struct ProcessTimes: Sendable {
-  var own = 0.0
+  var ownSeconds = 0.0
   var children = 0.0
 
   /// Reads the CPU time of a process. Zero: the process is gone.
@@ -10,7 +10,7 @@ struct ProcessTimes: Sendable {
     guard let fields = Self.stat(pid), fields.count > 14 else { return }
     let tick = Double(sysconf(Int32(_SC_CLK_TCK)))
     let times = fields[11...14].map { (Double($0) ?? 0) / tick }
-    own = times[0] + times[1]
+    ownSeconds = times[0] + times[1]
     children = times[2] + times[3]
   }
 

@@ -94,7 +94,7 @@ struct QueueScenario: Scenario {
         group.addTask {
           let remaining = Countdown(perClient)
           try await client.submissions {
-            remaining.take() ? .bench(["/bin/true"]).ofOne() : nil
+            remaining.decrement() ? .bench(["/bin/true"]).ofOne() : nil
           } onAnswer: {
             _ = try $0.get()
           }

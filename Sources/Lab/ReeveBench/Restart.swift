@@ -32,7 +32,7 @@ struct RestartScenario: Scenario {
       var times: [Double] = []
       for _ in 0..<setting.repeats { times.append(try await start(on: data, setting).milliseconds) }
       report(Figure("restart.ready\(name)", Samples(times).median, "ms"))
-      report(Figure("restart.ready\(name)_max", Samples(times).most, "ms"))
+      report(Figure("restart.ready\(name)_max", Samples(times).maximum, "ms"))
     }
   }
 

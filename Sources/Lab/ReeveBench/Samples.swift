@@ -7,8 +7,8 @@ struct Samples: Sendable {
     sorted = values.sorted()
   }
 
-  var least: Double { sorted[0] }
-  var most: Double { sorted[sorted.count - 1] }
+  var minimum: Double { sorted[0] }
+  var maximum: Double { sorted[sorted.count - 1] }
   var median: Double { (percentile(50) + sorted[sorted.count / 2]) / 2 }
 
   /// The smallest value that `percent` % of the values don't exceed.

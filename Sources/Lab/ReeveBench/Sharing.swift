@@ -19,7 +19,7 @@ struct SharingScenario: Scenario {
     let samples = Samples(decisions)
     report(Figure("sharing.decision_p50", samples.median * 1e6, "us"))
     report(Figure("sharing.decision_p99", samples.percentile(99) * 1e6, "us"))
-    report(Figure("sharing.jain_index_min", Samples(fairness).least, ""))
+    report(Figure("sharing.jain_index_min", Samples(fairness).minimum, ""))
     // This part runs in virtual time, so its result is the same on every machine.
     var hoarded = HoardedCluster(workers: 3, taskTimes: .exponential(mean: .seconds(5)))
     hoarded.run(for: .seconds(120))

@@ -33,13 +33,13 @@ struct SpawnScenario: Scenario {
         rates.append(Double(Self.tasks) / time.seconds)
       }
       let samples = Samples(rates)
-      tell(name, samples, floors, report)
-      accounts.tell(name, tasks: Self.tasks * setting.repeats, report)
+      reportFigures(name, samples, floors, report)
+      accounts.reportFigures(name, tasks: Self.tasks * setting.repeats, report)
       return samples
     }
   }
 
-  private func tell(
+  private func reportFigures(
     _ name: String,
     _ rates: Samples,
     _ floors: Floors,
@@ -47,12 +47,12 @@ struct SpawnScenario: Scenario {
   ) {
     let (session, directory) = (floors.best(.session), floors.best(.directory))
     report(Figure("\(name).tasks_per_second", rates.median, "tasks/s"))
-    report(Figure("\(name).tasks_per_second_max", rates.most, "tasks/s"))
+    report(Figure("\(name).tasks_per_second_max", rates.maximum, "tasks/s"))
     report(Figure("\(name).floor", session, "tasks/s"))
     report(Figure("\(name).directory_floor", directory, "tasks/s"))
     report(Figure("\(name).of_floor", rates.median / session, "ratio"))
-    report(Figure("\(name).of_floor_min", rates.least / session, "ratio"))
+    report(Figure("\(name).of_floor_min", rates.minimum / session, "ratio"))
     report(Figure("\(name).of_directory_floor", rates.median / directory, "ratio"))
-    report(Figure("\(name).of_directory_floor_min", rates.least / directory, "ratio"))
+    report(Figure("\(name).of_directory_floor_min", rates.minimum / directory, "ratio"))
   }
 }

@@ -20,8 +20,8 @@ struct SubmitScenario: Scenario {
         times.append(try await accounts.during { try await submit(job, cluster) }.seconds)
         try await cancel(job.id, cluster)
       }
-      tell(times, "submit.api", report)
-      accounts.tell("submit.api", tasks: Self.tasks * setting.repeats, report)
+      reportFigures(times, "submit.api", report)
+      accounts.reportFigures("submit.api", tasks: Self.tasks * setting.repeats, report)
       times = []
       let file = "\(cluster.directory)/job.json"
       try write(Self.text, to: file)
@@ -30,7 +30,7 @@ struct SubmitScenario: Scenario {
         times.append(try cluster.command(["submit", "-q", "--id", id.text, "-f", file]).seconds)
         try await cancel(id, cluster)
       }
-      tell(times, "submit.file", report)
+      reportFigures(times, "submit.file", report)
     }
     try await BenchCluster.withQueue(setting) { try await measureMillion($0, report) }
   }
@@ -50,7 +50,7 @@ struct SubmitScenario: Scenario {
     let time = try await accounts.during { try await submit(job, cluster) }
     queryTask.cancel()
     report(Figure("submit.million", time.seconds, "s"))
-    accounts.tell("submit.million", tasks: job.count, report)
+    accounts.reportFigures("submit.million", tasks: job.count, report)
     report(Figure("submit.million_counts_meanwhile_p99", try await queryTask.value.percentile(99), "ms"))
     let bytes = Double(cluster.masterMemory - memoryBefore) * 1_024 / Double(job.count)
     report(Figure("submit.million_memory", bytes, "B/task"))
@@ -59,10 +59,10 @@ struct SubmitScenario: Scenario {
     report(Figure("submit.million_counts_p99", counts.percentile(99), "ms"))
   }
 
-  private func tell(_ times: [Double], _ name: String, _ report: @Sendable (Figure) -> Void) {
+  private func reportFigures(_ times: [Double], _ name: String, _ report: @Sendable (Figure) -> Void) {
     let samples = Samples(times)
     report(Figure(name, samples.median, "s"))
-    report(Figure("\(name)_min", samples.least, "s"))
+    report(Figure("\(name)_min", samples.minimum, "s"))
   }
 
   private func cancel(_ id: JobID, _ cluster: BenchCluster) async throws {

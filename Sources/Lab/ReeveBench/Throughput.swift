@@ -11,7 +11,7 @@ struct ThroughputScenario: Scenario {
       let accounts = ProcessCosts(cluster)
       let time = try await accounts.during { try await cluster.run(.array(setting.tasks)) }
       report(Figure("throughput.tasks_per_second", Double(setting.tasks) / time.seconds, "tasks/s"))
-      accounts.tell("throughput", tasks: setting.tasks, report)
+      accounts.reportFigures("throughput", tasks: setting.tasks, report)
     }
   }
 }

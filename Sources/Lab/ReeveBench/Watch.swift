@@ -43,7 +43,7 @@ struct WatchScenario: Scenario {
         await audience.leave()
       }
       let tasks = watched.reduce(0, +) * Self.time.seconds
-      accounts.tell(name, tasks: Int(tasks), report)
+      accounts.reportFigures(name, tasks: Int(tasks), report)
       let events = ages.all
       report(Figure("watch.tasks_per_second", Samples(watched).median, "tasks/s"))
       report(Figure("watch.of_unwatched", Samples(watched).median / Samples(unwatched).median, "×"))
@@ -109,7 +109,7 @@ private final class Ages: Sendable {
   var all: [Double] { state.withLock { $0.ages } }
   func begin() { state.withLock { $0.isCounting = true } }
   func end() { state.withLock { $0.isCounting = false } }
-  func note(_ age: Double) { state.withLock { if $0.isCounting { $0.ages.append(age) } } }
+  func recordAge(_ age: Double) { state.withLock { if $0.isCounting { $0.ages.append(age) } } }
 }
 
 /// Reads the time at which events were created.
@@ -137,6 +137,6 @@ private final class EventReader: ChannelInboundHandler, Sendable {
     let createdMillis = seconds * 1_000 + digits[9] * 100 + digits[10] * 10 + digits[11]
     let now = Int(BootClock().now().wall.microseconds / 1_000 % 86_400_000)
     // Events from before midnight are skipped, because they seem to come from the future.
-    if now >= createdMillis { ages.note(Double(now - createdMillis)) }
+    if now >= createdMillis { ages.recordAge(Double(now - createdMillis)) }
   }
 }

@@ -28,7 +28,7 @@ package final class RoleProcess: Sendable {
   package func send(_ signal: Int32) { state.withLock { if $0.pid > 0 { kill($0.pid, signal) } } }
 
   /// Runs the process until `end`, or until this call is cancelled. After a cancel, the process continues.
-  @concurrent package func keep() async throws {
+  @concurrent package func keepRunning() async throws {
     var backoff = Backoff()
     while try start() {
       let began = ContinuousClock.now

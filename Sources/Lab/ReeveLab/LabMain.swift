@@ -12,6 +12,6 @@ private struct Lab: ParsableCommand {
     commandName: Reeve.configuration.commandName,
     abstract: "Measure and simulate clusters",
     version: Reeve.configuration.version,
-    subcommands: [BenchVerb.self, Simulate.self]
+    subcommands: [BenchCommand.self, Simulate.self]
   )
 }

@@ -3,7 +3,7 @@ import ReeveCLI
 import ReeveOutput
 import ReeveSimulation
 
-extension Simulate: Verb {
+extension Simulate: Command {
   @concurrent package func perform() async throws -> Int32 {
     if !workloads.chosen.isEmpty { return try compareWorkloads() }
     if let plantedBug {

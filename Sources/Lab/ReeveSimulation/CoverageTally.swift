@@ -114,7 +114,7 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
 package struct CoverageTally: Sendable, Equatable {
   private var occurrences = [Int](repeating: 0, count: CoverageMark.allCases.count)
   private var faults = [Int](repeating: 0, count: Fault.allCases.count)
-  private var ofPools = [Int](repeating: 0, count: PoolMark.allCases.count)
+  private var poolMarkCounts = [Int](repeating: 0, count: PoolMark.allCases.count)
 
   package init() {}
 
@@ -129,8 +129,8 @@ package struct CoverageTally: Sendable, Equatable {
   }
 
   package subscript(_ mark: PoolMark) -> Int {
-    get { ofPools[mark.rawValue] }
-    set { ofPools[mark.rawValue] = newValue }
+    get { poolMarkCounts[mark.rawValue] }
+    set { poolMarkCounts[mark.rawValue] = newValue }
   }
 
   package var ended: Int { self[.succeeded] + self[.failed] + self[.cancelled] }
@@ -138,6 +138,6 @@ package struct CoverageTally: Sendable, Equatable {
   package static func += (a: inout CoverageTally, b: CoverageTally) {
     for i in a.occurrences.indices { a.occurrences[i] += b.occurrences[i] }
     for i in a.faults.indices { a.faults[i] += b.faults[i] }
-    for i in a.ofPools.indices { a.ofPools[i] += b.ofPools[i] }
+    for i in a.poolMarkCounts.indices { a.poolMarkCounts[i] += b.poolMarkCounts[i] }
   }
 }

@@ -51,11 +51,11 @@ struct Disk: Sendable {
     var next = snapshots.last ?? Snapshot(position: 0, state: ClusterState())
     for entry in durable[next.position...] { next.state.apply(entry) }
     next.position = durable.count
-    keep(next)
+    storeSnapshot(next)
   }
 
   /// Keeps a snapshot and its predecessor.
-  mutating func keep(_ snapshot: Snapshot) {
+  mutating func storeSnapshot(_ snapshot: Snapshot) {
     if let last = snapshots.last, last.position == snapshot.position { snapshots.removeLast() }
     snapshots.append(snapshot)
     if snapshots.count > 2 { snapshots.removeFirst() }

@@ -1,7 +1,7 @@
 import ReeveModel
 
 /// A queue of events in virtual time. Simultaneous events keep the order in which they were scheduled.
-struct EventQueue<Happening: Sendable>: Sendable {
+struct EventQueue<Event: Sendable>: Sendable {
   /// An entry of the heap. The events are large, so they stay in their slots when entries move.
   private struct HeapEntry: Sendable {
     var time: Instant
@@ -15,16 +15,16 @@ struct EventQueue<Happening: Sendable>: Sendable {
 
   /// A binary heap: the first at the root.
   private var entries: [HeapEntry] = []
-  private var slots: [Happening?] = []
+  private var slots: [Event?] = []
   private var vacant: [Int] = []
   private var scheduled: UInt64 = 0
 
   var isEmpty: Bool { entries.isEmpty }
   var nextTime: Instant? { entries.first?.time }
 
-  mutating func schedule(_ event: Happening, at time: Instant) {
+  mutating func schedule(_ event: Event, at time: Instant) {
     scheduled += 1
-    entries.append(HeapEntry(time: time, sequence: scheduled, slot: keep(event)))
+    entries.append(HeapEntry(time: time, sequence: scheduled, slot: storeEvent(event)))
     var child = entries.count - 1
     while child > 0 {
       let parent = (child - 1) / 2
@@ -34,7 +34,7 @@ struct EventQueue<Happening: Sendable>: Sendable {
     }
   }
 
-  mutating func popFirst() -> (time: Instant, happening: Happening)? {
+  mutating func popFirst() -> (time: Instant, happening: Event)? {
     guard let first = entries.first, let last = entries.popLast() else { return nil }
     if !entries.isEmpty {
       entries[0] = last
@@ -44,7 +44,7 @@ struct EventQueue<Happening: Sendable>: Sendable {
     return slots[first.slot].take().map { (first.time, $0) }
   }
 
-  private mutating func keep(_ event: Happening) -> Int {
+  private mutating func storeEvent(_ event: Event) -> Int {
     guard let slot = vacant.popLast() else {
       slots.append(event)
       return slots.count - 1

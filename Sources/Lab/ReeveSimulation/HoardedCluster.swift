@@ -17,7 +17,7 @@ package struct HoardedCluster {
   private static let step: Int64 = 10_000
 
   private var core = MasterCore()
-  private var dice: SeededRandom
+  private var random: SeededRandom
   private let taskTimes: RunTimes
   private var now: Int64 = 0
   private var requests: UInt64 = 0
@@ -38,7 +38,7 @@ package struct HoardedCluster {
   ///   - seed: the seed for these run times.
   package init(workers: Int, taskTimes: RunTimes, seed: UInt64 = 1) {
     self.taskTimes = taskTimes
-    dice = SeededRandom(seed)
+    random = SeededRandom(seed)
     turn(.leading(Term(1)))
     for rack in 0..<Self.racks {
       let hello = RackHello(rack: "rack-\(rack)", address: "rack-\(rack)", incarnation: 1)
@@ -122,7 +122,7 @@ package struct HoardedCluster {
         running[rack] += commands.launches.launches.map {
           Running(
             name: TaskAttempt(attempt: $0.attempt, task: $0.task),
-            ends: now + taskTimes.draw(&dice).microseconds
+            ends: now + taskTimes.draw(&random).microseconds
           )
         }
       case .offered(Self.hoarder, let offers): hoarded += offers.count

@@ -48,7 +48,7 @@ struct SimulatedConnection: Sendable {
   /// An end of the stream.
   struct StreamEnd: Sendable {
     var process: ProcessID
-    var life: Int
+    var incarnation: Int
     var isOpen: Bool
     /// The number of the session at this end.
     var session: SessionNumber?
@@ -99,11 +99,11 @@ struct AdmissionQueue: Sendable {
 extension World {
   /// Draws the delay of a message.
   mutating func delay() -> TimeSpan {
-    guard chance.chance(faults.slowMessages) else {
-      return chance.skewedSpan(.microseconds(100), .milliseconds(4))
+    guard random.chance(faults.slowMessages) else {
+      return random.skewedSpan(.microseconds(100), .milliseconds(4))
     }
-    promises.tally[.lateMessages] += 1
-    return chance.span(.milliseconds(1), faults.slowestMessage)
+    invariants.tally[.lateMessages] += 1
+    return random.span(.milliseconds(1), faults.slowestMessage)
   }
 
   /// The longest delay when a stream opens. Agents wait longer than that before they give up.
@@ -121,20 +121,20 @@ extension World {
         kind: kind,
         client: SimulatedConnection.StreamEnd(
           process: client,
-          life: self[client].number,
+          incarnation: self[client].number,
           isOpen: true,
           heardAt: now
         ),
-        server: SimulatedConnection.StreamEnd(process: server, life: 0, isOpen: false, heardAt: arrival),
+        server: SimulatedConnection.StreamEnd(process: server, incarnation: 0, isOpen: false, heardAt: arrival),
         up: SimulatedConnection.Pipe(lastArrival: arrival),
         down: SimulatedConnection.Pipe(lastArrival: arrival),
-        isLeaky: options.faults && !faults.isHealed && chance.chance(0.5)
+        isLeaky: options.faults && !faults.isHealed && random.chance(0.5)
       )
     )
     self[client].connections.append(id)
-    note(client, 1, "dials \(server) \(id)")
-    if isParted(client, server) {
-      queue.schedule(.closed(id, toServer: false), at: now + chance.span(.milliseconds(200), .seconds(2)))
+    addTrace(client, 1, "dials \(server) \(id)")
+    if isPartitioned(client, server) {
+      queue.schedule(.closed(id, toServer: false), at: now + random.span(.milliseconds(200), .seconds(2)))
     } else {
       queue.schedule(.dialled(id), at: arrival)
     }
@@ -143,12 +143,12 @@ extension World {
 
   mutating func accept(_ id: ConnectionID) {
     let server = connections[id.index].server.process
-    guard self[server].isUp, !isParted(connections[id.index].client.process, server) else {
+    guard self[server].isUp, !isPartitioned(connections[id.index].client.process, server) else {
       let time = now + delay()
       queue.schedule(.closed(id, toServer: false), at: time)
       return
     }
-    connections[id.index].server.life = self[server].number
+    connections[id.index].server.incarnation = self[server].number
     connections[id.index].server.isOpen = true
     self[server].connections.append(id)
   }
@@ -173,10 +173,10 @@ extension World {
     guard index < pipe.limit else { return }
     if toServer { connections[id.index].up.arrived += 1 } else { connections[id.index].down.arrived += 1 }
     let end = connections[id.index].end(toServer)
-    guard self[end.process].isUp, self[end.process].number == end.life else { return }
+    guard self[end.process].isUp, self[end.process].number == end.incarnation else { return }
     if !end.isOpen {
       guard connections[id.index].isLeaky, message.isOfSession else { return }
-      promises.tally[.lateBytes] += 1
+      invariants.tally[.lateBytes] += 1
     }
     if toServer { noteNode(id, message) }
     post(.heard(id, message), to: end.process)
@@ -187,7 +187,7 @@ extension World {
     guard case .rack(let i) = connections[id.index].server.process else { return }
     if case .nodeRegistration(let registration, _) = message {
       connections[id.index].node = registration.node
-      racks[i].before[id] = SimulatedRackProcess.Hearing(
+      racks[i].earlierHearings[id] = SimulatedRackProcess.Hearing(
         newest: racks[i].newest[registration.node],
         heardAt: racks[i].heardAt[registration.node]
       )
@@ -215,19 +215,19 @@ extension World {
   ///
   /// `silently`: neither end is notified, so both must detect the silence.
   mutating func cut(_ id: ConnectionID, silently: Bool) {
-    note(connections[id.index].client.process, 2, "is cut off \(connections[id.index].server.process) \(id)")
+    addTrace(connections[id.index].client.process, 2, "is cut off \(connections[id.index].server.process) \(id)")
     for toServer in [true, false] {
       let path: WritableKeyPath<SimulatedConnection, SimulatedConnection.Pipe> = toServer ? \.up : \.down
       let pipe = connections[id.index][keyPath: path]
       connections[id.index][keyPath: path].limit =
-        min(pipe.limit, pipe.arrived + chance.below(pipe.sent - pipe.arrived + 1))
+        min(pipe.limit, pipe.arrived + random.below(pipe.sent - pipe.arrived + 1))
       guard !silently else { continue }
-      let shortDelay = chance.span(.microseconds(100), chance.chance(0.3) ? .seconds(4) : .milliseconds(20))
+      let shortDelay = random.span(.microseconds(100), random.chance(0.3) ? .seconds(4) : .milliseconds(20))
       queue.schedule(.closed(id, toServer: toServer), at: max(pipe.lastArrival, now + shortDelay))
     }
   }
 
-  mutating func hearClosed(_ id: ConnectionID, toServer: Bool) {
+  mutating func handleClosed(_ id: ConnectionID, toServer: Bool) {
     let end = connections[id.index].end(toServer)
     guard end.isOpen else { return }
     if toServer {
@@ -235,7 +235,7 @@ extension World {
     } else {
       connections[id.index].client.isOpen = false
     }
-    guard self[end.process].isUp, self[end.process].number == end.life else { return }
+    guard self[end.process].isUp, self[end.process].number == end.incarnation else { return }
     self[end.process].connections.removeAll { $0 == id }
     post(.closed(id), to: end.process)
   }
@@ -253,7 +253,7 @@ extension World {
     self[process].connections.removeAll()
   }
 
-  func isParted(_ a: ProcessID, _ b: ProcessID) -> Bool {
+  func isPartitioned(_ a: ProcessID, _ b: ProcessID) -> Bool {
     partitions.contains { now < $0.until && ($0.a == a && $0.b == b || $0.a == b && $0.b == a) }
   }
 }

@@ -20,7 +20,7 @@ enum Inbound: Sendable {
 }
 
 /// The state that all processes have in common.
-struct Life: Sendable {
+struct Lifecycle: Sendable {
   /// The number of starts. Events for an earlier start are ignored.
   var number = 0
   var isUp = false
@@ -61,18 +61,18 @@ struct Life: Sendable {
 }
 
 struct MasterProcess: Sendable {
-  var life = Life()
+  var lifecycle = Lifecycle()
   var core = MasterCore()
   var disk = Disk()
   var ledSince = Instant(microseconds: 0)
   /// Effects that wait until the journal is durable up to a position.
-  var held: [(position: Int, effects: [MasterEffect])] = []
+  var undurableEffects: [(position: Int, effects: [MasterEffect])] = []
   var sessions: [(session: SessionNumber, connection: ConnectionID)] = []
   /// Requests that may still be answered, with their connection and their tag there.
   var requests: [RequestNumber: (connection: ConnectionID, tag: Int)] = [:]
   var nextRequest: UInt64 = 1
   /// Unanswered requests of frameworks, with their session and their serial number there.
-  var said: [RequestNumber: (session: SessionNumber, serial: UInt64)] = [:]
+  var frameworkRequests: [RequestNumber: (session: SessionNumber, serial: UInt64)] = [:]
   /// The longest time that a sync takes.
   var syncMax = TimeSpan.milliseconds(8)
   /// Whether the master dies while it writes the next group, and whether it also writes a snapshot then.
@@ -90,7 +90,7 @@ struct MasterProcess: Sendable {
 }
 
 struct SimulatedRackProcess: Sendable {
-  var life = Life()
+  var lifecycle = Lifecycle()
   /// The name of its own rack. Empty: a standby process.
   let name: String
   /// The rack that the process was assigned since its start.
@@ -112,7 +112,7 @@ struct SimulatedRackProcess: Sendable {
   var heardAt: [NodeNumber: Instant] = [:]
   /// The values of `newest` and `heardAt` before each stream that isn't welcomed yet. They are restored if
   /// the stream is refused.
-  var before: [ConnectionID: Hearing] = [:]
+  var earlierHearings: [ConnectionID: Hearing] = [:]
 
   struct Hearing: Sendable {
     var newest: ConnectionID?
@@ -129,7 +129,7 @@ struct SimulatedRackProcess: Sendable {
 
 /// An agent and its machine. The machine's part outlives the agent.
 struct AgentProcess: Sendable {
-  var life = Life()
+  var lifecycle = Lifecycle()
   private let node: Workload.WorkloadNode
   var machine = SimulatedMachine()
   var core: AgentCore?
@@ -174,7 +174,7 @@ struct SimulatedMachine: Sendable {
   /// The files in the node's store.
   var data: [DataName: HeldData] = [:]
   /// The time until which health checks fail.
-  var illUntil: Instant?
+  var unhealthyUntil: Instant?
   /// The time until which all new attempts fail at once.
   var failsUntil: Instant?
 
@@ -187,13 +187,13 @@ struct SimulatedMachine: Sendable {
     var startedAt: Instant
     var kill = FailureReason.none
     /// Whether the process may get more memory than it has.
-    var isHungry: Bool { spawn.template.memoryMax.map { resources.memory < $0 } ?? false }
+    var mayGrowMemory: Bool { spawn.template.memoryMax.map { resources.memory < $0 } ?? false }
     /// The last message from the task's framework.
     var lastMessage: [UInt8] = []
     /// Whether the process fails because of its node.
-    var isSwallowed = false
+    var failsByBlackHole = false
     /// The reason that is reported after the supervisor has died. `.none`: the supervisor is running.
-    var lostAs = FailureReason.none
+    var lossReason = FailureReason.none
   }
 
   var used: Resources { running.reduce(.zero) { $0 + $1.resources } }
@@ -215,23 +215,23 @@ extension World {
   /// 2026-01-01, in microseconds since 1970.
   private static var epoch: Int64 { 1_767_225_600_000_000 }
 
-  subscript(process: ProcessID) -> Life {
+  subscript(process: ProcessID) -> Lifecycle {
     _read {
       switch process {
-      case .master: yield master.life
-      case .rack(let i): yield racks[i].life
-      case .agent(let i): yield agents[i].life
-      case .client(let i): yield clients[i].life
-      case .framework(let i): yield frameworks[i].life
+      case .master: yield master.lifecycle
+      case .rack(let i): yield racks[i].lifecycle
+      case .agent(let i): yield agents[i].lifecycle
+      case .client(let i): yield clients[i].lifecycle
+      case .framework(let i): yield frameworks[i].lifecycle
       }
     }
     _modify {
       switch process {
-      case .master: yield &master.life
-      case .rack(let i): yield &racks[i].life
-      case .agent(let i): yield &agents[i].life
-      case .client(let i): yield &clients[i].life
-      case .framework(let i): yield &frameworks[i].life
+      case .master: yield &master.lifecycle
+      case .rack(let i): yield &racks[i].lifecycle
+      case .agent(let i): yield &agents[i].lifecycle
+      case .client(let i): yield &clients[i].lifecycle
+      case .framework(let i): yield &frameworks[i].lifecycle
       }
     }
   }
@@ -239,7 +239,7 @@ extension World {
   /// Adds an event to a process's mailbox, and schedules a turn.
   mutating func post(_ item: Inbound, to process: ProcessID) {
     self[process].inbox.append(item)
-    wantTurn(process, after: chance.skewedSpan(.zero, .milliseconds(2)))
+    wantTurn(process, after: random.skewedSpan(.zero, .milliseconds(2)))
   }
 
   mutating func wantTurn(_ process: ProcessID, after delay: TimeSpan = .zero) {
@@ -270,7 +270,7 @@ extension World {
     self[process].idleTurns = isSame ? self[process].idleTurns + 1 : 0
     self[process].lastTurnAt = now
     if self[process].idleTurns > 20 {
-      find("no spinning", "\(process) wants to decide at once, again and again, with nothing new")
+      reportViolation("no spinning", "\(process) wants to decide at once, again and again, with nothing new")
     }
   }
 
@@ -299,7 +299,7 @@ extension World {
     self[process].connections.removeAll()
     self[process].attemptsToConnect = 0
     self[process].nextSession = 1
-    let tick = now + chance.span(.milliseconds(1), Self.tickInterval)
+    let tick = now + random.span(.milliseconds(1), Self.tickInterval)
     queue.schedule(.tick(process, life: self[process].number), at: tick)
     wantTurn(process)
   }
@@ -317,7 +317,7 @@ extension World {
     let tries = min(self[process].attemptsToConnect, 5)
     self[process].attemptsToConnect += 1
     let delayMax = TimeSpan.milliseconds(100 << tries)
-    let time = now + chance.span(.milliseconds(20), delayMax)
+    let time = now + random.span(.milliseconds(20), delayMax)
     queue.schedule(.retry(process, life: self[process].number), at: time)
   }
 

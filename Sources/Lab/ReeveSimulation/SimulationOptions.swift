@@ -83,7 +83,7 @@ package struct SimulationResult: Sendable {
   package var seconds: Double
   package var steps: Int
   /// The number of events.
-  package var happenings: Int
+  package var eventCount: Int
   /// A hash of all events. Two runs with the same seed must have the same hash.
   package var traceHash: UInt64
   /// The lines of the trace. Empty unless they were requested.
@@ -97,11 +97,11 @@ package func simulate(_ options: SimulationOptions) -> SimulationResult {
   world.run()
   return SimulationResult(
     seed: options.seed,
-    findings: world.promises.findings.map(\.description),
-    tally: world.promises.tally,
+    findings: world.invariants.findings.map(\.description),
+    tally: world.invariants.tally,
     seconds: world.now.seconds,
     steps: world.steps,
-    happenings: world.happenings,
+    eventCount: world.eventCount,
     traceHash: world.trace.hash,
     trace: world.trace.lines,
     command: options.command
@@ -150,6 +150,6 @@ package func seedsUntilFound(_ bug: PlantedBug, from first: UInt64, atMost: Int)
   (0..<atMost).first { offset in
     var world = World(SimulationOptions(seed: first + UInt64(offset), bug: bug))
     world.run()
-    return world.promises.findings.contains { bug.invariant == nil || $0.invariant == bug.invariant }
+    return world.invariants.findings.contains { bug.invariant == nil || $0.invariant == bug.invariant }
   }.map { $0 + 1 }
 }

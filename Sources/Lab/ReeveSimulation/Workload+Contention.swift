@@ -4,32 +4,32 @@ import ReeveModel
 extension Workload {
   /// Adds a client who fills nodes, and then submits tasks that don't fit. Most simulations have none.
   mutating func addContention(from start: Instant) {
-    guard nodes.count > 1, chance.chance(0.3) else { return }
-    let preempts = chance.chance(0.5)
-    let backfills = !preempts || chance.chance(0.5)
+    guard nodes.count > 1, random.chance(0.3) else { return }
+    let preempts = random.chance(0.5)
+    let backfills = !preempts || random.chance(0.5)
     let policy = PolicySetting(
-      preempts ? .priority : chance.pick([.priority, .priority, .fair]),
+      preempts ? .priority : random.pick([.priority, .priority, .fair]),
       backfills: backfills,
-      reservationsMax: backfills ? chance.pick([nil, nil, 1]) : nil,
+      reservationsMax: backfills ? random.pick([nil, nil, 1]) : nil,
       preempts: preempts
     )
-    clients.append([Client.Errand(request: .order(.policy(policy), []), time: start)])
+    clients.append([Client.PlannedRequest(request: .order(.policy(policy), []), time: start)])
     let (filler, blocked) = preempts ? preemptionJobs() : passingJobs()
-    var last = addErrand(.submit(filler), at: start, after: 0)
+    var last = addPlannedRequest(.submit(filler), at: start, after: 0)
     for (index, job) in blocked.enumerated() {
-      last = addErrand(.submit(job), at: start + .milliseconds(1_500 * Int64(index + 1)), after: last)
+      last = addPlannedRequest(.submit(job), at: start + .milliseconds(1_500 * Int64(index + 1)), after: last)
     }
     // Preemptors may find no victims. With backfilling, the filler lasts as long as the large task waits.
-    for job in blocked where !preempts { last = addErrand(.watch(job.id), at: start, after: last) }
-    _ = addErrand(
+    for job in blocked where !preempts { last = addPlannedRequest(.watch(job.id), at: start, after: last) }
+    _ = addPlannedRequest(
       .order(.cancel, [TaskSelector(job: filler.id)]),
       at: start + .seconds(preempts ? 15 : 0),
       after: last
     )
   }
 
-  private mutating func addErrand(_ request: Request, at time: Instant, after prerequisite: Int) -> Int {
-    clients[clients.count - 1].append(Client.Errand(request: request, time: time, after: prerequisite))
+  private mutating func addPlannedRequest(_ request: Request, at time: Instant, after prerequisite: Int) -> Int {
+    clients[clients.count - 1].append(Client.PlannedRequest(request: request, time: time, prerequisite: prerequisite))
     return clients[clients.count - 1].count - 1
   }
 
@@ -37,18 +37,18 @@ extension Workload {
   private mutating func preemptionJobs() -> (filler: JobSpec, blocked: [JobSpec]) {
     var filler = JobSpec(id: JobID("filler"), user: "filler")
     for node in nodes {
-      let parts = chance.within(1...3)
+      let parts = random.within(1...3)
       for _ in 0..<parts {
-        var template = part(parts, of: node, priority: chance.within(4...8))
+        var template = part(parts, of: node, priority: random.within(4...8))
         template.constraints = [AttributeConstraint("node", in: [node.name])]
         filler.append(template, [.endless])
       }
     }
-    let urgent = (0..<chance.within(2...5)).map { index in
+    let urgent = (0..<random.within(2...5)).map { index in
       var job = JobSpec(id: JobID("urgent\(index)"), user: "u\(index % 3)")
-      let node = chance.pick(nodes)
-      let template = part(chance.within(1...4), of: node, priority: chance.within(7...10))
-      job.append(template, behaviours(chance.within(1...3)))
+      let node = random.pick(nodes)
+      let template = part(random.within(1...4), of: node, priority: random.within(7...10))
+      job.append(template, behaviours(random.within(1...3)))
       return job
     }
     return (filler, urgent)
@@ -56,17 +56,17 @@ extension Workload {
 
   /// A stream of small tasks on two nodes, and a task that needs a whole one. An endless task may block one.
   private mutating func passingJobs() -> (filler: JobSpec, blocked: [JobSpec]) {
-    let first = chance.below(nodes.count - 1)
+    let first = random.below(nodes.count - 1)
     let pair = nodes[first...first + 1].sorted { $0.total.cpuMillis < $1.total.cpuMillis }
     var filler = JobSpec(id: JobID("filler"), user: "filler")
-    var largeTemplate = part(1, of: pair[0], priority: chance.within(4...5))
+    var largeTemplate = part(1, of: pair[0], priority: random.within(4...5))
     largeTemplate.constraints = [AttributeConstraint("node", in: pair.map(\.name))].normalised
-    largeTemplate.placement.isExclusive = chance.chance(0.3)
+    largeTemplate.placement.isExclusive = random.chance(0.3)
     for node in pair {
       var smallTemplate = part(3, of: node, priority: 4)
       smallTemplate.constraints = [AttributeConstraint("node", in: [node.name])]
-      if node.name == pair[0].name, chance.chance(0.4) { filler.append(smallTemplate, [.nearlyEndless]) }
-      if chance.chance(0.3) { smallTemplate.timeLimit = .seconds(4) }
+      if node.name == pair[0].name, random.chance(0.4) { filler.append(smallTemplate, [.nearlyEndless]) }
+      if random.chance(0.3) { smallTemplate.timeLimit = .seconds(4) }
       filler.append(smallTemplate, behaviours(60))
     }
     var job = JobSpec(id: JobID("large"), user: "large")
@@ -79,14 +79,14 @@ extension Workload {
     let resources = Resources(cpuMillis: node.total.cpuMillis / Int64(count), memory: 128 << 20)
     var template = TaskTemplate(command: ["work"], resources: resources)
     (template.priority, template.grace) = (Int32(priority), .milliseconds(500))
-    if node.units[CustomResourceAmount.gpuName] != nil, chance.chance(0.5) {
+    if node.units[CustomResourceAmount.gpuName] != nil, random.chance(0.5) {
       template.placement.units = [CustomResourceAmount(gpuMillis: 1_000 / Int64(count))]
     }
     return template
   }
 
   private mutating func behaviours(_ count: Int) -> [Behaviour] {
-    (0..<count).map { _ in Behaviour(milliseconds: Int64(chance.within(1_000...3_000)), status: 0) }
+    (0..<count).map { _ in Behaviour(milliseconds: Int64(random.within(1_000...3_000)), status: 0) }
   }
 
   /// Gives each task of a job a shape of its own.

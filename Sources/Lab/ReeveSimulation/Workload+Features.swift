@@ -44,7 +44,7 @@ enum WorkloadFeature: CaseIterable {
   /// Submits a job with values at the ends of their ranges, and cancels it later.
   case submitsExtremeValues
 
-  var chance: Double {
+  var probability: Double {
     switch self {
     case .cancelsTask, .submitsAgain, .submitsAgainAtOnce: 0.15
     case .cancelsJob, .submitsOther, .cancelsTwice, .asksCluster: 0.1
@@ -63,7 +63,7 @@ extension Workload {
     var spec: JobSpec
     var time: Instant
     var client: Int
-    var errand: Int
+    var requestIndex: Int
   }
 
   /// Adds the requests of a feature.
@@ -71,7 +71,7 @@ extension Workload {
   /// `mustEnd`: the job never ends by itself. Its submission must therefore succeed, so that it can be
   /// cancelled.
   mutating func add(_ feature: WorkloadFeature, to job: FirstSubmission, mustEnd: Bool) {
-    let task = chance.below(job.spec.count)
+    let task = random.below(job.spec.count)
     let entry = TaskLayout(of: job.spec).entry(at: task)
     let taskSelector = TaskSelector(job: job.spec.id, task: job.spec.taskName(at: task, TaskLayout(of: job.spec)))
     let jobSelector = TaskSelector(job: job.spec.id)
@@ -82,24 +82,24 @@ extension Workload {
       add(.order(.cancel, [taskSelector, jobSelector]), to: job, within: .seconds(6))
       add(.order(.cancel, [jobSelector]), to: job, within: .seconds(6))
     case .cancelsBefore:
-      var plannedRequest = Client.Errand(request: .order(.cancel, [taskSelector]), time: job.time)
+      var plannedRequest = Client.PlannedRequest(request: .order(.cancel, [taskSelector]), time: job.time)
       plannedRequest.mayBeUnknown = true
       clients[job.client].append(plannedRequest)
     case .cancelsAtTheEnd:
       let length = Behaviour(arguments: job.spec.arguments[entry]).milliseconds
       guard length < Behaviour.endless.milliseconds else { return }
       let end = job.time + .milliseconds(length)
-      add(.order(.cancel, [taskSelector]), to: job, at: end + chance.span(.zero, .milliseconds(60)))
+      add(.order(.cancel, [taskSelector]), to: job, at: end + random.span(.zero, .milliseconds(60)))
     case .follows: add(.follow(taskSelector), to: job, within: .seconds(6))
     case .holdsTask: holdForAWhile(taskSelector, of: job)
     case .holdsJob: holdForAWhile(jobSelector, of: job)
     case .prioritises:
-      let priority = Int32(chance.within(-3...3))
-      add(.order(.priority(priority), [chance.pick([taskSelector, jobSelector])]), to: job, within: .seconds(6))
+      let priority = Int32(random.within(-3...3))
+      add(.order(.priority(priority), [random.pick([taskSelector, jobSelector])]), to: job, within: .seconds(6))
     case .retries:
       // Endless tasks aren't retried, because their new round would never end.
       guard !mustEnd else { return }
-      let alsoCancelled = chance.chance(0.3) && !isEndless(job.spec)
+      let alsoCancelled = random.chance(0.3) && !isEndless(job.spec)
       add(.order(.retry(alsoCancelled: alsoCancelled), [jobSelector]), to: job, within: .seconds(30))
     case .setsPolicy:
       add(.order(.policy(policySetting()), []), to: job, within: .seconds(20))
@@ -107,26 +107,26 @@ extension Workload {
       add(.order(.role(roleChange()), []), to: job, within: .seconds(10))
       clients[job.client][clients[job.client].count - 1].mayBeUnknown = true
     case .drains: drainForAWhile(job)
-    case .moves: moveSomething(job)
+    case .moves: addRandomMove(job)
     case .asksWhy: add(.ask(.explain(taskSelector)), to: job, within: .seconds(6))
     case .asksTasks:
       let selector = TaskSelector(job: job.spec.id)
-      add(.ask(.tasks(Query.TaskFilter(what: selector, details: true))), to: job, within: .seconds(20))
+      add(.ask(.tasks(Query.TaskFilter(selector: selector, details: true))), to: job, within: .seconds(20))
     case .asksCluster:
-      let query = chance.pick([
+      let query = random.pick([
         Query.jobs(Query.JobFilter(all: true)), .nodes, .racks, .queue(limit: 50), .policy,
       ])
       add(.ask(query), to: job, within: .seconds(20))
     case .submitsAgain: add(.submit(job.spec), to: job, within: .seconds(20))
     case .submitsAgainAtOnce, .submitsOtherAtOnce:
       // If the first submission could fail and the second succeed, no request would cancel or close the job.
-      if !mustEnd, !job.spec.isOpen, !clients[job.client][job.errand].mayBeRefused {
+      if !mustEnd, !job.spec.isOpen, !clients[job.client][job.requestIndex].mayBeRefused {
         submitAtOnce(job, isOther: feature == .submitsOtherAtOnce)
       }
     case .submitsWithoutID: submitWithoutID(job)
     case .submitsExtremeValues: submitExtremeValues(job)
     case .submitsOther:
-      add(.submit(other(job.spec)), to: job, within: .seconds(20))
+      add(.submit(differentJob(job.spec)), to: job, within: .seconds(20))
       clients[job.client][clients[job.client].count - 1].mustBeRefused = true
     }
   }
@@ -134,30 +134,30 @@ extension Workload {
   private mutating func roleChange() -> RoleChange {
     let total = nodes.reduce(Resources.zero) { $0 + $1.total }
     let guarantee = Resources(
-      cpuMillis: total.cpuMillis / Int64(chance.within(2...8)),
-      memory: chance.chance(0.5) ? .max : total.memory / 4,
+      cpuMillis: total.cpuMillis / Int64(random.within(2...8)),
+      memory: random.chance(0.5) ? .max : total.memory / 4,
       disk: .max
     )
     // Each task fits into this limit by itself.
     let limit = nodes.reduce(Resources.zero) { $0.maximum($1.total) }
     return RoleChange(
-      name: chance.pick(["default", "other", Role.batchName]),
-      weight: Double(chance.within(1...4)),
-      guarantee: chance.chance(0.8) ? .amounts(guarantee) : RoleChange.Quota.none,
-      limit: chance.chance(0.3) ? .amounts(limit) : RoleChange.Quota.none
+      name: random.pick(["default", "other", Role.batchName]),
+      weight: Double(random.within(1...4)),
+      guarantee: random.chance(0.8) ? .amounts(guarantee) : RoleChange.Quota.none,
+      limit: random.chance(0.3) ? .amounts(limit) : RoleChange.Quota.none
     )
   }
 
   /// Adds tasks to an open job, and closes it. Some additions may come too late.
   mutating func addMore(to job: FirstSubmission) {
-    for k in 0..<chance.within(1...4) {
+    for k in 0..<random.within(1...4) {
       var addition = JobSpec(id: job.spec.id, user: job.spec.user)
       addition.addition = "more\(k)"
       addition.templates = [template(isTooLarge: false, isEndless: false)]
       fill(&addition, isEndless: false)
       addition.taskNames = PackedStrings((0..<addition.entryCount).map { "more\(k)-\($0)" })
-      if chance.chance(0.5) {
-        let kind = DependencyKind(chance.pick(DependencyKind.Condition.allCases))
+      if random.chance(0.5) {
+        let kind = DependencyKind(random.pick(DependencyKind.Condition.allCases))
         addition.externalDependencies = [
           ExternalDependency(entry: 0, job: JobID(""), task: job.spec.taskNames[0], kind)
         ]
@@ -192,24 +192,24 @@ extension Workload {
   }
 
   private mutating func policySetting() -> PolicySetting {
-    let criteria = chance.pick([PriorityCriteria.plain, Self.criteria])
-    let queueOrder = chance.pick(QueueOrder.allCases)
-    let backfills = chance.chance(0.5)
+    let criteria = random.pick([PriorityCriteria.plain, Self.criteria])
+    let queueOrder = random.pick(QueueOrder.allCases)
+    let backfills = random.chance(0.5)
     return PolicySetting(
       queueOrder,
       backfills: backfills,
-      reservationsMax: backfills ? chance.pick([nil, 1, 2]) : nil,
-      preempts: queueOrder == .priority && chance.chance(0.7),
+      reservationsMax: backfills ? random.pick([nil, 1, 2]) : nil,
+      preempts: queueOrder == .priority && random.chance(0.7),
       criteria: criteria,
-      placement: chance.pick([nil] + PlacementRule.allCases)
+      placement: random.pick([nil] + PlacementRule.allCases)
     )
   }
 
-  private mutating func moveSomething(_ job: FirstSubmission) {
-    let node = "n\(chance.below(nodes.count))"
-    let command = chance.pick([
-      OperatorCommand.moveNodes([node], to: chance.pick(racks)), .moveNodes([node], to: nil),
-      .moveRack(chance.pick(racks), to: "\(chance.below(racks.count))"),
+  private mutating func addRandomMove(_ job: FirstSubmission) {
+    let node = "n\(random.below(nodes.count))"
+    let command = random.pick([
+      OperatorCommand.moveNodes([node], to: random.pick(racks)), .moveNodes([node], to: nil),
+      .moveRack(random.pick(racks), to: "\(random.below(racks.count))"),
     ])
     add(.order(command, []), to: job, within: .seconds(20))
     clients[job.client][clients[job.client].count - 1].mayBeUnknown = true
@@ -217,8 +217,8 @@ extension Workload {
 
   /// Drains a node and resumes it later. The master may not know the node yet.
   private mutating func drainForAWhile(_ job: FirstSubmission) {
-    let node = "n\(chance.below(nodes.count))"
-    let deadline = chance.chance(0.6) ? chance.skewedSpan(.milliseconds(1), .seconds(10)) : nil
+    let node = "n\(random.below(nodes.count))"
+    let deadline = random.chance(0.6) ? random.skewedSpan(.milliseconds(1), .seconds(10)) : nil
     let drain = Request.order(.drain([node], within: deadline), [])
     add(drain, thenAfterAWhile: .order(.resume([node]), []), to: job, within: .seconds(10))
     for i in clients[job.client].indices.suffix(2) { clients[job.client][i].mayBeUnknown = true }
@@ -232,27 +232,27 @@ extension Workload {
   ) {
     add(request, to: job, within: delayMax)
     let first = clients[job.client].count - 1
-    let time = clients[job.client][first].time + chance.skewedSpan(.milliseconds(1), .seconds(20))
-    clients[job.client].append(Client.Errand(request: undo, time: time, after: first))
+    let time = clients[job.client][first].time + random.skewedSpan(.milliseconds(1), .seconds(20))
+    clients[job.client].append(Client.PlannedRequest(request: undo, time: time, prerequisite: first))
   }
 
   private mutating func add(_ request: Request, to job: FirstSubmission, within delayMax: TimeSpan) {
-    add(request, to: job, at: job.time + chance.skewedSpan(.zero, delayMax))
+    add(request, to: job, at: job.time + random.skewedSpan(.zero, delayMax))
   }
 
   private mutating func add(_ request: Request, to job: FirstSubmission, at time: Instant) {
-    clients[job.client].append(Client.Errand(request: request, time: time, after: job.errand))
+    clients[job.client].append(Client.PlannedRequest(request: request, time: time, prerequisite: job.requestIndex))
   }
 
   /// Submits a job without waiting for the first answer, from any client. If the two jobs differ, either may
   /// be accepted.
   private mutating func submitAtOnce(_ job: FirstSubmission, isOther: Bool) {
-    let spec = isOther ? other(job.spec) : job.spec
-    let time = job.time + chance.skewedSpan(.zero, .milliseconds(50))
-    var plannedRequest = Client.Errand(request: .submit(spec), time: time)
+    let spec = isOther ? differentJob(job.spec) : job.spec
+    let time = job.time + random.skewedSpan(.zero, .milliseconds(50))
+    var plannedRequest = Client.PlannedRequest(request: .submit(spec), time: time)
     plannedRequest.mayBeRefused = isOther
-    if isOther { clients[job.client][job.errand].mayBeRefused = true }
-    clients[chance.below(clients.count)].append(plannedRequest)
+    if isOther { clients[job.client][job.requestIndex].mayBeRefused = true }
+    clients[random.below(clients.count)].append(plannedRequest)
   }
 
   /// Submits a short job that the master numbers. Any client may repeat the call, with the same key.
@@ -262,11 +262,11 @@ extension Workload {
     spec.templates = [
       TaskTemplate(command: ["work"], resources: Resources(cpuMillis: 100, memory: 32 << 20, disk: 0))
     ]
-    let behaviour = Behaviour(milliseconds: Int64(chance.within(1...50)), status: 0)
+    let behaviour = Behaviour(milliseconds: Int64(random.within(1...50)), status: 0)
     spec.append(name: "t0", template: 0, arguments: behaviour.arguments, after: EmptyCollection<UInt32>())
-    for _ in 0..<chance.within(1...3) {
-      let time = job.time + chance.skewedSpan(.zero, .seconds(20))
-      clients[chance.below(clients.count)].append(Client.Errand(request: .submit(spec), time: time))
+    for _ in 0..<random.within(1...3) {
+      let time = job.time + random.skewedSpan(.zero, .seconds(20))
+      clients[random.below(clients.count)].append(Client.PlannedRequest(request: .submit(spec), time: time))
     }
   }
 
@@ -275,17 +275,17 @@ extension Workload {
     spec.mayWaitForNodes = true
     spec.templates = [extremeTemplate(), extremeTemplate()]
     // The sum of eight of the largest amounts overflows.
-    for i in 0..<chance.within(1...20) {
-      let words = Behaviour(milliseconds: Int64(chance.within(1...500)), status: 0).arguments
+    for i in 0..<random.within(1...20) {
+      let words = Behaviour(milliseconds: Int64(random.within(1...500)), status: 0).arguments
       spec.append(name: "t\(i)", template: i % 2, arguments: words, after: EmptyCollection<UInt32>())
     }
     let submission = FirstSubmission(
       spec: spec,
       time: job.time,
       client: job.client,
-      errand: clients[job.client].count
+      requestIndex: clients[job.client].count
     )
-    clients[job.client].append(Client.Errand(request: .submit(spec), time: job.time))
+    clients[job.client].append(Client.PlannedRequest(request: .submit(spec), time: job.time))
     for feature in [WorkloadFeature.asksWhy, .asksCluster, .cancelsJob] {
       add(feature, to: submission, mustEnd: true)
     }
@@ -294,18 +294,18 @@ extension Workload {
   /// Draws a template. About a third of them fit on a node.
   private mutating func extremeTemplate() -> TaskTemplate {
     let resources = Resources(
-      cpuMillis: chance.pick([1, 1, Limits.cpuMillis]),
-      memory: chance.pick([0, Limits.leastMemory, Limits.bytes]),
-      disk: chance.pick([0, 0, Limits.bytes])
+      cpuMillis: random.pick([1, 1, Limits.cpuMillis]),
+      memory: random.pick([0, Limits.leastMemory, Limits.bytes]),
+      disk: random.pick([0, 0, Limits.bytes])
     )
     var template = TaskTemplate(command: ["work"], resources: resources)
-    template.priority = chance.pick([Limits.priority.lowerBound, Limits.priority.upperBound])
-    template.timeLimit = chance.pick([.microseconds(1), Limits.timeLimit])
-    template.grace = chance.pick([.zero, Limits.grace])
+    template.priority = random.pick([Limits.priority.lowerBound, Limits.priority.upperBound])
+    template.timeLimit = random.pick([.microseconds(1), Limits.timeLimit])
+    template.grace = random.pick([.zero, Limits.grace])
     return template
   }
 
-  private func other(_ spec: JobSpec) -> JobSpec {
+  private func differentJob(_ spec: JobSpec) -> JobSpec {
     var other = spec
     other.name += ", but another"
     return other

@@ -15,19 +15,19 @@ extension Workload {
   /// Draws a placement that at least this node can satisfy.
   mutating func placement(on node: WorkloadNode) -> PlacementRequest {
     var request = PlacementRequest()
-    guard chance.chance(0.3) else { return request }
-    if chance.chance(0.4) { request.rule = chance.pick(PlacementRule.allCases) }
-    if chance.chance(0.6) {
+    guard random.chance(0.3) else { return request }
+    if random.chance(0.4) { request.rule = random.pick(PlacementRule.allCases) }
+    if random.chance(0.6) {
       request.units = node.units.map {
-        $0.name == CustomResourceAmount.gpuName && chance.chance(0.5)
-          ? CustomResourceAmount(gpuMillis: chance.pick([100, 250, 500, 700]))
-          : CustomResourceAmount($0.name, Int64(chance.within(1...Int($0.count))))
+        $0.name == CustomResourceAmount.gpuName && random.chance(0.5)
+          ? CustomResourceAmount(gpuMillis: random.pick([100, 250, 500, 700]))
+          : CustomResourceAmount($0.name, Int64(random.within(1...Int($0.count))))
       }
     }
-    request.isExclusive = chance.chance(0.1)
-    if chance.chance(0.2) {
-      request.antiAffinity = chance.pick(["web", "db"])
-      if chance.chance(0.3) { request.antiAffinityDomain = .rack }
+    request.isExclusive = random.chance(0.1)
+    if random.chance(0.2) {
+      request.antiAffinity = random.pick(["web", "db"])
+      if random.chance(0.3) { request.antiAffinityDomain = .rack }
     }
     return request
   }

@@ -14,8 +14,8 @@ struct Workload: Sendable {
 
   private(set) var racks: [String]
   private(set) var nodes: [WorkloadNode]
-  var clients: [[Client.Errand]]
-  var chance: Generator
+  var clients: [[Client.PlannedRequest]]
+  var random: Generator
   private let span: TimeSpan
   /// Arrays "a" and "b" of jobs, and their indices.
   private var pairs: [(job: JobID, runs: [TaskArray.IndexRun])] = []
@@ -49,30 +49,30 @@ struct Workload: Sendable {
     }
     clients = []
     span = .seconds(Int64(chance.within(5...60)))
-    self.chance = chance.branch()
-    let clientCount = min(jobCount, self.chance.within(1...4))
+    self.random = chance.branch()
+    let clientCount = min(jobCount, self.random.within(1...4))
     clients = Array(repeating: [], count: clientCount)
     for j in 0..<jobCount { addJob(j, for: j % clientCount) }
   }
 
   private mutating func addJob(_ j: Int, for client: Int) {
-    let kind = chance.below(100)
-    let time = Instant(microseconds: 0) + chance.span(.zero, span)
+    let kind = random.below(100)
+    let time = Instant(microseconds: 0) + random.span(.zero, span)
     var spec = JobSpec(id: JobID("j\(j)"), name: "job \(j)", user: "u\(client)")
     let isEndless = kind < 12
     let isTooLarge = kind >= 97
-    let templates = chance.within(1...3)
+    let templates = random.within(1...3)
     for _ in 0..<templates { spec.templates.append(template(isTooLarge: isTooLarge, isEndless: isEndless)) }
     fill(&spec, isEndless: isEndless)
-    if !isTooLarge, chance.chance(0.08) { varyShapes(of: &spec) }
+    if !isTooLarge, random.chance(0.08) { varyShapes(of: &spec) }
     // Some jobs wait for nodes that never come, and are cancelled later.
     spec.mayWaitForNodes = isTooLarge && j.isMultiple(of: 2)
-    if !isEndless { makeRicher(&spec, j) }
+    if !isEndless { addJobFeatures(&spec, j) }
     spec.externalDependencies.sort { $0.entry < $1.entry }
-    if !isEndless, chance.chance(0.4) { addData(to: &spec) }
+    if !isEndless, random.chance(0.4) { addData(to: &spec) }
     refer(&spec)
-    spec.isOpen = !isEndless && !isTooLarge && chance.chance(0.15)
-    var submit = Client.Errand(request: .submit(spec), time: time)
+    spec.isOpen = !isEndless && !isTooLarge && random.chance(0.15)
+    var submit = Client.PlannedRequest(request: .submit(spec), time: time)
     // The job that this one depends on may be missing.
     submit.mayBeRefused =
       !spec.externalDependencies.isEmpty
@@ -84,10 +84,10 @@ struct Workload: Sendable {
       }
     let first = clients[client].count
     clients[client].append(submit)
-    clients[client].append(Client.Errand(request: .watch(spec.id), time: time, after: first))
+    clients[client].append(Client.PlannedRequest(request: .watch(spec.id), time: time, prerequisite: first))
     let mustCancel = isTooLarge || isEndless && spec.templates.contains { $0.timeLimit == nil }
-    let submission = FirstSubmission(spec: spec, time: time, client: client, errand: first)
-    for feature in WorkloadFeature.allCases where chance.chance(feature.chance) {
+    let submission = FirstSubmission(spec: spec, time: time, client: client, requestIndex: first)
+    for feature in WorkloadFeature.allCases where random.chance(feature.probability) {
       add(feature, to: submission, mustEnd: mustCancel)
     }
     // This job never ends by itself.
@@ -96,37 +96,37 @@ struct Workload: Sendable {
   }
 
   mutating func template(isTooLarge: Bool, isEndless: Bool) -> TaskTemplate {
-    let node = chance.pick(nodes)
+    let node = random.pick(nodes)
     let largest = node.total
-    let needsWholeNode = chance.chance(0.1)
+    let needsWholeNode = random.chance(0.1)
     let resources = Resources(
       cpuMillis: needsWholeNode
-        ? largest.cpuMillis : min(largest.cpuMillis, chance.pick([100, 250, 500, 1_000, 2_000])),
-      memory: min(largest.memory, chance.pick([32 << 20, 128 << 20, 512 << 20, 1 << 30, 2 << 30])),
-      disk: chance.chance(0.2) ? 1 << 30 : 0
+        ? largest.cpuMillis : min(largest.cpuMillis, random.pick([100, 250, 500, 1_000, 2_000])),
+      memory: min(largest.memory, random.pick([32 << 20, 128 << 20, 512 << 20, 1 << 30, 2 << 30])),
+      disk: random.chance(0.2) ? 1 << 30 : 0
     )
-    let mayGrow = !isTooLarge && chance.chance(0.15)
+    let mayGrow = !isTooLarge && random.chance(0.15)
     var template = TaskTemplate(command: ["work"], resources: isTooLarge ? Self.tooLarge : resources)
     if mayGrow {
       template.memoryLimit = resources.memory
-      template.memoryMax = min(largest.memory, chance.pick([2, 3, 8]) * resources.memory)
+      template.memoryMax = min(largest.memory, random.pick([2, 3, 8]) * resources.memory)
     }
-    if chance.chance(0.2) { template.constraints = constraints(metBy: node).normalised }
+    if random.chance(0.2) { template.constraints = constraints(metBy: node).normalised }
     template.placement = placement(on: node)
-    if isEndless && chance.chance(0.4) || chance.chance(0.1) {
-      template.timeLimit = chance.span(.milliseconds(50), .seconds(3))
+    if isEndless && random.chance(0.4) || random.chance(0.1) {
+      template.timeLimit = random.span(.milliseconds(50), .seconds(3))
     }
-    template.grace = chance.span(.milliseconds(10), .seconds(2))
-    if chance.chance(0.3) { template.priority = Int32(chance.within(-2...2)) }
-    if chance.chance(0.5) { template.onNodeLoss = chance.pick([.wait, .wait, .wait, .fail]) }
-    if chance.chance(0.2) {
+    template.grace = random.span(.milliseconds(10), .seconds(2))
+    if random.chance(0.3) { template.priority = Int32(random.within(-2...2)) }
+    if random.chance(0.5) { template.onNodeLoss = random.pick([.wait, .wait, .wait, .fail]) }
+    if random.chance(0.2) {
       template.retry = RetryRule(
-        limit: UInt16(chance.within(1...3)),
-        delay: chance.pick([.zero, .milliseconds(100), .seconds(2)]),
-        exitCodes: chance.chance(0.3) ? [1, 2] : []
+        limit: UInt16(random.within(1...3)),
+        delay: random.pick([.zero, .milliseconds(100), .seconds(2)]),
+        exitCodes: random.chance(0.3) ? [1, 2] : []
       )
     }
-    if chance.chance(0.15) {
+    if random.chance(0.15) {
       template.checkpoint = CheckpointRule(directory: "state", interval: .seconds(1))
     }
     return template
@@ -141,44 +141,44 @@ struct Workload: Sendable {
 
   /// Draws constraints that at least this node meets while there is no fault.
   private mutating func constraints(metBy node: WorkloadNode) -> [AttributeConstraint] {
-    let other = chance.pick(nodes).name
-    guard !node.turns, chance.chance(0.8) else {
+    let other = random.pick(nodes).name
+    guard !node.turns, random.chance(0.8) else {
       return [AttributeConstraint("node", in: [node.name, other])]
     }
     guard let zone = node.attributes.first?.value else {
-      return [AttributeConstraint("zone", in: ["a", chance.pick(["b", "c"])], isNegated: true)]
+      return [AttributeConstraint("zone", in: ["a", random.pick(["b", "c"])], isNegated: true)]
     }
-    return chance.chance(0.5)
+    return random.chance(0.5)
       ? [AttributeConstraint("zone", in: [zone])]
       : [AttributeConstraint("zone", in: ["a", "b", "c"].filter { $0 != zone }, isNegated: true)]
   }
 
   /// Adds a failure limit, arrays and dependencies of all kinds, also on earlier jobs.
-  private mutating func makeRicher(_ spec: inout JobSpec, _ j: Int) {
-    if chance.chance(0.1) { spec.failuresMax = UInt32(chance.within(1...3)) }
-    if chance.chance(0.25) {
-      for entry in 0..<spec.entryCount where chance.chance(0.3) { spec.arrays.append(array(at: entry)) }
+  private mutating func addJobFeatures(_ spec: inout JobSpec, _ j: Int) {
+    if random.chance(0.1) { spec.failuresMax = UInt32(random.within(1...3)) }
+    if random.chance(0.25) {
+      for entry in 0..<spec.entryCount where random.chance(0.3) { spec.arrays.append(array(at: entry)) }
     }
-    if chance.chance(0.3), !spec.dependencies.isEmpty {
+    if random.chance(0.3), !spec.dependencies.isEmpty {
       spec.dependencyKinds = spec.dependencies.map { _ in
-        DependencyKind(chance.pick([.succeeded, .succeeded, .failed, .ended])).code
+        DependencyKind(random.pick([.succeeded, .succeeded, .failed, .ended])).code
       }
     }
-    if chance.chance(0.3) { pair(&spec) }
-    if let array = spec.arrays.first, Int(array.entry) + 1 < spec.entryCount, chance.chance(0.3) {
+    if random.chance(0.3) { pair(&spec) }
+    if let array = spec.arrays.first, Int(array.entry) + 1 < spec.entryCount, random.chance(0.3) {
       // This entry depends on a single task of an array in the same job.
-      let task = "\(spec.taskNames[Int(array.entry)]).\(array.index(chance.below(array.count)))"
+      let task = "\(spec.taskNames[Int(array.entry)]).\(array.index(random.below(array.count)))"
       spec.externalDependencies.append(
         ExternalDependency(entry: array.entry + 1, job: JobID(""), task: task, DependencyKind(.ended))
       )
     }
-    guard j > 0, chance.chance(0.2) else { return }
+    guard j > 0, random.chance(0.2) else { return }
     spec.externalDependencies.append(
       ExternalDependency(
-        entry: UInt32(chance.below(spec.entryCount)),
-        job: JobID("j\(chance.below(j))"),
-        task: chance.chance(0.4) ? "t0" : "",
-        DependencyKind(chance.pick(DependencyKind.Condition.allCases))
+        entry: UInt32(random.below(spec.entryCount)),
+        job: JobID("j\(random.below(j))"),
+        task: random.chance(0.4) ? "t0" : "",
+        DependencyKind(random.pick(DependencyKind.Condition.allCases))
       )
     )
   }
@@ -210,18 +210,18 @@ struct Workload: Sendable {
   }
 
   private mutating func array(at entry: Int) -> TaskArray {
-    let first = UInt32(chance.below(50))
+    let first = UInt32(random.below(50))
     var array = TaskArray(
       entry: UInt32(entry),
       runs: [
         TaskArray.IndexRun(
           first: first,
-          step: UInt32(chance.within(1...3)),
-          count: UInt32(chance.within(1...12))
+          step: UInt32(random.within(1...3)),
+          count: UInt32(random.within(1...12))
         )
       ]
     )
-    if chance.chance(0.3) { array.parallel = UInt32(chance.within(1...4)) }
+    if random.chance(0.3) { array.parallel = UInt32(random.within(1...4)) }
     return array
   }
 
@@ -230,31 +230,31 @@ struct Workload: Sendable {
     let entry = spec.entryCount
     for name in ["a", "b"] {
       let behaviour = Behaviour(
-        milliseconds: Int64(chance.within(1...500)),
-        status: chance.chance(0.2) ? 1 : 0
+        milliseconds: Int64(random.within(1...500)),
+        status: random.chance(0.2) ? 1 : 0
       )
       spec.append(
         name: name,
-        template: chance.below(spec.templates.count),
+        template: random.below(spec.templates.count),
         arguments: behaviour.arguments,
         after: EmptyCollection<UInt32>()
       )
     }
     spec.appendDependency(
       UInt32(entry),
-      DependencyKind(chance.pick(DependencyKind.Condition.allCases), isEach: true)
+      DependencyKind(random.pick(DependencyKind.Condition.allCases), isEach: true)
     )
     let runs = array(at: entry).runs
     for index in [entry, entry + 1] { spec.arrays.append(TaskArray(entry: UInt32(index), runs: runs)) }
     // The new arrays may depend on such arrays of an earlier job, task by task.
-    if let earlierPair = pairs.last, chance.chance(0.5) {
+    if let earlierPair = pairs.last, random.chance(0.5) {
       for index in 0..<2 { spec.arrays[spec.arrays.count - 2 + index].runs = earlierPair.runs }
       spec.externalDependencies.append(
         ExternalDependency(
           entry: UInt32(entry),
           job: earlierPair.job,
           task: "b",
-          DependencyKind(chance.pick(DependencyKind.Condition.allCases), isEach: true)
+          DependencyKind(random.pick(DependencyKind.Condition.allCases), isEach: true)
         )
       )
     }
@@ -266,30 +266,30 @@ struct Workload: Sendable {
   /// The structures are a single task, a chain, a fork with a join, any graph, many similar tasks, and a
   /// swarm of short tasks.
   mutating func fill(_ spec: inout JobSpec, isEndless: Bool) {
-    let kind = chance.below(6)
-    let count = kind == 0 ? 1 : chance.within(2...(kind == 5 ? 300 : kind == 4 ? 40 : 12))
-    let slowest = chance.pick(kind == 5 ? [2, 10, 30] : [20, 200, 2_000, 5_000])
-    let failing = chance.chance(0.3) ? 0.1 : 0
+    let kind = random.below(6)
+    let count = kind == 0 ? 1 : random.within(2...(kind == 5 ? 300 : kind == 4 ? 40 : 12))
+    let slowest = random.pick(kind == 5 ? [2, 10, 30] : [20, 200, 2_000, 5_000])
+    let failing = random.chance(0.3) ? 0.1 : 0
     for i in 0..<count {
       let dependencies: [UInt32] =
         switch kind {
         case 1: i == 0 ? [] : [UInt32(i - 1)]
         case 2: i == 0 ? [] : i == count - 1 ? (1..<max(2, i)).map { UInt32($0) } : [0]
-        case 3: (0..<i).filter { _ in chance.chance(2 / Double(i + 1)) }.map { UInt32($0) }
+        case 3: (0..<i).filter { _ in random.chance(2 / Double(i + 1)) }.map { UInt32($0) }
         default: []
         }
-      let template = chance.below(spec.templates.count)
+      let template = random.below(spec.templates.count)
       // Some tasks run for longer than the loss of their node lasts.
-      let isLong = spec.templates[template].onNodeLoss == .wait && kind != 5 && chance.chance(0.2)
+      let isLong = spec.templates[template].onNodeLoss == .wait && kind != 5 && random.chance(0.2)
       let behaviour = Behaviour(
-        milliseconds: Int64(chance.within(1...(isLong ? 40_000 : slowest))),
-        status: chance.chance(failing) ? Int32(chance.within(1...3)) : 0,
-        statusWhenTold: chance.pick([0, 0, -15, 3])
+        milliseconds: Int64(random.within(1...(isLong ? 40_000 : slowest))),
+        status: random.chance(failing) ? Int32(random.within(1...3)) : 0,
+        statusAfterSIGTERM: random.pick([0, 0, -15, 3])
       )
       spec.append(
         name: "t\(i)",
         template: template,
-        arguments: (isEndless && chance.chance(0.5) ? .endless : behaviour).arguments,
+        arguments: (isEndless && random.chance(0.5) ? .endless : behaviour).arguments,
         after: dependencies.filter { $0 < UInt32(i) }
       )
     }

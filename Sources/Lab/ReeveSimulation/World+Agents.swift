@@ -5,10 +5,10 @@ import ReeveModel
 extension World {
   mutating func startAgent(_ agentIndex: Int) {
     begin(.agent(agentIndex))
-    if agents[agentIndex].machine.incarnation == 0 { agents[agentIndex].machine.incarnation = chance.next() | 1 }
+    if agents[agentIndex].machine.incarnation == 0 { agents[agentIndex].machine.incarnation = random.next() | 1 }
     agents[agentIndex].machine.starts += 1
     let machine = agents[agentIndex].machine
-    if agents[agentIndex].turns, machine.starts > 1 { promises.tally[.turned] += 1 }
+    if agents[agentIndex].turns, machine.starts > 1 { invariants.tally[.turned] += 1 }
     agents[agentIndex].launchedOn.removeAll()
     agents[agentIndex].rack = nil
     agents[agentIndex].rackSession = nil
@@ -21,12 +21,12 @@ extension World {
       total: plantedTotal(of: agentIndex),
       attributes: agents[agentIndex].attributes,
       units: agents[agentIndex].units,
-      obeyed: plants(.forgetsGeneration) ? .none : machine.obeyed,
+      obeyed: isPlanted(.forgetsGeneration) ? .none : machine.obeyed,
       running: machine.running.map(recovered),
       ends: options.hasPowerCuts ? [] : machine.ends,
       data: machine.data.values.sorted { $0.item.name < $1.item.name },
       settings: AgentSettings(
-        needsInputs: !plants(.startsWithoutInputs),
+        needsInputs: !isPlanted(.startsWithoutInputs),
         searchesStorage: options.hasStorage,
         cacheBytes: Self.cacheBytes
       ),
@@ -37,7 +37,7 @@ extension World {
     // A node gets no tasks before its first health check.
     var effects: [AgentEffect] = []
     checkHealth(of: agentIndex, clock(of: .agent(agentIndex)), &effects)
-    note(.agent(agentIndex), 30, "begins, with \(machine.running.count) running and \(machine.ends.count) ends")
+    addTrace(.agent(agentIndex), 30, "begins, with \(machine.running.count) running and \(machine.ends.count) ends")
   }
 
   private func recovered(_ process: SimulatedMachine.Process) -> RecoveredAttempt {
@@ -50,7 +50,7 @@ extension World {
       ),
       resources: process.resources,
       memoryMax: process.spawn.template.memoryMax,
-      units: plants(.forgetsUnits) ? [] : process.spawn.units,
+      units: isPlanted(.forgetsUnits) ? [] : process.spawn.units,
       isExclusive: process.spawn.template.placement.isExclusive,
       antiAffinity: process.spawn.template.placement.antiAffinity,
       timeLimit: process.spawn.template.timeLimit,
@@ -63,46 +63,46 @@ extension World {
 
   /// Kills the agent. Its supervisor and the tasks continue.
   mutating func stopAgent(_ agentIndex: Int) {
-    note(.agent(agentIndex), 31, "its agent dies")
+    addTrace(.agent(agentIndex), 31, "its agent dies")
     end(.agent(agentIndex), silently: false)
     agents[agentIndex].core = nil
-    promises.tally[.agentDied] += 1
+    invariants.tally[.agentDied] += 1
   }
 
   /// Kills the machine with all its tasks. Its disk survives, unless it is wiped.
   mutating func stopNode(_ agentIndex: Int, wiped: Bool) {
-    note(.agent(agentIndex), 32, "its machine dies\(wiped ? ", and its disk with it" : "")")
-    if agents[agentIndex].life.isUp { end(.agent(agentIndex), silently: true) }
+    addTrace(.agent(agentIndex), 32, "its machine dies\(wiped ? ", and its disk with it" : "")")
+    if agents[agentIndex].lifecycle.isUp { end(.agent(agentIndex), silently: true) }
     agents[agentIndex].core = nil
     agents[agentIndex].machine.running.removeAll()
     agents[agentIndex].location = nil
     // The boot clock of a machine restarts with it.
-    let boot = now + chance.span(.zero, .seconds(30))
-    agents[agentIndex].life.bootOffset = TimeSpan(microseconds: -boot.microseconds)
+    let boot = now + random.span(.zero, .seconds(30))
+    agents[agentIndex].lifecycle.bootOffset = TimeSpan(microseconds: -boot.microseconds)
     if options.hasPowerCuts { cutPower(of: agentIndex) }
     if wiped { agents[agentIndex].machine = SimulatedMachine() }
-    see(.nodeDied(agent: agentIndex, wiped: wiped))
-    promises.tally[.machineDied] += 1
+    observe(.nodeDied(agent: agentIndex, wiped: wiped))
+    invariants.tally[.machineDied] += 1
   }
 
   mutating func agentTurn(_ agentIndex: Int) {
     var effects: [AgentEffect] = []
     let time = clock(of: .agent(agentIndex))
-    let inbox = agents[agentIndex].life.inbox
-    agents[agentIndex].life.inbox.removeAll()
-    tellInterruption(to: agentIndex, time, &effects)
+    let inbox = agents[agentIndex].lifecycle.inbox
+    agents[agentIndex].lifecycle.inbox.removeAll()
+    notifyInterruption(to: agentIndex, time, &effects)
     for item in inbox { handle(item, agentIndex, time, &effects) }
-    lookForRack(agentIndex)
+    locateRack(agentIndex)
     tickAgent(agentIndex, time, &effects)
     agents[agentIndex].core?.decide(at: time, into: &effects)
-    if agents[agentIndex].core?.hasWaiting ?? false { promises.tally[.waited] += 1 }
+    if agents[agentIndex].core?.hasWaiting ?? false { invariants.tally[.waited] += 1 }
     for effect in effects {
-      if meetsItsDoom(.agent(agentIndex)) { return }
+      if diesBeforeEffect(.agent(agentIndex)) { return }
       perform(effect, by: agentIndex)
     }
     if options.checksEachStep {
       for violation in agents[agentIndex].core?.violations() ?? [] {
-        find("the agent's books balance", "node \(agentIndex): \(violation)")
+        reportViolation("the agent's books balance", "node \(agentIndex): \(violation)")
       }
     }
     wake(.agent(agentIndex), at: agents[agentIndex].core?.nextDeadline)
@@ -142,22 +142,22 @@ extension World {
     }
     let isCurrent = agents[agentIndex].rack == id
     let registeredSession = connections[id.index].client.session
-    let isMisled = registeredSession != nil && plants(.obeysOldSession)
+    let isMisled = registeredSession != nil && isPlanted(.obeysOldSession)
     guard let session = isMisled ? agents[agentIndex].rackSession : registeredSession else { return }
     switch message {
     case .welcome(let generation):
-      note(.agent(agentIndex), 33, "hears \(id) \(message.summary)")
-      agents[agentIndex].life.attemptsToConnect = 0
+      addTrace(.agent(agentIndex), 33, "hears \(id) \(message.summary)")
+      agents[agentIndex].lifecycle.attemptsToConnect = 0
       connections[id.index].generation = generation
       agents[agentIndex].core?.handle(.rackWelcomed(session, generation), at: time, into: &effects)
     case .nodeOrders(let commands):
-      note(.agent(agentIndex), 34, "hears \(id) \(message.summary)")
-      if isCurrent || plants(.obeysOldSession) {
+      addTrace(.agent(agentIndex), 34, "hears \(id) \(message.summary)")
+      if isCurrent || isPlanted(.obeysOldSession) {
         for launch in commands.launches.launches { agents[agentIndex].launchedOn[launch.attempt] = id }
       }
       agents[agentIndex].core?.handle(.rackOrdered(session, commands), at: time, into: &effects)
     case .beat(let hasMaster) where isCurrent:
-      if !hasMaster, agents[agentIndex].directory == nil, chance.chance(0.3) { askDirectory(agentIndex) }
+      if !hasMaster, agents[agentIndex].directory == nil, random.chance(0.3) { askDirectory(agentIndex) }
     default: break
     }
   }
@@ -195,7 +195,7 @@ extension World {
     let id = dial(.nodeSession, from: .agent(agentIndex), to: .rack(rack))
     agents[agentIndex].rack = id
     agents[agentIndex].dialled = location.rack
-    let session = agents[agentIndex].life.takeSession()
+    let session = agents[agentIndex].lifecycle.takeSession()
     agents[agentIndex].rackSession = session
     connections[id.index].client.session = session
     agents[agentIndex].core?.handle(.rackConnected(session), at: time, into: &effects)
@@ -226,11 +226,11 @@ extension World {
   private static var dialMax: TimeSpan { .seconds(3) }
 
   /// Asks a master for the rack of the node, or uses a recent answer.
-  private mutating func lookForRack(_ agentIndex: Int) {
-    guard agents[agentIndex].life.isRetryDue else { return }
-    agents[agentIndex].life.isRetryDue = false
+  private mutating func locateRack(_ agentIndex: Int) {
+    guard agents[agentIndex].lifecycle.isRetryDue else { return }
+    agents[agentIndex].lifecycle.isRetryDue = false
     guard agents[agentIndex].rack == nil, agents[agentIndex].directory == nil else { return }
-    if chance.chance(0.5), let location = agents[agentIndex].location, now - agents[agentIndex].locatedAt < Self.dialMax {
+    if random.chance(0.5), let location = agents[agentIndex].location, now - agents[agentIndex].locatedAt < Self.dialMax {
       var effects: [AgentEffect] = []
       dialRack(agentIndex, at: location, clock(of: .agent(agentIndex)), &effects)
       for effect in effects { perform(effect, by: agentIndex) }
@@ -246,10 +246,10 @@ extension World {
   }
 
   private mutating func tickAgent(_ agentIndex: Int, _ time: Now, _ effects: inout [AgentEffect]) {
-    guard agents[agentIndex].life.isTickDue else { return }
-    agents[agentIndex].life.isTickDue = false
+    guard agents[agentIndex].lifecycle.isTickDue else { return }
+    agents[agentIndex].lifecycle.isTickDue = false
     checkHealth(of: agentIndex, time, &effects)
-    for process in agents[agentIndex].machine.running where process.isHungry {
+    for process in agents[agentIndex].machine.running where process.mayGrowMemory {
       let nearlyAll = process.resources.memory / 100 * 95
       agents[agentIndex].core?.handle(.usesMemory(process.spawn.attempt, nearlyAll), at: time, into: &effects)
     }
@@ -261,7 +261,7 @@ extension World {
     guard let id = agents[agentIndex].rack else { return }
     send(.beat(hasMaster: false), on: id, from: .agent(agentIndex))
     guard isSilent(id, for: .agent(agentIndex)) else { return }
-    note(.agent(agentIndex), 35, "gives up on \(id)")
+    addTrace(.agent(agentIndex), 35, "gives up on \(id)")
     leaveRack(agentIndex, time, &effects)
     retryLater(.agent(agentIndex))
   }
@@ -269,17 +269,17 @@ extension World {
   private mutating func perform(_ effect: AgentEffect, by agentIndex: Int) {
     switch effect {
     case .obey(let generation):
-      see(.obeyed(agent: agentIndex, generation))
-      if agents[agentIndex].machine.obeyed != .none { promises.tally[.movedOver] += 1 }
+      observe(.obeyed(agent: agentIndex, generation))
+      if agents[agentIndex].machine.obeyed != .none { invariants.tally[.movedOver] += 1 }
       agents[agentIndex].machine.obeyed = generation
     case .state(let session, let registration):
-      see(.stated(agent: agentIndex, registration))
+      observe(.stated(agent: agentIndex, registration))
       sendToRack(session, .nodeRegistration(registration, to: agents[agentIndex].dialled), agentIndex)
     case .report(let session, let report):
       sendToRack(session, .nodeReport(report), agentIndex)
-      if plants(.forgetsEarly) { forget(report.ends.map(\.attempt), on: agentIndex) }
+      if isPlanted(.forgetsEarly) { forget(report.ends.map(\.attempt), on: agentIndex) }
     case .spawn(let spawns): for spawn in planted(spawns) { self.spawn(spawn, on: agentIndex) }
-    case .tell(let messages): for message in messages { tell(message, on: agentIndex) }
+    case .notify(let messages): for message in messages { notify(message, on: agentIndex) }
     case .save(let attempt): post(.saved(attempt), to: .agent(agentIndex))
     case .resize(let attempt, let resources): resize(attempt, to: resources, on: agentIndex)
     case .handOver: handOver(on: agentIndex)
@@ -293,8 +293,8 @@ extension World {
     case .dropData(let names): for name in names { agents[agentIndex].machine.data[name] = nil }
     case .disconnect(let session, let cause):
       guard session == agents[agentIndex].rackSession, let id = agents[agentIndex].rack else { return }
-      note(.agent(agentIndex), 36, "leaves \(id): \(cause)")
-      promises.tally[.leftOlder] += 1
+      addTrace(.agent(agentIndex), 36, "leaves \(id): \(cause)")
+      invariants.tally[.leftOlder] += 1
       agents[agentIndex].rack = nil
       agents[agentIndex].rackSession = nil
       close(id, by: .agent(agentIndex))

@@ -3,20 +3,20 @@ import ReeveModel
 
 /// A user of the cluster. Unanswered requests are sent again on the next connection.
 struct Client: Sendable {
-  var life = Life()
-  var errands: [Errand]
+  var lifecycle = Lifecycle()
+  var plannedRequests: [PlannedRequest]
   var connection: ConnectionID?
   var isBackingOff = false
 
-  init(_ plannedRequests: [Errand]) { self.errands = plannedRequests }
+  init(_ plannedRequests: [PlannedRequest]) { self.plannedRequests = plannedRequests }
 
-  struct Errand: Sendable {
+  struct PlannedRequest: Sendable {
     var request: Request
     var time: Instant
     /// The errand whose answer this one waits for.
-    var after: Int?
+    var prerequisite: Int?
     /// The connection on which the request was last sent.
-    var askedOn: ConnectionID?
+    var sentOn: ConnectionID?
     var askedAt = Instant(microseconds: 0)
     var isDone = false
     /// Whether the job may be rejected, for example because it is too large or its ID is taken.
@@ -27,13 +27,13 @@ struct Client: Sendable {
     var wasRefused = false
   }
 
-  var isDone: Bool { errands.allSatisfy(\.isDone) }
+  var isDone: Bool { plannedRequests.allSatisfy(\.isDone) }
 }
 
 extension World {
   mutating func clientTurn(_ clientIndex: Int) {
-    let inbox = clients[clientIndex].life.inbox
-    clients[clientIndex].life.inbox.removeAll()
+    let inbox = clients[clientIndex].lifecycle.inbox
+    clients[clientIndex].lifecycle.inbox.removeAll()
     for item in inbox {
       switch item {
       case .closed(let id) where clients[clientIndex].connection == id:
@@ -44,15 +44,15 @@ extension World {
       default: break
       }
     }
-    if clients[clientIndex].life.isTickDue {
-      clients[clientIndex].life.isTickDue = false
+    if clients[clientIndex].lifecycle.isTickDue {
+      clients[clientIndex].lifecycle.isTickDue = false
       giveUpOnSilence(clientIndex)
     }
-    if clients[clientIndex].life.isRetryDue {
-      clients[clientIndex].life.isRetryDue = false
+    if clients[clientIndex].lifecycle.isRetryDue {
+      clients[clientIndex].lifecycle.isRetryDue = false
       clients[clientIndex].isBackingOff = false
     }
-    if !clients[clientIndex].isBackingOff { runErrands(clientIndex) }
+    if !clients[clientIndex].isBackingOff { sendPlannedRequests(clientIndex) }
   }
 
   private mutating func disconnected(_ clientIndex: Int) {
@@ -61,23 +61,23 @@ extension World {
     retryLater(.client(clientIndex))
   }
 
-  private mutating func runErrands(_ clientIndex: Int) {
-    for requestIndex in clients[clientIndex].errands.indices {
-      let plannedRequest = clients[clientIndex].errands[requestIndex]
-      guard !plannedRequest.isDone, plannedRequest.time <= now, plannedRequest.after.map({ clients[clientIndex].errands[$0].isDone }) ?? true
+  private mutating func sendPlannedRequests(_ clientIndex: Int) {
+    for requestIndex in clients[clientIndex].plannedRequests.indices {
+      let plannedRequest = clients[clientIndex].plannedRequests[requestIndex]
+      guard !plannedRequest.isDone, plannedRequest.time <= now, plannedRequest.prerequisite.map({ clients[clientIndex].plannedRequests[$0].isDone }) ?? true
       else {
         continue
       }
-      if let first = plannedRequest.after, clients[clientIndex].errands[first].wasRefused {
-        clients[clientIndex].errands[requestIndex].wasRefused = true
-        clients[clientIndex].errands[requestIndex].isDone = true
+      if let first = plannedRequest.prerequisite, clients[clientIndex].plannedRequests[first].wasRefused {
+        clients[clientIndex].plannedRequests[requestIndex].wasRefused = true
+        clients[clientIndex].plannedRequests[requestIndex].isDone = true
         continue
       }
       let id = clients[clientIndex].connection ?? dial(.user, from: .client(clientIndex), to: .master)
       clients[clientIndex].connection = id
-      guard plannedRequest.askedOn != id else { continue }
-      clients[clientIndex].errands[requestIndex].askedOn = id
-      clients[clientIndex].errands[requestIndex].askedAt = now
+      guard plannedRequest.sentOn != id else { continue }
+      clients[clientIndex].plannedRequests[requestIndex].sentOn = id
+      clients[clientIndex].plannedRequests[requestIndex].askedAt = now
       send(.request(requestIndex, plannedRequest.request), on: id, from: .client(clientIndex))
     }
   }
@@ -85,8 +85,8 @@ extension World {
   /// Closes a connection with an overdue request, which is then sent again. Watches may take longer.
   private mutating func giveUpOnSilence(_ clientIndex: Int) {
     guard let id = clients[clientIndex].connection else { return }
-    let isOverdue = clients[clientIndex].errands.contains { plannedRequest in
-      guard !plannedRequest.isDone, plannedRequest.askedOn == id else { return false }
+    let isOverdue = clients[clientIndex].plannedRequests.contains { plannedRequest in
+      guard !plannedRequest.isDone, plannedRequest.sentOn == id else { return false }
       return now - plannedRequest.askedAt > (plannedRequest.request.isLong ? .seconds(30) : .seconds(4))
     }
     guard isOverdue else { return }
@@ -95,33 +95,33 @@ extension World {
   }
 
   private mutating func answered(_ tag: Int, _ effect: MasterEffect, _ clientIndex: Int) {
-    note(.client(clientIndex), 50, "hears \(effect)")
-    clients[clientIndex].life.attemptsToConnect = 0
+    addTrace(.client(clientIndex), 50, "hears \(effect)")
+    clients[clientIndex].lifecycle.attemptsToConnect = 0
     switch effect {
     case .submitted(_, .success(let submission)):
-      if submission.known { promises.tally[.sameJobAgain] += 1 }
-      if clients[clientIndex].errands[tag].mustBeRefused { find("an id names one job", "\(effect)") }
-      checkKey(of: submission, clients[clientIndex].errands[tag].request)
-      clients[clientIndex].errands[tag].isDone = true
+      if submission.isDuplicate { invariants.tally[.sameJobAgain] += 1 }
+      if clients[clientIndex].plannedRequests[tag].mustBeRefused { reportViolation("an id names one job", "\(effect)") }
+      checkKey(of: submission, clients[clientIndex].plannedRequests[tag].request)
+      clients[clientIndex].plannedRequests[tag].isDone = true
     case .submitted(_, .failure(let refusal)):
-      if refusal.code == .conflict { promises.tally[.otherJobAgain] += 1 }
-      if !clients[clientIndex].errands[tag].mayBeRefused, !clients[clientIndex].errands[tag].mustBeRefused {
-        find("valid jobs are accepted", "\(refusal)")
+      if refusal.code == .conflict { invariants.tally[.otherJobAgain] += 1 }
+      if !clients[clientIndex].plannedRequests[tag].mayBeRefused, !clients[clientIndex].plannedRequests[tag].mustBeRefused {
+        reportViolation("valid jobs are accepted", "\(refusal)")
       }
-      clients[clientIndex].errands[tag].wasRefused = true
-      clients[clientIndex].errands[tag].isDone = true
+      clients[clientIndex].plannedRequests[tag].wasRefused = true
+      clients[clientIndex].plannedRequests[tag].isDone = true
     case .obeyed(_, .success(let count)):
-      if case .order(.cancel, _) = clients[clientIndex].errands[tag].request, count == 0 {
-        promises.tally[.cancelledEnded] += 1
+      if case .order(.cancel, _) = clients[clientIndex].plannedRequests[tag].request, count == 0 {
+        invariants.tally[.cancelledEnded] += 1
       }
-      clients[clientIndex].errands[tag].isDone = true
-    case .obeyed(_, .failure) where clients[clientIndex].errands[tag].mayBeUnknown:
-      clients[clientIndex].errands[tag].isDone = true
-    case .answered, .watchEnded(_, nil): clients[clientIndex].errands[tag].isDone = true
+      clients[clientIndex].plannedRequests[tag].isDone = true
+    case .obeyed(_, .failure) where clients[clientIndex].plannedRequests[tag].mayBeUnknown:
+      clients[clientIndex].plannedRequests[tag].isDone = true
+    case .answered, .watchEnded(_, nil): clients[clientIndex].plannedRequests[tag].isDone = true
     case .obeyed(_, .failure(let refusal)), .watchEnded(_, .some(let refusal)),
       .followRefused(_, let refusal):
-      find("what was acknowledged is known", "\(clients[clientIndex].errands[tag].request.summary): \(refusal)")
-    case .followed(_, let view, _): if view.state.isTerminal { clients[clientIndex].errands[tag].isDone = true }
+      reportViolation("what was acknowledged is known", "\(clients[clientIndex].plannedRequests[tag].request.summary): \(refusal)")
+    case .followed(_, let view, _): if view.state.isTerminal { clients[clientIndex].plannedRequests[tag].isDone = true }
     default: break
     }
   }
@@ -131,8 +131,8 @@ extension World {
   /// Checks that a repeated call without an ID gets the job that the first one created.
   private mutating func checkKey(of submission: Submission, _ request: Request) {
     guard case .submit(let spec) = request, !spec.key.isEmpty else { return }
-    let key = promises.ledger.jobs[submission.id]?.parts.first?.spec.key
-    if key != spec.key { find("a repeated submission creates no second job", "\(submission)") }
+    let key = invariants.ledger.jobs[submission.id]?.parts.first?.spec.key
+    if key != spec.key { reportViolation("a repeated submission creates no second job", "\(submission)") }
   }
 }
 

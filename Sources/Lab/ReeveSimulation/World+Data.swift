@@ -12,19 +12,19 @@ extension World {
     var storedData: [HeldData] = []
     for path in paths {
       guard let name = try? DataName(set: spawn.job.text, path: path),
-        let checksum = DataChecksum(bytes: (0..<32).map { _ in UInt8(chance.below(256)) })
+        let checksum = DataChecksum(bytes: (0..<32).map { _ in UInt8(random.below(256)) })
       else { continue }
-      let size = Int64(chance.pick([0, 1, 1 << 10, 20 << 10]))
+      let size = Int64(random.pick([0, 1, 1 << 10, 20 << 10]))
       let item = DataItem(name: name, size: size, checksum: checksum, origin: spawn.attempt)
       storedData.append(HeldData(item, isCopy: false))
     }
     for data in storedData { agents[agentIndex].machine.data[data.item.name] = data }
-    if agents[agentIndex].life.isUp { post(.stored(storedData), to: .agent(agentIndex)) }
+    if agents[agentIndex].lifecycle.isUp { post(.stored(storedData), to: .agent(agentIndex)) }
   }
 
   mutating func fetch(_ item: DataItem, from address: String, to agentIndex: Int) {
-    let incarnation = agents[agentIndex].life.number
-    let time = now + chance.skewedSpan(.milliseconds(1), .seconds(1))
+    let incarnation = agents[agentIndex].lifecycle.number
+    let time = now + random.skewedSpan(.milliseconds(1), .seconds(1))
     queue.schedule(.transferred(agent: agentIndex, life: incarnation, item, from: address), at: time)
   }
 
@@ -32,14 +32,14 @@ extension World {
   mutating func transferred(_ item: DataItem, from address: String, to agentIndex: Int) {
     let source = agents.firstIndex { $0.name == address }
     let isServed = source.map { agent in
-      agents[agent].life.isUp && agents[agent].machine.data[item.name]?.item.isSame(as: item) == true
-        && !isParted(.agent(agent), .agent(agentIndex))
+      agents[agent].lifecycle.isUp && agents[agent].machine.data[item.name]?.item.isSame(as: item) == true
+        && !isPartitioned(.agent(agent), .agent(agentIndex))
     }
-    guard isServed == true, chance.chance(0.9) else {
-      promises.tally[.fetchFailed] += 1
+    guard isServed == true, random.chance(0.9) else {
+      invariants.tally[.fetchFailed] += 1
       return post(.fetchFailed(item, from: address), to: .agent(agentIndex))
     }
-    promises.tally[.fetched] += 1
+    invariants.tally[.fetched] += 1
     agents[agentIndex].machine.data[item.name] = HeldData(item, isCopy: true)
     post(.fetched(item), to: .agent(agentIndex))
   }
@@ -47,9 +47,9 @@ extension World {
   /// Checks that a starting task has its inputs.
   mutating func checkInputs(of spawn: AgentEffect.Spawn, on agentIndex: Int) {
     guard !spawn.template.inputs.isEmpty, let names = try? spawn.inputNames() else { return }
-    promises.tally[.readData] += 1
+    invariants.tally[.readData] += 1
     for name in names where agents[agentIndex].machine.data[name] == nil {
-      find(
+      reportViolation(
         "a task starts with its inputs there",
         "\(spawn.attempt) starts on node \(agentIndex), which does not have \(name)"
       )

@@ -6,7 +6,7 @@ import ReeveModel
 /// The framework crashes, declines offers or leaves them unanswered. After a crash, it returns with the same
 /// ID and the state that it has written down.
 struct FrameworkProcess: Sendable {
-  var life = Life()
+  var lifecycle = Lifecycle()
   let info: FrameworkInfo
   let template: TaskTemplate
   /// Whether the framework wants offers that name their node.
@@ -19,7 +19,7 @@ struct FrameworkProcess: Sendable {
   /// The number of accepts, from which their names are made.
   var accepts = 0
   /// The unanswered requests on this stream, by serial number.
-  var said: [UInt64: RequestPurpose] = [:]
+  var unansweredRequests: [UInt64: RequestPurpose] = [:]
   var lastSerial: UInt64 = 0
   var lastMessage: UInt64 = 0
   /// Offers that the framework hasn't answered yet.
@@ -55,7 +55,7 @@ struct FrameworkProcess: Sendable {
 /// A message between a framework and the master.
 enum SimulatedFrameworkMessage: Sendable {
   case subscribe(FrameworkInfo)
-  case say(UInt64, FrameworkRequest)
+  case request(UInt64, FrameworkRequest)
   case welcome(FrameworkWelcome)
   case offers([FrameworkOffer])
   case rescinded([OfferID])
@@ -66,8 +66,8 @@ enum SimulatedFrameworkMessage: Sendable {
 
 extension World {
   mutating func frameworkTurn(_ frameworkIndex: Int) {
-    let inbox = frameworks[frameworkIndex].life.inbox
-    frameworks[frameworkIndex].life.inbox.removeAll()
+    let inbox = frameworks[frameworkIndex].lifecycle.inbox
+    frameworks[frameworkIndex].lifecycle.inbox.removeAll()
     for item in inbox {
       switch item {
       case .closed(let id) where frameworks[frameworkIndex].connection == id: lostMaster(frameworkIndex)
@@ -77,10 +77,10 @@ extension World {
       case .heard(let id, .beat): noteHeard(id, by: .framework(frameworkIndex))
       default: break
       }
-      guard frameworks[frameworkIndex].life.isUp else { return }
+      guard frameworks[frameworkIndex].lifecycle.isUp else { return }
     }
-    if frameworks[frameworkIndex].life.isTickDue {
-      frameworks[frameworkIndex].life.isTickDue = false
+    if frameworks[frameworkIndex].lifecycle.isTickDue {
+      frameworks[frameworkIndex].lifecycle.isTickDue = false
       if let id = frameworks[frameworkIndex].connection {
         send(.beat(hasMaster: true), on: id, from: .framework(frameworkIndex))
         if isSilent(id, for: .framework(frameworkIndex)) {
@@ -90,8 +90,8 @@ extension World {
       }
       useHoard(frameworkIndex)
     }
-    guard frameworks[frameworkIndex].life.isRetryDue else { return }
-    frameworks[frameworkIndex].life.isRetryDue = false
+    guard frameworks[frameworkIndex].lifecycle.isRetryDue else { return }
+    frameworks[frameworkIndex].lifecycle.isRetryDue = false
     if frameworks[frameworkIndex].connection == nil, !frameworks[frameworkIndex].isDone { subscribe(frameworkIndex) }
   }
 
@@ -110,11 +110,11 @@ extension World {
   mutating func forgetStream(_ frameworkIndex: Int) {
     frameworks[frameworkIndex].connection = nil
     frameworks[frameworkIndex].isWelcome = false
-    frameworks[frameworkIndex].said = [:]
+    frameworks[frameworkIndex].unansweredRequests = [:]
     frameworks[frameworkIndex].hoarded = []
   }
 
-  private mutating func say(
+  private mutating func sendRequest(
     _ request: FrameworkRequest,
     as purpose: FrameworkProcess.RequestPurpose = .other,
     _ frameworkIndex: Int
@@ -122,24 +122,24 @@ extension World {
     guard let id = frameworks[frameworkIndex].connection else { return }
     frameworks[frameworkIndex].lastSerial += 1
     let serial = frameworks[frameworkIndex].lastSerial
-    frameworks[frameworkIndex].said[serial] = purpose
-    send(.framework(.say(serial, request)), on: id, from: .framework(frameworkIndex))
+    frameworks[frameworkIndex].unansweredRequests[serial] = purpose
+    send(.framework(.request(serial, request)), on: id, from: .framework(frameworkIndex))
   }
 
   private mutating func handle(_ message: SimulatedFrameworkMessage, _ frameworkIndex: Int) {
-    note(.framework(frameworkIndex), 70, "hears \(message)")
+    addTrace(.framework(frameworkIndex), 70, "hears \(message)")
     switch message {
     case .welcome(let welcome):
       frameworks[frameworkIndex].isWelcome = true
-      frameworks[frameworkIndex].life.attemptsToConnect = 0
-      if welcome.isResumed { promises.tally[.resubscribed] += 1 }
+      frameworks[frameworkIndex].lifecycle.attemptsToConnect = 0
+      if welcome.isResumed { invariants.tally[.resubscribed] += 1 }
       // Unanswered accepts have arrived or never will. The answer to this request shows which.
-      say(.reconcile(frameworks[frameworkIndex].names(.sent)), frameworkIndex)
-      want(frameworkIndex)
+      sendRequest(.reconcile(frameworks[frameworkIndex].names(.sent)), frameworkIndex)
+      declareDemand(frameworkIndex)
       finish(frameworkIndex)
     case .offers(let offers): for offer in offers { answer(offer, frameworkIndex) }
     case .rescinded(let ids):
-      promises.tally[.rescinded] += ids.count
+      invariants.tally[.rescinded] += ids.count
       frameworks[frameworkIndex].hoarded.removeAll { ids.contains($0.id) }
     case .updates(let updates): handle(updates, frameworkIndex)
     case .reply(let serial, let result): handle(result, to: serial, frameworkIndex)
@@ -147,11 +147,11 @@ extension World {
       // The framework was removed, because it was torn down or away for too long.
       if refusal.message.contains("newer stream") { break }
       frameworks[frameworkIndex].isDone = true
-    case .subscribe, .say: break
+    case .subscribe, .request: break
     }
   }
 
-  private mutating func want(_ frameworkIndex: Int) {
+  private mutating func declareDemand(_ frameworkIndex: Int) {
     let count = frameworks[frameworkIndex].names(.toDo).count
     let shape = frameworks[frameworkIndex].template.shape
     let demand = ShapeDemand(
@@ -161,17 +161,17 @@ extension World {
       count: count,
       isPinned: frameworks[frameworkIndex].isPinned
     )
-    say(.demand([demand]), frameworkIndex)
+    sendRequest(.demand([demand]), frameworkIndex)
   }
 
   private mutating func answer(_ offer: FrameworkOffer, _ frameworkIndex: Int) {
-    promises.tally[.offered] += offer.count
-    if offer.node != nil { promises.tally[.offeredPinned] += offer.count }
-    if chance.chance(0.1) {
-      promises.tally[.declined] += 1
-      return say(.decline([offer.id]), frameworkIndex)
+    invariants.tally[.offered] += offer.count
+    if offer.node != nil { invariants.tally[.offeredPinned] += offer.count }
+    if random.chance(0.1) {
+      invariants.tally[.declined] += 1
+      return sendRequest(.decline([offer.id]), frameworkIndex)
     }
-    if chance.chance(0.15) {
+    if random.chance(0.15) {
       frameworks[frameworkIndex].hoarded.append(offer)
     } else {
       accept(offer, frameworkIndex)
@@ -180,14 +180,14 @@ extension World {
 
   /// Accepts an offer late, if at all.
   private mutating func useHoard(_ frameworkIndex: Int) {
-    guard frameworks[frameworkIndex].isWelcome, !frameworks[frameworkIndex].hoarded.isEmpty, chance.chance(0.3) else { return }
+    guard frameworks[frameworkIndex].isWelcome, !frameworks[frameworkIndex].hoarded.isEmpty, random.chance(0.3) else { return }
     accept(frameworks[frameworkIndex].hoarded.removeFirst(), frameworkIndex)
   }
 
   private mutating func accept(_ offer: FrameworkOffer, _ frameworkIndex: Int) {
-    let launchCount = chance.chance(0.2) ? chance.within(1...offer.count) : offer.count
+    let launchCount = random.chance(0.2) ? random.within(1...offer.count) : offer.count
     let names = Array(frameworks[frameworkIndex].names(.toDo).prefix(launchCount))
-    guard !names.isEmpty else { return say(.decline([offer.id]), frameworkIndex) }
+    guard !names.isEmpty else { return sendRequest(.decline([offer.id]), frameworkIndex) }
     frameworks[frameworkIndex].accepts += 1
     var spec = JobSpec(id: frameworks[frameworkIndex].info.id)
     spec.addition = "a\(frameworks[frameworkIndex].accepts)"
@@ -198,21 +198,21 @@ extension World {
       spec.append(name: name, template: 0, arguments: [], after: [])
       frameworks[frameworkIndex].tasks[name] = .sent
     }
-    say(.accept([offer.id], spec, hasRoom: true), as: .accept(names), frameworkIndex)
+    sendRequest(.accept([offer.id], spec, hasRoom: true), as: .accept(names), frameworkIndex)
   }
 
   private mutating func handle(_ result: Result<Int, Refusal>, to serial: UInt64, _ frameworkIndex: Int) {
-    guard let sentRequest = frameworks[frameworkIndex].said.removeValue(forKey: serial) else { return }
+    guard let sentRequest = frameworks[frameworkIndex].unansweredRequests.removeValue(forKey: serial) else { return }
     switch (sentRequest, result) {
     case (.accept(let names), .success):
       for name in names where frameworks[frameworkIndex].tasks[name] == .sent { frameworks[frameworkIndex].tasks[name] = .accepted }
     case (.accept(let names), .failure(let refusal)):
       if refusal.code != .conflict, refusal.code != .unavailable {
-        find("an accept that fits is taken", "\(refusal)")
+        reportViolation("an accept that fits is taken", "\(refusal)")
       }
-      promises.tally[.acceptRefused] += 1
+      invariants.tally[.acceptRefused] += 1
       for name in names where frameworks[frameworkIndex].tasks[name] == .sent { frameworks[frameworkIndex].tasks[name] = .toDo }
-      want(frameworkIndex)
+      declareDemand(frameworkIndex)
     case (.tearDown, _): frameworks[frameworkIndex].isDone = true
     case (.other, .failure(let refusal)):
       // A declined offer may have been rescinded, and the present nodes may not suit the shape.
@@ -225,7 +225,7 @@ extension World {
     for update in updates {
       guard let state = update.state else {
         if frameworks[frameworkIndex].tasks[update.task] == .accepted {
-          find("what was acknowledged is known", "\(frameworks[frameworkIndex].info.id)/\(update.task)")
+          reportViolation("what was acknowledged is known", "\(frameworks[frameworkIndex].info.id)/\(update.task)")
         }
         frameworks[frameworkIndex].tasks[update.task] = .toDo
         continue
@@ -234,31 +234,31 @@ extension World {
       if state.isTerminal {
         frameworks[frameworkIndex].tasks[update.task] = .ended
         if let previousState = frameworks[frameworkIndex].ends.updateValue(state, forKey: update.task), previousState != state {
-          find("a task ends once", "\(update.task) was \(previousState), and is \(state)")
+          reportViolation("a task ends once", "\(update.task) was \(previousState), and is \(state)")
         }
       } else if frameworks[frameworkIndex].tasks[update.task] != .ended {
         frameworks[frameworkIndex].tasks[update.task] = .accepted
       } else {
-        find("a task ends once", "\(update.task) had ended, and is \(state)")
+        reportViolation("a task ends once", "\(update.task) had ended, and is \(state)")
       }
     }
     // The framework may die before it acknowledges the updates.
-    if meetsItsDoom(.framework(frameworkIndex)) { return }
-    say(.acknowledge(updates.map(\.id).filter { $0 != 0 }), frameworkIndex)
-    if updates.contains(where: { $0.state == nil }) { want(frameworkIndex) }
+    if diesBeforeEffect(.framework(frameworkIndex)) { return }
+    sendRequest(.acknowledge(updates.map(\.id).filter { $0 != 0 }), frameworkIndex)
+    if updates.contains(where: { $0.state == nil }) { declareDemand(frameworkIndex) }
     finish(frameworkIndex)
   }
 
   private mutating func finish(_ frameworkIndex: Int) {
     guard frameworks[frameworkIndex].hasEnded else { return }
-    if chance.chance(0.9) { say(.tearDown, as: .tearDown, frameworkIndex) } else { frameworks[frameworkIndex].isDone = true }
+    if random.chance(0.9) { sendRequest(.tearDown, as: .tearDown, frameworkIndex) } else { frameworks[frameworkIndex].isDone = true }
   }
 
   mutating func stopFramework(_ frameworkIndex: Int) {
     end(.framework(frameworkIndex), silently: false)
     forgetStream(frameworkIndex)
-    promises.tally[.frameworkDied] += 1
-    note(.framework(frameworkIndex), 71, "dies")
+    invariants.tally[.frameworkDied] += 1
+    addTrace(.framework(frameworkIndex), 71, "dies")
   }
 }
 
@@ -266,17 +266,17 @@ extension World {
 // order.
 extension World {
   private mutating func message(_ task: String, _ frameworkIndex: Int) {
-    guard chance.chance(0.3) else { return }
+    guard random.chance(0.3) else { return }
     frameworks[frameworkIndex].lastMessage += 1
     let number = frameworks[frameworkIndex].lastMessage
-    say(.message(task, (0..<8).reversed().map { UInt8(truncatingIfNeeded: number >> ($0 * 8)) }), frameworkIndex)
+    sendRequest(.message(task, (0..<8).reversed().map { UInt8(truncatingIfNeeded: number >> ($0 * 8)) }), frameworkIndex)
   }
 
-  mutating func tell(_ message: TaskMessage, on agentIndex: Int) {
+  mutating func notify(_ message: TaskMessage, on agentIndex: Int) {
     guard let index = agents[agentIndex].machine.running.firstIndex(where: { $0.spawn.attempt == message.attempt })
     else { return }
     if message.line.lexicographicallyPrecedes(agents[agentIndex].machine.running[index].lastMessage) {
-      find("messages come in order", "\(message) after \(agents[agentIndex].machine.running[index].lastMessage)")
+      reportViolation("messages come in order", "\(message) after \(agents[agentIndex].machine.running[index].lastMessage)")
     }
     agents[agentIndex].machine.running[index].lastMessage = message.line
   }
@@ -287,20 +287,20 @@ extension World {
   mutating func frameworkEvent(_ message: SimulatedFrameworkMessage, on id: ConnectionID) -> MasterEvent? {
     switch message {
     case .subscribe(let info):
-      let session = master.life.takeSession()
+      let session = master.lifecycle.takeSession()
       master.sessions.append((session, id))
       connections[id.index].server.session = session
       return .frameworkSubscribed(session, info)
-    case .say(let serial, let request):
+    case .request(let serial, let request):
       guard let session = connections[id.index].server.session else { return nil }
       let number = master.takeRequest()
-      master.said[number] = (session, serial)
+      master.frameworkRequests[number] = (session, serial)
       return .frameworkSaid(session, number, request)
     case .welcome, .offers, .rescinded, .updates, .reply, .refused: return nil
     }
   }
 
-  mutating func tell(_ session: SessionNumber, _ message: SimulatedFrameworkMessage) {
+  mutating func notify(_ session: SessionNumber, _ message: SimulatedFrameworkMessage) {
     guard let id = master.connection(of: session) else { return }
     send(.framework(message), on: id, from: .master)
     guard case .refused = message else { return }
@@ -312,27 +312,27 @@ extension World {
 extension Workload {
   /// Creates frameworks of two roles. At least one node can take their tasks.
   mutating func makeFrameworks() -> [FrameworkProcess] {
-    (0..<chance.pick([0, 0, 1, 2, 4])).map { i in
+    (0..<random.pick([0, 0, 1, 2, 4])).map { i in
       let info = FrameworkInfo(
         id: JobID("fw\(i)"),
-        role: chance.pick(["default", "other"]),
-        failover: chance.chance(0.8) ? .seconds(1_000) : chance.span(.zero, .seconds(20))
+        role: random.pick(["default", "other"]),
+        failover: random.chance(0.8) ? .seconds(1_000) : random.span(.zero, .seconds(20))
       )
       var template = template(isTooLarge: false, isEndless: false)
       template.priority = 0
       template.placement = .none
       template.memoryMax = nil
       // Some frameworks have tasks that take a whole node.
-      if chance.chance(0.3) {
-        template.resources = chance.pick(nodes).total
+      if random.chance(0.3) {
+        template.resources = random.pick(nodes).total
         template.resources.disk = 0
         template.constraints = []
       }
       return FrameworkProcess(
         info,
         template,
-        isPinned: chance.chance(0.3),
-        count: chance.within(1...30)
+        isPinned: random.chance(0.3),
+        count: random.within(1...30)
       )
     }
   }

@@ -15,33 +15,33 @@ extension World {
       started: wall,
       startedAt: now
     )
-    process.isSwallowed = agents[agentIndex].machine.failsUntil.map { now < $0 } ?? false
-    if process.isSwallowed { promises.tally[.swallowed] += 1 }
+    process.failsByBlackHole = agents[agentIndex].machine.failsUntil.map { now < $0 } ?? false
+    if process.failsByBlackHole { invariants.tally[.swallowed] += 1 }
     agents[agentIndex].machine.running.append(process)
-    note(.agent(agentIndex), 40, "spawns \(spawn.attempt) of task \(spawn.task)")
+    addTrace(.agent(agentIndex), 40, "spawns \(spawn.attempt) of task \(spawn.task)")
     let stream = agents[agentIndex].launchedOn.removeValue(forKey: spawn.attempt)
     let generation = stream.map { connections[$0.index].generation } ?? .none
     let usedResources = agents[agentIndex].machine.used
     if agents[agentIndex].failedChecks >= AgentSettings().healthFailures, agents[agentIndex].checkedAt < now {
-      find("a node that is unwell starts nothing", "node \(agentIndex) starts \(spawn.attempt) of task \(spawn.task)")
+      reportViolation("a node that is unwell starts nothing", "node \(agentIndex) starts \(spawn.attempt) of task \(spawn.task)")
     }
-    if !spawn.template.constraints.isEmpty { promises.tally[.constrained] += 1 }
-    if spawn.template.placement.claims { promises.tally[.claimed] += 1 }
-    see(.spawned(agent: agentIndex, spawn, under: generation, used: usedResources, total: agents[agentIndex].total))
+    if !spawn.template.constraints.isEmpty { invariants.tally[.constrained] += 1 }
+    if spawn.template.placement.claims { invariants.tally[.claimed] += 1 }
+    observe(.spawned(agent: agentIndex, spawn, under: generation, used: usedResources, total: agents[agentIndex].total))
     noteStart(of: spawn.task)
     checkInputs(of: spawn, on: agentIndex)
     checkInterruption(before: spawn, on: agentIndex)
     planInterruption(of: agentIndex)
-    queue.schedule(.born(agent: agentIndex, serial: serial), at: now + chance.skewedSpan(.zero, .milliseconds(20)))
+    queue.schedule(.born(agent: agentIndex, serial: serial), at: now + random.skewedSpan(.zero, .milliseconds(20)))
     let runTime =
-      process.isSwallowed
+      process.failsByBlackHole
       ? .milliseconds(1) : TimeSpan.milliseconds(Behaviour(arguments: spawn.arguments).milliseconds)
     queue.schedule(.exit(agent: agentIndex, serial: serial), at: now + runTime)
   }
 
   mutating func born(_ agentIndex: Int, _ serial: Int) {
     guard let process = agents[agentIndex].machine.running.first(where: { $0.serial == serial }) else { return }
-    guard agents[agentIndex].life.isUp else { return }
+    guard agents[agentIndex].lifecycle.isUp else { return }
     post(.born(process.spawn.attempt, process.started), to: .agent(agentIndex))
   }
 
@@ -51,8 +51,8 @@ extension World {
     let process = agents[agentIndex].machine.running.remove(at: index)
     agents[agentIndex].machine.changedAt = now
     let behaviour = Behaviour(arguments: process.spawn.arguments)
-    let exitStatus = process.isSwallowed ? 127 : behaviour.status
-    let status = process.kill == .none ? exitStatus : behaviour.statusWhenTold
+    let exitStatus = process.failsByBlackHole ? 127 : behaviour.status
+    let status = process.kill == .none ? exitStatus : behaviour.statusAfterSIGTERM
     var end = TaskEnd(
       attempt: process.spawn.attempt,
       task: process.spawn.task,
@@ -61,28 +61,28 @@ extension World {
       started: process.started,
       ended: wallClock(of: .agent(agentIndex))
     )
-    if process.kill != .none, status == 0 { promises.tally[.endedWellWhenTold] += 1 }
+    if process.kill != .none, status == 0 { invariants.tally[.endedWellWhenTold] += 1 }
     end.usage.cpu = now - process.startedAt
     end.usage.memoryPeak = process.resources.memory
-    if end.reason == .outOfMemory { promises.tally[.ranOutOfMemory] += 1 }
+    if end.reason == .outOfMemory { invariants.tally[.ranOutOfMemory] += 1 }
     end.detail =
       end.reason == .none
       ? TaskEnd.Detail(outputs: References.outputs(of: process.spawn))
       : TaskEnd.Detail(message: "as it was told to")
     agents[agentIndex].machine.ends.append(end)
     if options.hasPowerCuts { agents[agentIndex].machine.writes.unsynced.append(end.attempt) }
-    note(.agent(agentIndex), 41, "\(end.attempt) of task \(end.task) ends: \(end.reason)")
-    see(.exited(agent: agentIndex, end))
+    addTrace(.agent(agentIndex), 41, "\(end.attempt) of task \(end.task) ends: \(end.reason)")
+    observe(.exited(agent: agentIndex, end))
     if end.reason == .none { publish(process.spawn, on: agentIndex) }
-    if agents[agentIndex].life.isUp { post(.ended(end), to: .agent(agentIndex)) }
+    if agents[agentIndex].lifecycle.isUp { post(.ended(end), to: .agent(agentIndex)) }
   }
 
   /// The reason for an end. The first kill command counts, whatever the exit code.
   private func reason(of process: SimulatedMachine.Process, _ status: Int32) -> FailureReason {
     if process.kill != .none { return process.kill }
-    if process.lostAs != .none { return process.lostAs }
+    if process.lossReason != .none { return process.lossReason }
     // At its end, the task needs all the memory that it may have.
-    if process.isHungry, !process.isSwallowed { return .outOfMemory }
+    if process.mayGrowMemory, !process.failsByBlackHole { return .outOfMemory }
     return status == 0 ? .none : .exitCode
   }
 
@@ -93,8 +93,8 @@ extension World {
   mutating func endAll(on agentIndex: Int, as reason: FailureReason) -> Bool {
     let serials = agents[agentIndex].machine.running.map(\.serial)
     guard !serials.isEmpty else { return false }
-    note(.agent(agentIndex), 43, "its supervisor ends (\(reason)), with \(serials.count) processes")
-    for process in agents[agentIndex].machine.running.indices { agents[agentIndex].machine.running[process].lostAs = reason }
+    addTrace(.agent(agentIndex), 43, "its supervisor ends (\(reason)), with \(serials.count) processes")
+    for process in agents[agentIndex].machine.running.indices { agents[agentIndex].machine.running[process].lossReason = reason }
     for serial in serials { exit(agentIndex, serial) }
     return true
   }
@@ -104,7 +104,7 @@ extension World {
       return
     }
     agents[agentIndex].machine.running[index].resources = resources
-    promises.tally[.resized] += 1
+    invariants.tally[.resized] += 1
   }
 
   /// Records the reason and signals an attempt. A later kill command can only shorten the grace period.
@@ -115,15 +115,15 @@ extension World {
     guard agents[agentIndex].machine.running[index].kill == .none else {
       return queue.schedule(.exit(agent: agentIndex, serial: serial), at: now + grace)
     }
-    note(.agent(agentIndex), 42, "signals \(attempt): \(reason)")
+    addTrace(.agent(agentIndex), 42, "signals \(attempt): \(reason)")
     agents[agentIndex].machine.running[index].kill = reason
-    see(.signalled(attempt, reason))
-    queue.schedule(.exit(agent: agentIndex, serial: serial), at: now + chance.skewedSpan(.milliseconds(1), grace))
+    observe(.signalled(attempt, reason))
+    queue.schedule(.exit(agent: agentIndex, serial: serial), at: now + random.skewedSpan(.milliseconds(1), grace))
   }
 
   mutating func forget(_ attempts: [AttemptID], on agentIndex: Int) {
     for attempt in attempts {
-      see(.forgotten(agent: agentIndex, attempt))
+      observe(.forgotten(agent: agentIndex, attempt))
       agents[agentIndex].machine.ends.removeAll { $0.attempt == attempt }
     }
   }
@@ -134,24 +134,24 @@ struct Behaviour: Sendable {
   var milliseconds: Int64
   var status: Int32
   /// The exit status after SIGTERM. 0: the program saves its work and succeeds.
-  var statusWhenTold: Int32
+  var statusAfterSIGTERM: Int32
 
-  init(milliseconds: Int64, status: Int32, statusWhenTold: Int32 = -15) {
+  init(milliseconds: Int64, status: Int32, statusAfterSIGTERM: Int32 = -15) {
     self.milliseconds = milliseconds
     self.status = status
-    self.statusWhenTold = statusWhenTold
+    self.statusAfterSIGTERM = statusAfterSIGTERM
   }
 
   init(arguments: [String]) {
     milliseconds = arguments.first.flatMap { Int64($0) } ?? 1
     status = arguments.dropFirst().first.flatMap { Int32($0) } ?? 0
-    statusWhenTold = arguments.dropFirst(2).first.flatMap { Int32($0) } ?? -15
+    statusAfterSIGTERM = arguments.dropFirst(2).first.flatMap { Int32($0) } ?? -15
   }
 
-  var arguments: [String] { ["\(milliseconds)", "\(status)", "\(statusWhenTold)"] }
+  var arguments: [String] { ["\(milliseconds)", "\(status)", "\(statusAfterSIGTERM)"] }
 
   /// Runs until it is told to end.
-  static let endless = Behaviour(milliseconds: 1_000_000_000, status: 0, statusWhenTold: 0)
+  static let endless = Behaviour(milliseconds: 1_000_000_000, status: 0, statusAfterSIGTERM: 0)
   /// Counts as endless for the master. It ends nevertheless, because it may use up the limit of its role.
-  static let nearlyEndless = Behaviour(milliseconds: 150_000, status: 0, statusWhenTold: 0)
+  static let nearlyEndless = Behaviour(milliseconds: 150_000, status: 0, statusAfterSIGTERM: 0)
 }

@@ -8,42 +8,42 @@ extension World {
     recover()
     (master.ledSince, scheduling) = (now, SchedulingChecks())
     let replayed = master.core.state
-    see(.replayed(replayed))
-    master.held.removeAll()
+    observe(.replayed(replayed))
+    master.undurableEffects.removeAll()
     master.sessions.removeAll()
     master.requests.removeAll()
-    master.said.removeAll()
+    master.frameworkRequests.removeAll()
     var effects: [MasterEffect] = []
     let term = Term(replayed.term.rawValue + 1)
-    note(.master, 10, "leads in term \(term), with \(master.disk.durable.count) facts")
+    addTrace(.master, 10, "leads in term \(term), with \(master.disk.durable.count) facts")
     // The clock starts at the latest wall time in the journal, because that never runs backwards.
-    master.life.lastWall = promises.ledger.lastWall
+    master.lifecycle.lastWall = invariants.ledger.lastWall
     let time = clock(of: .master)
     master.core.handle(.leading(term), at: time, into: &effects)
-    promises.tally[.terms] += 1
+    invariants.tally[.terms] += 1
     finishMasterTurn(&effects)
   }
 
   /// Restores the core from the newest readable snapshot and the later entries.
   private mutating func recover() {
-    if plants(.forgetsCancel) { return recoverWithoutCancels() }
-    let (snapshot, laterEntries) = master.disk.recover(newestIsDamaged: options.faults && chance.chance(0.1))
-    if snapshot.position > 0 { promises.tally[.restartsFromSnapshot] += 1 }
+    if isPlanted(.forgetsCancel) { return recoverWithoutCancels() }
+    let (snapshot, laterEntries) = master.disk.recover(newestIsDamaged: options.faults && random.chance(0.1))
+    if snapshot.position > 0 { invariants.tally[.restartsFromSnapshot] += 1 }
     master.core = MasterCore(settings: options.master, restoring: snapshot.state)
     for entry in laterEntries { master.core.replay(entry) }
   }
 
   /// Takes snapshots at random times, even while the master decides or writes a group.
   mutating func snapshotNowAndThen() {
-    if master.life.isUp, master.life.stoppedUntil == nil { takeSnapshot() }
-    queue.schedule(.snapshot, at: now + chance.skewedSpan(.milliseconds(200), .seconds(30)))
+    if master.lifecycle.isUp, master.lifecycle.stoppedUntil == nil { takeSnapshot() }
+    queue.schedule(.snapshot, at: now + random.skewedSpan(.milliseconds(200), .seconds(30)))
   }
 
   mutating func takeSnapshot() {
-    promises.tally[.snapshots] += 1
-    note(.master, 17, "takes a snapshot of \(master.disk.durable.count) facts")
-    if plants(.snapshotsUndurable) {
-      master.disk.keep(Disk.Snapshot(position: master.disk.end, state: master.core.state))
+    invariants.tally[.snapshots] += 1
+    addTrace(.master, 17, "takes a snapshot of \(master.disk.durable.count) facts")
+    if isPlanted(.snapshotsUndurable) {
+      master.disk.storeSnapshot(Disk.Snapshot(position: master.disk.end, state: master.core.state))
     } else {
       master.disk.takeSnapshot()
     }
@@ -52,8 +52,8 @@ extension World {
   mutating func masterTurn() {
     var effects: [MasterEffect] = []
     let time = clock(of: .master)
-    let inbox = master.life.inbox
-    master.life.inbox.removeAll()
+    let inbox = master.lifecycle.inbox
+    master.lifecycle.inbox.removeAll()
     for item in inbox {
       guard let event = masterEvent(item) else { continue }
       master.core.handle(event, at: time, into: &effects)
@@ -68,66 +68,66 @@ extension World {
     noteDecisions(effects)
     var outgoingEffects: [MasterEffect] = []
     // Early effects may leave now, because all entries of earlier turns are durable.
-    let earlyEffects = master.held.isEmpty && master.disk.isIdle ? effects.takeEarly() : []
+    let earlyEffects = master.undurableEffects.isEmpty && master.disk.isIdle ? effects.takeEarly() : []
     for effect in effects {
       guard case .record(let entry) = effect else {
         outgoingEffects.append(effect)
         continue
       }
-      note(.master, 18, "records \(entry)")
-      see(.recorded(entry))
+      addTrace(.master, 18, "records \(entry)")
+      observe(.recorded(entry))
       for written in planted(entry) { master.disk.append(written) }
     }
-    note(.master, 11, "decides \(effects.count) effects, journal at \(master.disk.end)")
+    addTrace(.master, 11, "decides \(effects.count) effects, journal at \(master.disk.end)")
     let core = master.core
-    see(.decided(core, at: time))
+    observe(.decided(core, at: time))
     for effect in earlyEffects {
-      if meetsItsDoom(.master) { return }
+      if diesBeforeEffect(.master) { return }
       perform(effect)
     }
-    if !outgoingEffects.isEmpty { master.held.append((master.disk.end, outgoingEffects)) }
-    if plants(.answersDuplicateEarly) { answerDuplicates(in: outgoingEffects) }
-    if plants(.acknowledgesEarly), chance.chance(0.1) { release(upTo: .max) }
+    if !outgoingEffects.isEmpty { master.undurableEffects.append((master.disk.end, outgoingEffects)) }
+    if isPlanted(.answersDuplicateEarly) { answerDuplicates(in: outgoingEffects) }
+    if isPlanted(.acknowledgesEarly), random.chance(0.1) { release(upTo: .max) }
     beginSync()
     release(upTo: master.disk.durable.count)
-    guard master.life.isUp else { return }
+    guard master.lifecycle.isUp else { return }
     wake(.master, at: master.core.nextDeadline)
   }
 
   private mutating func beginSync() {
     guard master.disk.beginSync() else { return }
-    let time = now + chance.skewedSpan(.microseconds(200), master.syncMax)
-    queue.schedule(.synced(life: master.life.number), at: time)
+    let time = now + random.skewedSpan(.microseconds(200), master.syncMax)
+    queue.schedule(.synced(life: master.lifecycle.number), at: time)
     mayDieInSync(until: time)
   }
 
   mutating func synced() {
-    for entry in master.disk.finishSync() { see(.durable(entry)) }
-    note(.master, 12, "is durable up to \(master.disk.durable.count)")
+    for entry in master.disk.finishSync() { observe(.durable(entry)) }
+    addTrace(.master, 12, "is durable up to \(master.disk.durable.count)")
     release(upTo: master.disk.durable.count)
-    if master.life.isUp { beginSync() }
+    if master.lifecycle.isUp { beginSync() }
   }
 
   mutating func stopMaster() {
     let underWay = master.disk.end
-    for entry in master.disk.crash(keeping: chance.fraction()) { see(.durable(entry)) }
-    if master.disk.end < underWay { promises.tally[.tornGroups] += 1 }
-    master.held.removeAll()
-    see(.crashed)
+    for entry in master.disk.crash(keeping: random.fraction()) { observe(.durable(entry)) }
+    if master.disk.end < underWay { invariants.tally[.tornGroups] += 1 }
+    master.undurableEffects.removeAll()
+    observe(.crashed)
     end(.master, silently: false)
-    promises.tally[.masterDied] += 1
-    note(.master, 13, "dies, with \(master.disk.durable.count) facts durable")
+    invariants.tally[.masterDied] += 1
+    addTrace(.master, 13, "dies, with \(master.disk.durable.count) facts durable")
   }
 
   mutating func releaseDurable() { release(upTo: master.disk.durable.count) }
 
   /// Performs the effects whose entries are durable, in their order. A suspended process sends nothing.
   private mutating func release(upTo position: Int) {
-    guard master.life.stoppedUntil == nil else { return }
-    while let first = master.held.first, first.position <= position {
-      master.held.removeFirst()
+    guard master.lifecycle.stoppedUntil == nil else { return }
+    while let first = master.undurableEffects.first, first.position <= position {
+      master.undurableEffects.removeFirst()
       for effect in first.effects {
-        if meetsItsDoom(.master) { return }
+        if diesBeforeEffect(.master) { return }
         perform(effect)
       }
     }
@@ -135,12 +135,12 @@ extension World {
 
   mutating func perform(_ intended: MasterEffect) {
     let effect = planted(intended)
-    see(.left(effect))
-    seeCancelled(effect)
+    observe(.left(effect))
+    observeCancelled(effect)
     switch effect {
     case .record: break
-    case .assign(let session, let assignment): tell(session, .assignment(assignment))
-    case .order(let session, let commands): tell(session, .rackOrders(commands))
+    case .assign(let session, let assignment): notify(session, .assignment(assignment))
+    case .order(let session, let commands): notify(session, .rackOrders(commands))
     case .refuseRack(let session, _):
       guard let id = master.connection(of: session) else { return }
       master.sessions.removeAll { $0.session == session }
@@ -148,15 +148,15 @@ extension World {
       close(id, by: .master)
     case .provider(let call): callProvider(call)
     case .saveFiles(let request): saveFiles(request)
-    case .welcomed(let session, let welcome): tell(session, .welcome(welcome))
-    case .offered(let session, let offers): tell(session, .offers(offers))
-    case .rescinded(let session, let offers, _): tell(session, .rescinded(offers))
+    case .welcomed(let session, let welcome): notify(session, .welcome(welcome))
+    case .offered(let session, let offers): notify(session, .offers(offers))
+    case .rescinded(let session, let offers, _): notify(session, .rescinded(offers))
     case .updated(let session, let updates):
-      if !strikes(.losesUpdates) { tell(session, .updates(updates)) }
-    case .refuseFramework(let session, let refusal): tell(session, .refused(refusal))
+      if !triggersBug(.losesUpdates) { notify(session, .updates(updates)) }
+    case .refuseFramework(let session, let refusal): notify(session, .refused(refusal))
     case .replied(let request, let result):
-      guard let sentRequest = master.said.removeValue(forKey: request) else { return }
-      tell(sentRequest.session, .reply(sentRequest.serial, result))
+      guard let sentRequest = master.frameworkRequests.removeValue(forKey: request) else { return }
+      notify(sentRequest.session, .reply(sentRequest.serial, result))
     case .located(let request, let result):
       guard let pendingRequest = master.requests.removeValue(forKey: request) else { return }
       send(.located(result), on: pendingRequest.connection, from: .master)
@@ -171,9 +171,9 @@ extension World {
     }
   }
 
-  private mutating func tell(_ session: SessionNumber, _ message: Message) {
+  private mutating func notify(_ session: SessionNumber, _ message: Message) {
     guard let id = master.connection(of: session) else { return }
-    note(.master, 14, "\(id) \(message.summary)")
+    addTrace(.master, 14, "\(id) \(message.summary)")
     send(message, on: id, from: .master)
   }
 
@@ -192,10 +192,10 @@ extension World {
 
   private mutating func masterEvent(_ message: Message, on id: ConnectionID) -> MasterEvent? {
     if case .beat = message { return nil }
-    note(.master, 15, "hears \(id) \(message.summary)")
+    addTrace(.master, 15, "hears \(id) \(message.summary)")
     switch message {
     case .hello(let hello):
-      let session = master.life.takeSession()
+      let session = master.lifecycle.takeSession()
       master.sessions.append((session, id))
       connections[id.index].server.session = session
       return .rackConnected(session, hello)
@@ -214,12 +214,12 @@ extension World {
   }
 
   /// Reports an answered cancel to the checkers.
-  private mutating func seeCancelled(_ effect: MasterEffect) {
+  private mutating func observeCancelled(_ effect: MasterEffect) {
     guard case .obeyed(let request, .success) = effect, let pendingRequest = master.requests[request],
       case .client(let i) = connections[pendingRequest.connection.index].client.process,
-      case .order(.cancel, let selectors) = clients[i].errands[pendingRequest.tag].request
+      case .order(.cancel, let selectors) = clients[i].plannedRequests[pendingRequest.tag].request
     else { return }
-    see(.cancelAcknowledged(selectors))
+    observe(.cancelAcknowledged(selectors))
   }
 
   private func masterEvent(_ request: Request, _ number: RequestNumber) -> MasterEvent {
@@ -265,12 +265,12 @@ extension World {
 
   /// Sends heartbeats, and closes sessions without them.
   private mutating func tickMaster(_ effects: inout [MasterEffect], _ time: Now) {
-    guard master.life.isTickDue else { return }
-    master.life.isTickDue = false
+    guard master.lifecycle.isTickDue else { return }
+    master.lifecycle.isTickDue = false
     for (session, id) in master.sessions {
       send(.beat(hasMaster: true), on: id, from: .master)
       guard isSilent(id, for: .master) else { continue }
-      note(.master, 16, "gives up on \(id)")
+      addTrace(.master, 16, "gives up on \(id)")
       close(id, by: .master)
       master.sessions.removeAll { $0.session == session }
       master.core.handle(disconnected(session, id), at: time, into: &effects)

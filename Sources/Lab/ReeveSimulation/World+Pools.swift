@@ -81,7 +81,7 @@ struct SimulatedCloud: Sendable {
   var living: [Int] { machines.filter { !$0.value.isGone }.keys.sorted() }
 }
 
-enum CloudHappening: Sendable {
+enum CloudEvent: Sendable {
   /// A call reaches the provider, even if its master has died meanwhile.
   case call(ProviderCall, life: Int)
   case reply(ProviderReply, life: Int)
@@ -90,45 +90,45 @@ enum CloudHappening: Sendable {
   case boot(agent: Int)
   case vanish(agent: Int)
   case powerOff(agent: Int)
-  case interruption(InterruptionHappening, agent: Int)
+  case interruption(InterruptionEvent, agent: Int)
 }
 
 // The provider of pools, and the machines that it starts.
 extension World {
   mutating func callProvider(_ call: ProviderCall) {
-    let time = now + chance.skewedSpan(.milliseconds(1), .seconds(1))
-    queue.schedule(.cloud(.call(call, life: master.life.number)), at: time)
+    let time = now + random.skewedSpan(.milliseconds(1), .seconds(1))
+    queue.schedule(.cloud(.call(call, life: master.lifecycle.number)), at: time)
   }
 
-  mutating func happen(_ event: CloudHappening) {
+  mutating func handleEvent(_ event: CloudEvent) {
     switch event {
     case .call(let call, let incarnation):
-      var (reply, delay) = (answer(call), chance.skewedSpan(.milliseconds(1), .seconds(2)))
+      var (reply, delay) = (answer(call), random.skewedSpan(.milliseconds(1), .seconds(2)))
       if occurs(.providerHung, times: 0.3) {
         (reply, delay) = (
-          call.reply(ProviderFailure(.failed, "no answer")), chance.span(.seconds(5), .seconds(60))
+          call.reply(ProviderFailure(.failed, "no answer")), random.span(.seconds(5), .seconds(60))
         )
       } else if occurs(.printedGarbage, times: 0.2) {
         reply = call.reply(ProviderFailure(.failed, "the answer isn't JSON"))
       }
-      note(.master, 70, "calls \(call.operation) of pool \(call.pool.name): \(reply) in \(delay)")
+      addTrace(.master, 70, "calls \(call.operation) of pool \(call.pool.name): \(reply) in \(delay)")
       queue.schedule(.cloud(.reply(reply, life: incarnation)), at: now + delay)
     case .reply(let reply, let incarnation):
-      if master.life.isUp, master.life.number == incarnation { post(.providerReplied(reply), to: .master) }
+      if master.lifecycle.isUp, master.lifecycle.number == incarnation { post(.providerReplied(reply), to: .master) }
     case .save(let request, let incarnation): save(request, life: incarnation)
     case .saveReply(let request, let problem, let incarnation):
-      if master.life.isUp, master.life.number == incarnation {
+      if master.lifecycle.isUp, master.lifecycle.number == incarnation {
         post(.filesSaved(request, problem: problem), to: .master)
       }
     case .boot(let i):
       guard let machine = cloud.machines[i], !machine.isGone else { return }
       if master.core.state.pools.table.machine("m\(i)", of: machine.pool)?.phase == .stopping {
-        promises.tally[.joinedTooLate] += 1
+        invariants.tally[.joinedTooLate] += 1
       }
       cloud.machines[i]?.hasBooted = true
       restart(.agent(i))
       planInterruption(of: i)
-    case .interruption(let event, let i): happen(event, to: i)
+    case .interruption(let event, let i): handleEvent(event, to: i)
     case .vanish(let i): vanish(i)
     case .powerOff(let i):
       guard cloud.machines[i]?.isGone == false else { return }
@@ -144,16 +144,16 @@ extension World {
   private mutating func vanish(_ agentIndex: Int) {
     guard let machine = cloud.machines[agentIndex], !machine.isGone else { return }
     let isKnown =
-      master.life.isUp && master.disk.isIdle
+      master.lifecycle.isUp && master.disk.isIdle
       && master.core.state.pools.table.machine("m\(agentIndex)", of: machine.pool) != nil
-    guard machine.hasBooted, !isKnown else { return happen(CloudHappening.powerOff(agent: agentIndex)) }
+    guard machine.hasBooted, !isKnown else { return handleEvent(CloudEvent.powerOff(agent: agentIndex)) }
     queue.schedule(.cloud(.vanish(agent: agentIndex)), at: now + .seconds(1))
   }
 
   /// Draws whether a fault occurs, and counts it. `times` scales its probability.
   mutating func occurs(_ fault: PoolMark, times: Double = 1) -> Bool {
-    guard !faults.isHealed, chance.chance(cloud.faultRate * times) else { return false }
-    promises.tally[fault] += 1
+    guard !faults.isHealed, random.chance(cloud.faultRate * times) else { return false }
+    invariants.tally[fault] += 1
     return true
   }
 
@@ -180,10 +180,10 @@ extension World {
       return .listed(pool: pool, .success(listedMachines))
     case .start(let count, let key):
       if let started = cloud.keys[key] {
-        promises.tally[.startRepeated] += 1
+        invariants.tally[.startRepeated] += 1
         return .started(pool: pool, key: key, .success(started))
       }
-      let (fault, cause) = chance.pick(Self.refusals)
+      let (fault, cause) = random.pick(Self.refusals)
       if occurs(fault) || pool == cloud.exhausted { return call.reply(ProviderFailure(cause, fault.name)) }
       let started = occurs(.startedTwice) ? 2 * count : occurs(.startedTooFew) ? count / 2 : count
       cloud.keys[key] = started
@@ -193,10 +193,10 @@ extension World {
       if occurs(.stopFailed) { return call.reply(ProviderFailure(.busy, "too many requests")) }
       for i in cloud.living where ids.contains("m\(i)") && cloud.machines[i]?.isStopping == false {
         cloud.machines[i]?.isStopping = true
-        promises.tally[.machineStopped] += 1
+        invariants.tally[.machineStopped] += 1
         queue.schedule(
           .cloud(.powerOff(agent: i)),
-          at: now + chance.skewedSpan(.milliseconds(1), .seconds(15))
+          at: now + random.skewedSpan(.milliseconds(1), .seconds(15))
         )
       }
       return .stopped(pool: pool, nil)
@@ -214,19 +214,19 @@ extension World {
       units: pool.units
     )
     agents.append(AgentProcess(node))
-    let hidden = occurs(.listedLate) ? chance.span(.seconds(1), .seconds(20)) : .zero
+    let hidden = occurs(.listedLate) ? random.span(.seconds(1), .seconds(20)) : .zero
     cloud.machines[i] = SimulatedCloud.CloudMachine(pool: pool.name, key: key, listedFrom: now + hidden)
-    promises.tally[.machineStarted] += 1
+    invariants.tally[.machineStarted] += 1
     if occurs(.vanished) {
-      queue.schedule(.cloud(.vanish(agent: i)), at: now + chance.span(.zero, .seconds(30)))
+      queue.schedule(.cloud(.vanish(agent: i)), at: now + random.span(.zero, .seconds(30)))
     }
     let hasExited = occurs(.exitedAtOnce, times: 0.5)
     cloud.machines[i]?.hasExited = hasExited
     guard !hasExited, !occurs(.neverBooted) else { return }
-    let start = occurs(.waitedInQueue) ? now + chance.span(.seconds(1), .seconds(90)) : now
+    let start = occurs(.waitedInQueue) ? now + random.span(.seconds(1), .seconds(90)) : now
     cloud.machines[i]?.queuedUntil = start
     let bootDelay = occurs(.bootedLate) ? pool.joinWithin : .zero
-    queue.schedule(.cloud(.boot(agent: i)), at: start + bootDelay + chance.span(.milliseconds(100), .seconds(5)))
+    queue.schedule(.cloud(.boot(agent: i)), at: start + bootDelay + random.span(.milliseconds(100), .seconds(5)))
   }
 
   /// Gives pools the time to recover from the faults.
@@ -234,8 +234,8 @@ extension World {
     // Failed orders pause their pool for minutes.
     faults.deadline = faults.deadline + .seconds(900)
     // After jumps of clocks, jobs may have ended in the master's future, and their outputs keep machines.
-    guard promises.tally[Fault.clockJump] > 0 else { return }
-    master.life.wallSkew = master.life.wallSkew + .seconds(86_400)
+    guard invariants.tally[Fault.clockJump] > 0 else { return }
+    master.lifecycle.wallSkew = master.lifecycle.wallSkew + .seconds(86_400)
   }
 
   /// Describes the machines, orders and nodes of pools that are left. At the end, there must be none.

@@ -6,7 +6,7 @@ extension World {
   mutating func startRack(_ rackIndex: Int) {
     begin(.rack(rackIndex))
     racks[rackIndex].core = RackCore(plantedRackSettings)
-    racks[rackIndex].incarnation = chance.next() | 1
+    racks[rackIndex].incarnation = random.next() | 1
     racks[rackIndex].generation = .none
     racks[rackIndex].rack = nil
     racks[rackIndex].adopted = ""
@@ -17,23 +17,23 @@ extension World {
     racks[rackIndex].nodes.removeAll()
     racks[rackIndex].newest.removeAll()
     racks[rackIndex].heardAt.removeAll()
-    racks[rackIndex].before.removeAll()
-    note(.rack(rackIndex), 20, "begins")
+    racks[rackIndex].earlierHearings.removeAll()
+    addTrace(.rack(rackIndex), 20, "begins")
   }
 
   mutating func stopRack(_ rackIndex: Int) {
-    note(.rack(rackIndex), 21, "dies")
+    addTrace(.rack(rackIndex), 21, "dies")
     end(.rack(rackIndex), silently: false)
-    promises.tally[.rackDied] += 1
+    invariants.tally[.rackDied] += 1
   }
 
   mutating func rackTurn(_ rackIndex: Int) {
     var effects: [RackEffect] = []
     let time = clock(of: .rack(rackIndex))
-    let inbox = racks[rackIndex].life.inbox
-    racks[rackIndex].life.inbox.removeAll()
+    let inbox = racks[rackIndex].lifecycle.inbox
+    racks[rackIndex].lifecycle.inbox.removeAll()
     let distrusted = racks[rackIndex].core.distrustedNodes
-    if plants(.timersBeforeMailbox) { racks[rackIndex].core.decide(at: time, into: &effects) }
+    if isPlanted(.timersBeforeMailbox) { racks[rackIndex].core.decide(at: time, into: &effects) }
     for item in inbox {
       guard let event = rackEvent(item, rackIndex) else { continue }
       racks[rackIndex].core.handle(event, at: time, into: &effects)
@@ -44,18 +44,18 @@ extension World {
     racks[rackIndex].core.decide(at: time, into: &effects)
     noteTrust(of: rackIndex, distrusted)
     for effect in effects {
-      if meetsItsDoom(.rack(rackIndex)) { return }
+      if diesBeforeEffect(.rack(rackIndex)) { return }
       perform(effect, by: rackIndex)
     }
     if options.checksEachStep {
-      for violation in racks[rackIndex].core.violations() { find("the rack's books balance", "rack \(rackIndex): \(violation)") }
+      for violation in racks[rackIndex].core.violations() { reportViolation("the rack's books balance", "rack \(rackIndex): \(violation)") }
     }
     wake(.rack(rackIndex), at: racks[rackIndex].core.nextDeadline)
   }
 
   private mutating func connectToMaster(_ rackIndex: Int) {
-    guard racks[rackIndex].life.isRetryDue else { return }
-    racks[rackIndex].life.isRetryDue = false
+    guard racks[rackIndex].lifecycle.isRetryDue else { return }
+    racks[rackIndex].lifecycle.isRetryDue = false
     guard racks[rackIndex].master == nil else { return }
     let id = dial(.rackSession, from: .rack(rackIndex), to: .master)
     racks[rackIndex].master = id
@@ -84,20 +84,20 @@ extension World {
     switch message {
     case .assignment(let assignment):
       guard racks[rackIndex].master == id else { return nil }
-      note(.rack(rackIndex), 22, "hears \(id) \(message.summary)")
-      let session = racks[rackIndex].life.takeSession()
+      addTrace(.rack(rackIndex), 22, "hears \(id) \(message.summary)")
+      let session = racks[rackIndex].lifecycle.takeSession()
       connections[id.index].client.session = session
       racks[rackIndex].masterSession = session
       racks[rackIndex].generation = assignment.generation
       racks[rackIndex].rack = assignment.rack
       if racks[rackIndex].name.isEmpty {
-        if racks[rackIndex].adopted.isEmpty { promises.tally[.racksAdopted] += 1 }
+        if racks[rackIndex].adopted.isEmpty { invariants.tally[.racksAdopted] += 1 }
         racks[rackIndex].adopted = assignment.name
       }
-      racks[rackIndex].life.attemptsToConnect = 0
+      racks[rackIndex].lifecycle.attemptsToConnect = 0
       return .masterConnected(session, planted(assignment))
     case .rackOrders(let commands):
-      note(.rack(rackIndex), 23, "hears \(id) \(message.summary)")
+      addTrace(.rack(rackIndex), 23, "hears \(id) \(message.summary)")
       return connections[id.index].client.session.map { .masterOrdered($0, commands) }
     case .rackRefused:
       racks[rackIndex].isRefused = racks[rackIndex].master == id && !racks[rackIndex].adopted.isEmpty
@@ -108,8 +108,8 @@ extension World {
 
   /// Makes a process a standby again, after its adopted rack has gone to another one.
   private mutating func release(_ rackIndex: Int) {
-    note(.rack(rackIndex), 27, "lets go of \(racks[rackIndex].adopted)")
-    promises.tally[.racksLetGo] += 1
+    addTrace(.rack(rackIndex), 27, "lets go of \(racks[rackIndex].adopted)")
+    invariants.tally[.racksLetGo] += 1
     end(.rack(rackIndex), silently: false)
     startRack(rackIndex)
   }
@@ -117,12 +117,12 @@ extension World {
   private mutating func rackEvent(fromNode message: Message, on id: ConnectionID, _ rackIndex: Int) -> RackEvent? {
     if case .nodeRegistration(let registration, let rack) = message {
       guard racks[rackIndex].rack == rack else {
-        note(.rack(rackIndex), 28, "does not serve rack \(rack)")
+        addTrace(.rack(rackIndex), 28, "does not serve rack \(rack)")
         close(id, by: .rack(rackIndex))
         return nil
       }
-      note(.rack(rackIndex), 24, "hears \(id) \(message.summary)")
-      let session = racks[rackIndex].life.takeSession()
+      addTrace(.rack(rackIndex), 24, "hears \(id) \(message.summary)")
+      let session = racks[rackIndex].lifecycle.takeSession()
       connections[id.index].server.session = session
       racks[rackIndex].nodes.append((session, registration.node, id))
       return .nodeConnected(session, registration)
@@ -132,7 +132,7 @@ extension World {
     }
     switch message {
     case .nodeReport(let report):
-      note(.rack(rackIndex), 25, "hears \(id) of node \(node) \(message.summary)")
+      addTrace(.rack(rackIndex), 25, "hears \(id) of node \(node) \(message.summary)")
       return .nodeReported(session, node, report)
     case .beat: return .nodeBeat(session, node)
     default: return nil
@@ -156,25 +156,25 @@ extension World {
   private mutating func perform(_ effect: RackEffect, by rackIndex: Int) {
     switch effect {
     case .state(let session, let report):
-      seeLost(report, by: rackIndex)
+      observeLost(report, by: rackIndex)
       racks[rackIndex].registeredSession = session
       sendToMaster(session, .rackRegistration(report), rackIndex)
     case .report(let session, let report):
-      seeLost(report, by: rackIndex)
+      observeLost(report, by: rackIndex)
       noteVictims(in: report)
       sendToMaster(session, .rackReport(report), rackIndex)
     case .welcome(let session, _, let generation):
       if let nodeLink = racks[rackIndex].nodes.first(where: { $0.session == session }) {
-        racks[rackIndex].before[nodeLink.connection] = nil
+        racks[rackIndex].earlierHearings[nodeLink.connection] = nil
       }
-      tell(session, .welcome(generation), rackIndex)
-    case .order(let session, _, let commands): tell(session, .nodeOrders(planted(commands)), rackIndex)
+      notify(session, .welcome(generation), rackIndex)
+    case .order(let session, _, let commands): notify(session, .nodeOrders(planted(commands)), rackIndex)
     case .refuse(let session, _, let reason):
       guard let nodeLink = racks[rackIndex].nodes.first(where: { $0.session == session }) else { return }
-      note(.rack(rackIndex), 26, "refuses node \(nodeLink.node): \(reason)")
+      addTrace(.rack(rackIndex), 26, "refuses node \(nodeLink.node): \(reason)")
       racks[rackIndex].nodes.removeAll { $0.session == session }
       // Later messages on this connection don't count.
-      let previousHearing = racks[rackIndex].before.removeValue(forKey: nodeLink.connection)
+      let previousHearing = racks[rackIndex].earlierHearings.removeValue(forKey: nodeLink.connection)
       if racks[rackIndex].newest[nodeLink.node] == nodeLink.connection {
         racks[rackIndex].newest[nodeLink.node] = previousHearing?.newest
         if let previousHearing { racks[rackIndex].heardAt[nodeLink.node] = previousHearing.heardAt }
@@ -186,16 +186,16 @@ extension World {
   /// Tells the checkers which nodes were declared lost, and how long they had been silent.
   ///
   /// The silence is the true one, without the time in which the rack scheduler was suspended.
-  private mutating func seeLost(_ report: RackReport, by rackIndex: Int) {
+  private mutating func observeLost(_ report: RackReport, by rackIndex: Int) {
     for node in report.nodes where node.state == .lost {
       guard let lastHeard = racks[rackIndex].heardAt[node.number] else {
-        see(.declaredLost(node.number, by: rackIndex, silentFor: nil, stops: 0))
+        observe(.declaredLost(node.number, by: rackIndex, silentFor: nil, stops: 0))
         continue
       }
-      let stops = racks[rackIndex].life.stops.map { min(now, $0.end) - max(lastHeard, $0.begin) }.filter { $0 > .zero }
+      let stops = racks[rackIndex].lifecycle.stops.map { min(now, $0.end) - max(lastHeard, $0.begin) }.filter { $0 > .zero }
       let stopped = stops.reduce(0) { $0 + $1.microseconds }
       let silence = TimeSpan(microseconds: (now - lastHeard).microseconds - stopped)
-      see(.declaredLost(node.number, by: rackIndex, silentFor: silence, stops: stops.count))
+      observe(.declaredLost(node.number, by: rackIndex, silentFor: silence, stops: stops.count))
     }
   }
 
@@ -204,14 +204,14 @@ extension World {
     send(message, on: id, from: .rack(rackIndex))
   }
 
-  private mutating func tell(_ session: SessionNumber, _ message: Message, _ rackIndex: Int) {
+  private mutating func notify(_ session: SessionNumber, _ message: Message, _ rackIndex: Int) {
     guard let nodeLink = racks[rackIndex].nodes.first(where: { $0.session == session }) else { return }
     send(message, on: nodeLink.connection, from: .rack(rackIndex))
   }
 
   private mutating func tickRack(_ rackIndex: Int) {
-    guard racks[rackIndex].life.isTickDue else { return }
-    racks[rackIndex].life.isTickDue = false
+    guard racks[rackIndex].lifecycle.isTickDue else { return }
+    racks[rackIndex].lifecycle.isTickDue = false
     for node in racks[rackIndex].nodes {
       send(.beat(hasMaster: racks[rackIndex].masterSession != nil), on: node.connection, from: .rack(rackIndex))
     }

@@ -4,15 +4,15 @@ import ReeveModel
 // Copies of the files of idle machines, in the object storage or on a node that stays.
 extension World {
   mutating func saveFiles(_ request: FileSaveRequest) {
-    let time = now + chance.skewedSpan(.milliseconds(1), .seconds(1))
-    queue.schedule(.cloud(.save(request, life: master.life.number)), at: time)
+    let time = now + random.skewedSpan(.milliseconds(1), .seconds(1))
+    queue.schedule(.cloud(.save(request, life: master.lifecycle.number)), at: time)
   }
 
   /// Performs a request at its agent. The answer may take so long that more attempts end meanwhile.
   mutating func save(_ request: FileSaveRequest, life: Int) {
     let problem = copyFiles(for: request) ? nil : "as it happens"
-    note(.master, 71, "saves the files of node \(request.name): \(problem ?? "done")")
-    let time = now + chance.skewedSpan(.milliseconds(1), .seconds(5))
+    addTrace(.master, 71, "saves the files of node \(request.name): \(problem ?? "done")")
+    let time = now + random.skewedSpan(.milliseconds(1), .seconds(5))
     queue.schedule(.cloud(.saveReply(request, problem: problem, life: life)), at: time)
   }
 
@@ -29,13 +29,13 @@ extension World {
         cloud.bucket[data.item.name] = data.item
       }
     }
-    promises.tally[request.keeper == nil ? .savedToStorage : .savedToNode] += 1
-    see(.filesSaved(agent: i, running: agents[i].machine.running.map(\.spawn.attempt)))
+    invariants.tally[request.keeper == nil ? .savedToStorage : .savedToNode] += 1
+    observe(.filesSaved(agent: i, running: agents[i].machine.running.map(\.spawn.attempt)))
     return true
   }
 
   /// The running agent with an address.
-  private func agent(at address: String) -> Int? { agents.firstIndex { $0.name == address && $0.life.isUp } }
+  private func agent(at address: String) -> Int? { agents.firstIndex { $0.name == address && $0.lifecycle.isUp } }
 
   mutating func searchStorage(for names: [DataName], by agentIndex: Int) {
     let storedItems = names.compactMap { cloud.bucket[$0] }

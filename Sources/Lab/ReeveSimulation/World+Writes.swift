@@ -18,7 +18,7 @@ extension World {
     let boot = "\(machine.writes.boots)"
     let record =
       machine.writes.record?.reopened(in: boot, results: machine.ends.map(\.attempt))
-      ?? WriteRecord(boot: boot, first: WriteEpoch(UInt32(1 + chance.below(1 << 27))))
+      ?? WriteRecord(boot: boot, first: WriteEpoch(UInt32(1 + random.below(1 << 27))))
     agents[agentIndex].machine.writes.record = record
     agents[agentIndex].core?.trackWrites(from: record, at: time)
     var effects: [AgentEffect] = []
@@ -31,8 +31,8 @@ extension World {
   mutating func beginSync(_ sync: WriteTracker.Sync, on agentIndex: Int) {
     let attempts = sync.hasFiles ? agents[agentIndex].machine.writes.unsynced : []
     queue.schedule(
-      .writesSynced(agent: agentIndex, life: agents[agentIndex].life.number, sync.record, attempts),
-      at: now + chance.skewedSpan(.zero, .seconds(5))
+      .writesSynced(agent: agentIndex, life: agents[agentIndex].lifecycle.number, sync.record, attempts),
+      at: now + random.skewedSpan(.zero, .seconds(5))
     )
   }
 
@@ -43,8 +43,8 @@ extension World {
   }
 
   mutating func cutPower(of agentIndex: Int) {
-    see(.filesLost(agent: agentIndex, agents[agentIndex].machine.writes.unsynced))
+    observe(.filesLost(agent: agentIndex, agents[agentIndex].machine.writes.unsynced))
     agents[agentIndex].machine.writes.unsynced = []
-    if !plants(.hidesPowerCut) { agents[agentIndex].machine.writes.boots += 1 }
+    if !isPlanted(.hidesPowerCut) { agents[agentIndex].machine.writes.boots += 1 }
   }
 }

@@ -7,8 +7,8 @@ import ReeveModel
 struct World {
   let options: SimulationOptions
   var now = Instant(microseconds: 0)
-  var queue = EventQueue<Happening>()
-  var chance: Generator
+  var queue = EventQueue<Event>()
+  var random: Generator
   var faults: FaultPlan
   var connections: [SimulatedConnection] = []
   var partitions: [Partition] = []
@@ -18,13 +18,13 @@ struct World {
   var clients: [Client]
   var frameworks: [FrameworkProcess]
   var cloud = SimulatedCloud()
-  var promises: InvariantChecks
+  var invariants: InvariantChecks
   var scheduling = SchedulingChecks()
   let trace: Trace
   var steps = 0
-  private(set) var happenings = 0
+  private(set) var eventCount = 0
 
-  enum Happening: Sendable {
+  enum Event: Sendable {
     case turn(ProcessID, life: Int)
     case wake(ProcessID, life: Int)
     case tick(ProcessID, life: Int)
@@ -40,11 +40,11 @@ struct World {
     case fault(Fault)
     case snapshot
     case restart(ProcessID)
-    case goOn(ProcessID, life: Int)
+    case resumeProcess(ProcessID, life: Int)
     case death(ProcessID, life: Int)
     case heal
     case inspection
-    indirect case cloud(CloudHappening)
+    indirect case cloud(CloudEvent)
   }
 
   struct Partition: Sendable {
@@ -67,24 +67,24 @@ struct World {
     workload.addContention(from: faults.settlesAt)
     clients = workload.clients.map(Client.init)
     frameworks = workload.makeFrameworks()
-    promises = InvariantChecks(options)
+    invariants = InvariantChecks(options)
     trace = Trace(keepsLines: options.trace)
-    self.chance = chance.branch()
+    self.random = chance.branch()
   }
 
   /// Runs until everything has ended, or an invariant is violated.
   mutating func run() {
     start()
-    while promises.findings.isEmpty, let next = queue.popFirst() {
+    while invariants.findings.isEmpty, let next = queue.popFirst() {
       now = next.time
-      if happenings == options.masterDiesBefore, master.life.isUp { die(.master) }
-      happenings += 1
-      happen(next.happening)
+      if eventCount == options.masterDiesBefore, master.lifecycle.isUp { die(.master) }
+      eventCount += 1
+      handleEvent(next.happening)
       if faults.isHealed, isAllOver { break }
       if now > faults.deadline { findLiveness() }
-      if steps > Self.stepsMax { find("no spinning", "\(steps) turns, and no end") }
+      if steps > Self.stepsMax { reportViolation("no spinning", "\(steps) turns, and no end") }
     }
-    if promises.findings.isEmpty { checkEnd() }
+    if invariants.findings.isEmpty { checkEnd() }
   }
 
   /// The largest number of turns, which is far more than any simulation needs.
@@ -92,16 +92,16 @@ struct World {
 
   private mutating func start() {
     for process in everybody {
-      self[process].bootOffset = chance.span(.seconds(1), .seconds(1_000_000))
-      self[process].wallSkew = chance.span(.zero, .seconds(5))
+      self[process].bootOffset = random.span(.seconds(1), .seconds(1_000_000))
+      self[process].wallSkew = random.span(.zero, .seconds(5))
     }
-    if chance.chance(0.8) { snapshotNowAndThen() }
+    if random.chance(0.8) { snapshotNowAndThen() }
     for fault in faults.schedule { queue.schedule(.fault(fault.fault), at: fault.time) }
     queue.schedule(.heal, at: faults.healsAt)
     queue.schedule(.inspection, at: faults.settlesAt)
     for process in everybody {
       if case .rack(let i) = process, isSecond(i) { continue }
-      queue.schedule(.restart(process), at: now + chance.span(.zero, .seconds(2)))
+      queue.schedule(.restart(process), at: now + random.span(.zero, .seconds(2)))
     }
   }
 
@@ -118,46 +118,46 @@ struct World {
       + clients.indices.map { .client($0) } + frameworks.indices.map { .framework($0) }
   }
 
-  private mutating func happen(_ event: Happening) {
+  private mutating func handleEvent(_ event: Event) {
     switch event {
-    case .turn(let process, let incarnation): if lives(process, incarnation) { turn(of: process) }
+    case .turn(let process, let incarnation): if isAlive(process, incarnation) { turn(of: process) }
     case .wake(let process, let incarnation):
-      if lives(process, incarnation), self[process].wakeAt == now {
+      if isAlive(process, incarnation), self[process].wakeAt == now {
         self[process].wakeAt = nil
         wantTurn(process)
       }
     case .tick(let process, let incarnation):
-      guard lives(process, incarnation) else { return }
+      guard isAlive(process, incarnation) else { return }
       self[process].isTickDue = true
       queue.schedule(.tick(process, life: incarnation), at: now + Self.tickInterval)
       wantTurn(process)
     case .retry(let process, let incarnation):
-      guard lives(process, incarnation) else { return }
+      guard isAlive(process, incarnation) else { return }
       self[process].isRetryDue = true
       wantTurn(process)
     case .dialled(let id): accept(id)
     case .arrival(let id, let toServer, let index, let message):
       arrive(id, toServer: toServer, index, message)
-    case .closed(let id, let toServer): hearClosed(id, toServer: toServer)
-    case .synced(let incarnation): if lives(.master, incarnation) { synced() }
+    case .closed(let id, let toServer): handleClosed(id, toServer: toServer)
+    case .synced(let incarnation): if isAlive(.master, incarnation) { synced() }
     case .born(let agent, let serial): born(agent, serial)
     case .exit(let agent, let serial): exit(agent, serial)
     case .transferred(let agent, let incarnation, let item, let address):
-      if lives(.agent(agent), incarnation) { transferred(item, from: address, to: agent) }
+      if isAlive(.agent(agent), incarnation) { transferred(item, from: address, to: agent) }
     case .writesSynced(let agent, let incarnation, let record, let attempts):
-      if lives(.agent(agent), incarnation) { endSync(record, of: attempts, on: agent) }
+      if isAlive(.agent(agent), incarnation) { endSync(record, of: attempts, on: agent) }
     case .fault(let fault): strike(fault)
     case .snapshot: snapshotNowAndThen()
     case .restart(let process): restart(process)
-    case .death(let process, let incarnation): if !faults.isHealed, lives(process, incarnation) { die(process) }
-    case .goOn(let process, let incarnation): if lives(process, incarnation) { goOn(process) }
+    case .death(let process, let incarnation): if !faults.isHealed, isAlive(process, incarnation) { die(process) }
+    case .resumeProcess(let process, let incarnation): if isAlive(process, incarnation) { resumeProcess(process) }
     case .heal: heal()
     case .inspection: inspect()
-    case .cloud(let event): happen(event)
+    case .cloud(let event): handleEvent(event)
     }
   }
 
-  private func lives(_ process: ProcessID, _ incarnation: Int) -> Bool {
+  private func isAlive(_ process: ProcessID, _ incarnation: Int) -> Bool {
     self[process].isUp && self[process].number == incarnation
   }
 
@@ -172,20 +172,20 @@ struct World {
   }
 
   /// Adds a line to the trace, and a part to its hash. `code` is the kind of the line.
-  func note(_ process: ProcessID, _ code: UInt64, _ describe: @autoclosure () -> String) {
+  func addTrace(_ process: ProcessID, _ code: UInt64, _ describe: @autoclosure () -> String) {
     trace.add(now, process, code, describe)
   }
 
-  mutating func find(_ invariant: String, _ violation: String) {
-    promises.findings.append(Finding(invariant: invariant, what: violation, at: now))
-    note(.master, 99, "FOUND against \"\(invariant)\": \(violation)")
+  mutating func reportViolation(_ invariant: String, _ violation: String) {
+    invariants.findings.append(Finding(invariant: invariant, violation: violation, time: now))
+    addTrace(.master, 99, "FOUND against \"\(invariant)\": \(violation)")
   }
 
-  mutating func see(_ event: SimulationEvent) {
-    let countBefore = promises.findings.count
-    promises.see(event, at: now)
-    for finding in promises.findings.dropFirst(countBefore) {
-      note(.master, 99, "FOUND against \"\(finding.invariant)\": \(finding.what)")
+  mutating func observe(_ event: SimulationEvent) {
+    let countBefore = invariants.findings.count
+    invariants.observe(event, at: now)
+    for finding in invariants.findings.dropFirst(countBefore) {
+      addTrace(.master, 99, "FOUND against \"\(finding.invariant)\": \(finding.violation)")
     }
   }
 }

@@ -34,7 +34,7 @@ package final class EtcdClient: Sendable {
   }
 
   /// The size of etcd's database, as reported by one member.
-  func use(within time: Duration) async throws -> EtcdUsage {
+  func usage(within time: Duration) async throws -> EtcdUsage {
     let status = try await call(within: time) { channel, metadata, options in
       try await Etcdserverpb_Maintenance.Client(wrapping: channel).status(
         Etcdserverpb_StatusRequest(),
@@ -230,9 +230,9 @@ extension EtcdURL.Security {
   fileprivate var transport: HTTP2ClientTransport.Posix.TransportSecurity {
     func configure(_ tls: inout HTTP2ClientTransport.Posix.TransportSecurity.TLS) {
       tls.trustRoots = .certificates([.file(path: authority, format: .pem)])
-      if let own {
-        tls.certificateChain = [.file(path: own.certificate, format: .pem)]
-        tls.privateKey = .file(path: own.key, format: .pem)
+      if let clientIdentity {
+        tls.certificateChain = [.file(path: clientIdentity.certificate, format: .pem)]
+        tls.privateKey = .file(path: clientIdentity.key, format: .pem)
       }
     }
     return .tls(configure: configure)

@@ -8,30 +8,30 @@ package final class EtcdJournal: Journal, Sendable {
   private let log: EtcdLog
   private let lease: EtcdLease
   /// The position of the snapshot after which `replay` starts.
-  private let after: UInt64
+  private let replayStart: UInt64
   private let position: Atomic<UInt64>
   private let appends = Atomic<Bool>(false)
-  private let look = Mutex(SpaceCheck())
+  private let spaceCheck = Mutex(SpaceCheck())
 
   private struct SpaceCheck {
-    var at: ContinuousClock.Instant?
+    var checkedAt: ContinuousClock.Instant?
     var shortage: JournalError?
   }
 
   /// The space in etcd for each position besides its payload, in bytes.
   package static let overheadBytes = 512
   /// The time between two checks of the free space.
-  private static let lookEvery = Duration.seconds(2)
+  private static let pollInterval = Duration.seconds(2)
 
   /// - Parameters:
   ///   - log: The journal in etcd.
   ///   - lease: The leader's lease.
-  ///   - after: The position after which `replay` starts.
+  ///   - replayStart: The position after which `replay` starts.
   ///   - position: The last position of the journal.
-  package init(_ log: EtcdLog, under lease: EtcdLease, after: UInt64 = 0, position: UInt64) {
+  package init(_ log: EtcdLog, under lease: EtcdLease, replayStart: UInt64 = 0, position: UInt64) {
     self.log = log
     self.lease = lease
-    self.after = after
+    self.replayStart = replayStart
     self.position = Atomic(position)
   }
 
@@ -41,7 +41,7 @@ package final class EtcdJournal: Journal, Sendable {
   package var isAppending: Bool { appends.load(ordering: .relaxed) }
 
   package func replay(_ body: (_ position: UInt64, _ payload: [UInt8]) throws -> Void) throws {
-    var last = after
+    var last = replayStart
     var hasMore = true
     while hasMore {
       let (pageEntries, hasNextPage) = try wait { [log, last] in
@@ -66,9 +66,9 @@ package final class EtcdJournal: Journal, Sendable {
 
   /// The reason why etcd has no space for new jobs. `nil`: it has enough. This calls etcd every few seconds.
   package var shortage: JournalError? {
-    look.withLock { lastCheck in
-      if let checkedAt = lastCheck.at, .now - checkedAt < Self.lookEvery { return lastCheck.shortage }
-      lastCheck.at = .now
+    spaceCheck.withLock { lastCheck in
+      if let checkedAt = lastCheck.checkedAt, .now - checkedAt < Self.pollInterval { return lastCheck.shortage }
+      lastCheck.checkedAt = .now
       // If etcd doesn't answer, the last result remains.
       if case .success(let shortage) = Result(catching: { try wait { [log] in try await log.shortage() } }) {
         lastCheck.shortage = shortage
@@ -84,7 +84,7 @@ package final class EtcdJournal: Journal, Sendable {
   ///   - needless: The last position that no master needs any more.
   ///   - digest: Extracts the data to keep from some payloads. `nil`: there is none.
   /// - Throws: `JournalError`, or the error of `digest`.
-  package func keep(
+  package func storeSnapshot(
     _ snapshot: SnapshotManifest,
     of snapshots: any Snapshots,
     needless: UInt64,

@@ -25,7 +25,7 @@ package final class EtcdLease: Lease {
 
   private static let seconds: Int64 = 3
   /// The time limit of a renewal for each member. Two of three members may then fail.
-  private static let renewalPatience = Duration.milliseconds(500)
+  private static let renewalTimeout = Duration.milliseconds(500)
   /// The safety margin before the end of the lease, in microseconds. Clocks differ slightly, and messages
   /// take time.
   private static let margin: Int64 = 500_000
@@ -45,7 +45,7 @@ package final class EtcdLease: Lease {
   ///   - note: Called with the ID of the lease before it has any keys.
   /// - Returns: The lease. The master doesn't lead yet.
   /// - Throws: `JournalError`.
-  package static func stand(
+  package static func registerStandby(
     at address: String,
     http: String = "",
     in store: EtcdStore,
@@ -60,7 +60,7 @@ package final class EtcdLease: Lease {
       until: sent + seconds * 1_000_000 - margin,
       MasterRecord(address: address, http: http)
     )
-    try await lease.tell()
+    try await lease.publishRecord()
     return lease
   }
 
@@ -101,24 +101,24 @@ package final class EtcdLease: Lease {
   package var isHeld: Bool { BootClock.boot().microseconds < until.load(ordering: .relaxed) }
 
   /// Publishes the last position that this standby has, at most once a second.
-  package func has(_ position: UInt64) async throws {
+  package func publishPosition(_ position: UInt64) async throws {
     let now = BootClock.boot()
-    let isNews = state.withLock { state in
+    let isWorthReporting = state.withLock { state in
       guard state.record.count != position, now - state.reportedAt > .seconds(1) else { return false }
       (state.record.count, state.reportedAt) = (position, now)
       return true
     }
-    if isNews { try await tell() }
+    if isWorthReporting { try await publishRecord() }
   }
 
   package func keepAlive() async throws {
     let sent = BootClock.boot().microseconds
-    let seconds = try await store.client.keepAlive(id, within: Self.renewalPatience)
+    let seconds = try await store.client.keepAlive(id, within: Self.renewalTimeout)
     guard seconds > 0 else { return until.store(0, ordering: .relaxed) }
     until.store(sent + seconds * 1_000_000 - Self.margin, ordering: .relaxed)
   }
 
-  private func tell() async throws {
+  private func publishRecord() async throws {
     let record = state.withLock { $0.record }
     _ = try await store.transact([
       .put(store.key("masters/\(record.address)"), Data(record.encoded), lease: id)
@@ -143,7 +143,7 @@ package final class EtcdLease: Lease {
     }
   }
 
-  package func leave(to successor: String) {
+  package func handOver(to successor: String) {
     _ = try? wait { [store] in
       try await store.transact([.put(store.key("successor"), Data(successor.utf8))])
     }
@@ -159,7 +159,7 @@ package final class EtcdLease: Lease {
 
   package func masters() -> [MasterRecord] {
     guard let storedMasters = try? wait({ [store] in try await store.masters() }) else { return [] }
-    return [storedMasters.leader].compactMap(\.self) + storedMasters.others
+    return [storedMasters.leader].compactMap(\.self) + storedMasters.standbys
   }
 }
 

@@ -17,7 +17,7 @@ package final class EtcdLog: Sendable {
   private static let pieceBytes = 1 << 20
   /// The maximum number of pieces per answer. With pieces of full size, more would exceed the message limit.
   private static let piecesRead: Int64 = 48
-  private static let readPatience = Duration.seconds(10)
+  private static let readTimeout = Duration.seconds(10)
   /// The pause between two tries while etcd doesn't answer.
   private static let pause = Duration.milliseconds(50)
 
@@ -76,12 +76,12 @@ package final class EtcdLog: Sendable {
     let bytes = snapshot.parts.reduce(0) { $0 + Int64($1.bytes) }
     // Old data is deleted before the snapshot is written.
     try wait { [self] in
-      let usage = try await store.use()
+      let usage = try await store.usage()
       if usage.isNearlyFull, let storedPosition = try await snapshotPosition() {
         try await trim(through: storedPosition, digest, under: lease)
         try await dropDigests(through: storedPosition, usage, under: lease)
       }
-      guard try await store.use().hasRoom(for: bytes) else {
+      guard try await store.usage().hasRoom(for: bytes) else {
         throw JournalError(
           .diskFull,
           "etcd has no room for a snapshot of \(bytes >> 20) MiB, so its journal can't be trimmed",
@@ -107,7 +107,7 @@ package final class EtcdLog: Sendable {
         [.put(store.key("snapshot"), Data(text.utf8)), .delete(store.key("snapshots/"), through: replaced)],
         under: lease
       )
-      let usage = try await store.use()
+      let usage = try await store.usage()
       // Masters that lack the trimmed entries start with the snapshot.
       try await trim(through: usage.isNearlyFull ? position : needless, digest, under: lease)
       try await dropDigests(through: position, usage, under: lease)
@@ -163,7 +163,7 @@ package final class EtcdLog: Sendable {
   /// The reason why etcd has no space for new jobs. `nil`: it has enough.
   /// - Throws: `JournalError`.
   func shortage() async throws -> JournalError? {
-    guard try await store.use().isNearlyFull else { return nil }
+    guard try await store.usage().isNearlyFull else { return nil }
     return JournalError(
       .diskFull,
       "etcd is nearly full",
@@ -180,7 +180,7 @@ package final class EtcdLog: Sendable {
     orHead position: UInt64? = nil,
     under lease: EtcdLease
   ) async throws -> Int64 {
-    var isTold = false
+    var wasNotified = false
     while true {
       do {
         let answer = try await store.transact(
@@ -196,8 +196,8 @@ package final class EtcdLog: Sendable {
         }
         throw JournalError(.locked, "the leader lease expired, and another master is the leader")
       } catch let error as JournalError where [.unreachable, .diskFull].contains(error.code) && lease.isHeld {
-        if !isTold { warn("journal entries are waiting to be written: \(error)") }
-        isTold = true
+        if !wasNotified { warn("journal entries are waiting to be written: \(error)") }
+        wasNotified = true
         try await Task.sleep(for: Self.pause)
       }
     }
@@ -229,7 +229,7 @@ package final class EtcdLog: Sendable {
     while hasMore {
       let answer = try await store.transact(
         [.range(next, through: store.key("digests0"), limit: Self.piecesRead)],
-        within: Self.readPatience
+        within: Self.readTimeout
       )
       guard let rangeResponse = answer.responses.first?.responseRange else { return }
       pieces += rangeResponse.kvs
@@ -262,7 +262,7 @@ package final class EtcdLog: Sendable {
     while true {
       let answer = try await store.transact(
         [.range(store.key("head")), .range(next, through: end, limit: Self.piecesRead)],
-        within: Self.readPatience
+        within: Self.readTimeout
       )
       let rangeResponses = answer.responses.map(\.responseRange)
       guard rangeResponses.count == 2, let head = rangeResponses[0].kvs.first.flatMap({ UInt64($0.text) }) else { return false }

@@ -33,9 +33,9 @@ package struct EtcdStore: Sendable {
   ///
   /// Newer versions of etcd report it only to the user `root`. For other users it returns an estimate, with
   /// which old digests are deleted early.
-  func use() async throws -> EtcdUsage {
+  func usage() async throws -> EtcdUsage {
     do {
-      return try await client.use(within: Self.timeout)
+      return try await client.usage(within: Self.timeout)
     } catch let error as JournalError where error.code == .unwritable {
       return EtcdUsage(bytes: client.url.quota / 8 * 3, fileBytes: 0, quota: client.url.quota)
     }
@@ -112,7 +112,7 @@ package struct EtcdStore: Sendable {
   /// - Throws: `JournalError`.
   package func clear() async throws -> Bool {
     let masters = try await masters()
-    guard masters.leader == nil, masters.others.isEmpty else { return false }
+    guard masters.leader == nil, masters.standbys.isEmpty else { return false }
     // The first key after all keys with the prefix, which ends with a slash.
     let end = Data(prefix.dropLast().utf8) + [UInt8(ascii: "/") + 1]
     return try await transact(
@@ -145,19 +145,19 @@ package struct EtcdStore: Sendable {
       .range(key("leader")), .range(key("masters/"), through: key("masters0")), .range(key("successor")),
     ])
     let storedPairs = answer.responses.map(\.responseRange.kvs)
-    guard storedPairs.count == 3 else { return EtcdMasters(leader: nil, others: [], successor: "") }
+    guard storedPairs.count == 3 else { return EtcdMasters(leader: nil, standbys: [], successor: "") }
     let leader = storedPairs[0].first.flatMap { MasterRecord([UInt8]($0.value)) }
     let standbys = storedPairs[1].compactMap { MasterRecord([UInt8]($0.value)) }.filter {
       $0.address != leader?.address
     }
-    return EtcdMasters(leader: leader, others: standbys, successor: storedPairs[2].first?.text ?? "")
+    return EtcdMasters(leader: leader, standbys: standbys, successor: storedPairs[2].first?.text ?? "")
   }
 }
 
 /// The masters of a cluster at one moment.
 package struct EtcdMasters: Sendable {
   package let leader: MasterRecord?
-  package let others: [MasterRecord]
+  package let standbys: [MasterRecord]
   /// The address of the chosen successor. Empty: any standby may lead.
   package let successor: String
 
@@ -168,7 +168,7 @@ package struct EtcdMasters: Sendable {
   package func mayLead(_ address: String, isLate: Bool = false) -> Bool {
     // If an earlier answer was lost, this master may already lead.
     if let leader, (leader.address.isEmpty ? leader.successor : leader.address) != address { return false }
-    return isLate || successor.isEmpty || successor == address || !others.contains { $0.address == successor }
+    return isLate || successor.isEmpty || successor == address || !standbys.contains { $0.address == successor }
   }
 }
 

@@ -16,7 +16,7 @@ package struct EtcdURL: Sendable {
   package struct Security: Sendable {
     package var authority: String
     /// The certificate and the key of this program. `nil`: etcd doesn't require them.
-    package var own: (certificate: String, key: String)?
+    package var clientIdentity: (certificate: String, key: String)?
   }
 
   package private(set) var endpoints: [Address] = []
@@ -54,10 +54,10 @@ package struct EtcdURL: Sendable {
     }
     for endpoint in unparsed.split(separator: ",") { endpoints.append(try Address(parsing: String(endpoint))) }
     guard !endpoints.isEmpty else { throw Self.refusal("HOST:PORT is missing") }
-    if parts.count > 1 { try take(options: parts[1]) }
+    if parts.count > 1 { try parse(options: parts[1]) }
   }
 
-  private mutating func take(options: Substring) throws(Refusal) {
+  private mutating func parse(options: Substring) throws(Refusal) {
     var files: [Substring: String] = [:]
     for option in options.split(separator: "&") {
       let words = option.split(separator: "=", maxSplits: 1)
@@ -82,7 +82,7 @@ package struct EtcdURL: Sendable {
     }
     var security = Security(authority: authority)
     switch (files["cert"], files["key"]) {
-    case (let certificate?, let key?): security.own = (certificate, key)
+    case (let certificate?, let key?): security.clientIdentity = (certificate, key)
     case (nil, nil): break
     default: throw refusal("cert and key must be set together")
     }

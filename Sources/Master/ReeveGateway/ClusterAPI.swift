@@ -7,7 +7,7 @@ package protocol ClusterAPI: Sendable {
   func answer(_ query: Query) async -> Answer
 
   /// - Returns: copies of the matching jobs, up to the requested number.
-  func copies(_ selection: JobCopy.Wanted) async -> [JobCopy]
+  func copies(_ selection: JobCopy.Selection) async -> [JobCopy]
 
   /// - Returns: the progress of those jobs that exist, in the given order.
   func jobs(_ numbers: [JobNumber]) async -> [JobProgress]
@@ -22,17 +22,17 @@ package protocol ClusterAPI: Sendable {
 
   /// - Returns: the number of affected tasks, or another count that depends on the command.
   /// - Throws: the reason if the command is rejected. Nothing has changed then.
-  func order(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String) async throws(Refusal) -> Int
+  func execute(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String) async throws(Refusal) -> Int
 
   /// Reports a job's progress now and after each change.
   ///
   /// Returns when the job has ended or the calling task is cancelled.
   /// - Throws: if the job doesn't exist.
-  func watch(_ job: JobID, told: @Sendable (JobProgress) async -> Void) async throws(Refusal)
+  func watch(_ job: JobID, onUpdate: @Sendable (JobProgress) async -> Void) async throws(Refusal)
 
   /// Reports a task's state now and after each change.
   ///
   /// Returns when the task has ended or the calling task is cancelled.
   /// - Throws: if the task doesn't exist.
-  func follow(_ task: TaskSelector, told: @Sendable (TaskView) async -> Void) async throws(Refusal)
+  func follow(_ task: TaskSelector, onUpdate: @Sendable (TaskView) async -> Void) async throws(Refusal)
 }

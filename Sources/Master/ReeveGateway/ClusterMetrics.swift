@@ -14,7 +14,7 @@ struct ClusterMetrics: Sendable {
       let masters = await cluster.masters().dropFirst()
       text.add(.behind, by: "master", masters.map { ($0.address, Double($0.behind)) })
       text.add(.listeners, Double(cluster.listenerCount))
-      MetricsRegistry.own.write(to: &text)
+      MetricsRegistry.shared.write(to: &text)
       return text.response
     }
   }

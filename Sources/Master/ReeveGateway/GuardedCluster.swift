@@ -31,7 +31,7 @@ package struct GuardedCluster: Sendable {
   }
 
   /// Copies of jobs, for their names, states and dependencies. Only `TextSearch` may read their commands.
-  package func copies(_ selection: JobCopy.Wanted) async -> [JobCopy] { await cluster.copies(selection) }
+  package func copies(_ selection: JobCopy.Selection) async -> [JobCopy] { await cluster.copies(selection) }
 
   package func jobs(_ numbers: [JobNumber]) async -> [JobProgress] { await cluster.jobs(numbers) }
   func masters() async -> [MasterView] { await cluster.masters() }
@@ -44,7 +44,7 @@ package struct GuardedCluster: Sendable {
     return views
   }
 
-  package func order(_ command: OperatorCommand, _ selectors: [TaskSelector]) async throws(Refusal) -> Int {
+  package func execute(_ command: OperatorCommand, _ selectors: [TaskSelector]) async throws(Refusal) -> Int {
     let (verb, object) = command.audited(selectors)
     return try await permit.audited(verb, object: object) { () async throws(Refusal) in
       try caller.authorize(command.action)
@@ -52,7 +52,7 @@ package struct GuardedCluster: Sendable {
       if case .removeFramework(let id) = command {
         _ = try await restrict([TaskSelector(job: id)], for: command.action)
       }
-      return try await cluster.order(
+      return try await cluster.execute(
         command,
         try await restrict(try Self.bounded(selectors), for: command.action),
         by: caller.user

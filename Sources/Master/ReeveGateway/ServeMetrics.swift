@@ -13,7 +13,7 @@ package import ReeveRuntime
   let router = Router(context: BasicRequestContext.self)
   router.get("metrics") { _, _ in
     var text = MetricsText()
-    MetricsRegistry.own.write(to: &text)
+    MetricsRegistry.shared.write(to: &text)
     return text.response
   }
   try await Application(

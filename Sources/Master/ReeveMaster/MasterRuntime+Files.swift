@@ -21,18 +21,18 @@ extension MasterRuntime {
     var silent = Set(addressesByNode.filter { $1.isEmpty }.keys)
     await withTaskGroup(of: (String, JobID, Bool?).self) { group in
       var running = 0
-      func take(_ answer: (node: String, job: JobID, found: Bool?)?) {
+      func handleAnswer(_ answer: (node: String, job: JobID, found: Bool?)?) {
         guard let answer else { return }
         if answer.found == true { jobsWithFiles.insert(answer.job) }
         if answer.found == nil { silent.insert(answer.node) }
       }
       for job in jobs {
         for (address, node) in addresses {
-          if running < Self.deletionsMax { running += 1 } else { take(await group.next()) }
+          if running < Self.deletionsMax { running += 1 } else { handleAnswer(await group.next()) }
           group.addTask { (node, job, await self.deleteFiles(of: job, at: address)) }
         }
       }
-      for await answer in group { take(answer) }
+      for await answer in group { handleAnswer(answer) }
     }
     // The nodes come first, because they may still be copying.
     jobsWithFiles.formUnion(try await deleteStoredFiles(of: jobs))

@@ -62,13 +62,13 @@ extension MasterRuntime {
   /// The owner of a job. Empty: the job doesn't exist.
   func owner(ofJob job: JobID) async -> String {
     let query = Query.jobs(Query.JobFilter(job: job))
-    guard case .jobs(let jobs, _) = await look(answers, { .asked($0, query) }).value else { return "" }
+    guard case .jobs(let jobs, _) = await queryCore(answers, { .asked($0, query) }).value else { return "" }
     return jobs.first?.user ?? ""
   }
 
   /// Whether a node is lost or was removed, so that it doesn't help to wait for its address.
   func isGone(node name: String) async -> Bool {
-    guard !name.isEmpty, case .nodes(let nodes) = await look(answers, { .asked($0, .nodes) }).value else {
+    guard !name.isEmpty, case .nodes(let nodes) = await queryCore(answers, { .asked($0, .nodes) }).value else {
       return false
     }
     return nodes.first { $0.status.name == name }.map { $0.status.state == .lost } ?? true
@@ -76,7 +76,7 @@ extension MasterRuntime {
 
   /// The addresses of all agents that aren't lost, by the name of their node.
   func nodeAddresses() async -> [String: String] {
-    guard case .nodes(let nodes) = await look(answers, { .asked($0, .nodes) }).value else { return [:] }
+    guard case .nodes(let nodes) = await queryCore(answers, { .asked($0, .nodes) }).value else { return [:] }
     return Dictionary(
       nodes.filter { $0.status.state != .lost }.map { ($0.status.name, $0.status.address) },
       uniquingKeysWith: { first, _ in first }

@@ -7,21 +7,21 @@ import ReeveWire
 // Queries to agents about running tasks.
 extension MasterRuntime {
   /// The maximum number of running tasks whose current usage is requested.
-  private static let looksMax = 100
+  private static let examinedMax = 100
   /// The maximum time that an answer waits for a node.
   private static let timeout = Duration.seconds(1)
 
   /// Answers a query with data from the core, the history and the nodes.
   @concurrent func answer(_ query: Query) async -> Answer {
     do throws(Refusal) { try query.validate() } catch { return .refused(error) }
-    return await lookAtUse(in: complete(await look(answers) { .asked($0, query) }.value))
+    return await addLiveUsage(in: complete(await queryCore(answers) { .asked($0, query) }.value))
   }
 
   /// Fills in the current usage of running tasks from their nodes, if the query asks for details.
-  @concurrent func lookAtUse(in answer: Answer) async -> Answer {
+  @concurrent func addLiveUsage(in answer: Answer) async -> Answer {
     guard case .tasks(var views, let next) = answer else { return answer }
     let running = views.indices.filter { views[$0].state == .running && views[$0].details != nil }
-    guard !running.isEmpty, running.count <= Self.looksMax else { return answer }
+    guard !running.isEmpty, running.count <= Self.examinedMax else { return answer }
     let addresses = await nodeAddresses()
     let attempts = Dictionary(grouping: running, by: { views[$0].node }).mapValues {
       $0.map { views[$0].attempt }

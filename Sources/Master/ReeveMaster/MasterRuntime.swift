@@ -31,7 +31,7 @@ final class MasterRuntime: Sendable {
   let follows = LockedDictionary<RequestNumber, Outbox<FollowMessage>>()
   let frameworks = LockedDictionary<SessionNumber, Outbox<FrameworkMessage>>()
   let subscribers = LockedDictionary<SessionNumber, PendingSubscription>()
-  private let said = LockedDictionary<RequestNumber, PendingRequest>()
+  private let frameworkRequests = LockedDictionary<RequestNumber, PendingRequest>()
   let nodes: NodeChannels
   /// `nil`: the cluster has no object storage.
   let storage: ClusterStorage?
@@ -40,7 +40,7 @@ final class MasterRuntime: Sendable {
   let recentCommands = RecentCommands()
   let awsCache = AWSCache()
   /// The address of this master, and all masters. `nil`: it doesn't listen yet.
-  let entrance = LatestValue<(own: Address, group: MasterGroup)>()
+  let listeningGroup = LatestValue<(own: Address, group: MasterGroup)>()
   private let offers = Metric.offers.counter
   private let refused = Metric.refused.counter
   private let room: JournalCapacity
@@ -107,7 +107,7 @@ final class MasterRuntime: Sendable {
       case .success(let submission): permit.record("submit", object: submission.id.text)
       case .failure(let refusal): permit.record("submit", object: id.text, refusal: refusal)
       }
-      reply.give(result)
+      reply.fulfill(result)
     }
   }
 
@@ -143,10 +143,10 @@ final class MasterRuntime: Sendable {
     after knownTerm: Term
   ) throws -> JournalWriter {
     var core = MasterCore(settings: settings, restoring: files.takeState())
-    clock.goOn(after: files.restored.wall)
+    clock.advance(after: files.restored.wall)
     try files.replay { position, entries, wall, bytes in
       for entry in entries { core.replay(entry) }
-      clock.goOn(after: wall)
+      clock.advance(after: wall)
       compactor.appended(bytes: bytes, at: position)
     }
     if let warning = clockWarning(clock) {
@@ -158,7 +158,7 @@ final class MasterRuntime: Sendable {
       under: lease,
       clock: clock,
       compactor: compactor,
-      tellDisk: { [self] in diskChanged($0) },
+      onDiskChange: { [self] in diskChanged($0) },
       perform: { [self] in perform($0) }
     ) { [log] error in
       log.critical("journal write failed, exiting", metadata: ["reason": "\(error)"])
@@ -228,12 +228,12 @@ final class MasterRuntime: Sendable {
       request = .accept(offers, spec, hasRoom: hasRoom)
     }
     let number = nextRequest()
-    said.insert(PendingRequest(session: session, serial: serial, room: promisedBytes), for: number)
+    frameworkRequests.insert(PendingRequest(session: session, serial: serial, room: promisedBytes), for: number)
     return .frameworkSaid(session, number, request)
   }
 
   private func reply(_ request: RequestNumber, _ result: Result<Int, Refusal>) {
-    guard let pending = said.remove(request) else { return }
+    guard let pending = frameworkRequests.remove(request) else { return }
     room.release(pending.room)
     frameworks[pending.session]?.post(.reply(pending.serial, result))
   }
@@ -255,7 +255,7 @@ final class MasterRuntime: Sendable {
   }
 
   /// Sends a query to the core. It is answered before all waiting events.
-  func look<Value: Sendable>(
+  func queryCore<Value: Sendable>(
     _ waiting: LockedDictionary<RequestNumber, Promise<Value>>,
     _ event: (RequestNumber) -> MasterEvent
   ) -> Promise<Value> { ask(waiting, event) { loop.ask($0) } }
@@ -308,7 +308,7 @@ final class MasterRuntime: Sendable {
     // The entries of a turn are performed before its answers, so a new credential works at once.
     case .record(.accessChanged(.recorded(let record))): activeCredentials.insert(record.id)
     case .record(.accessChanged(.dropped(let ids))): activeCredentials.remove(ids)
-    case .record(let entry): commitTimes.note(entry)
+    case .record(let entry): commitTimes.recordEntry(entry)
     case .assign(let session, let assignment):
       log.notice(
         "rack assigned to scheduler",
@@ -321,16 +321,16 @@ final class MasterRuntime: Sendable {
     case .refuseRack(let session, let reason):
       refused.increment()
       racks[session]?.post(.refused(reason))
-    case .located(let request, let location): locations.remove(request)?.give(location)
+    case .located(let request, let location): locations.remove(request)?.fulfill(location)
     case .provider(let call): callProvider(call)
     case .saveFiles(let request): saveFiles(request)
-    case .holdersFound(let request, let checkpointHolders): holders.remove(request)?.give(checkpointHolders)
+    case .holdersFound(let request, let checkpointHolders): holders.remove(request)?.fulfill(checkpointHolders)
     case .submitted(let request, let result): answer(request, result)
-    case .obeyed(let request, let result): commands.remove(request)?.give(result)
-    case .forgotten(let request, let result): forgets.remove(request)?.give(result)
-    case .accessAnswered(let request, let result): accessRequests.remove(request)?.give(result)
-    case .answered(let request, let answer): answers.remove(request)?.give(answer)
-    case .copied(let request, let jobCopies): copies.remove(request)?.give(jobCopies)
+    case .obeyed(let request, let result): commands.remove(request)?.fulfill(result)
+    case .forgotten(let request, let result): forgets.remove(request)?.fulfill(result)
+    case .accessAnswered(let request, let result): accessRequests.remove(request)?.fulfill(result)
+    case .answered(let request, let answer): answers.remove(request)?.fulfill(answer)
+    case .copied(let request, let jobCopies): copies.remove(request)?.fulfill(jobCopies)
     case .progress(let request, let progress): watches[request]?.post(.progress(progress))
     case .welcomed(let session, let welcome):
       subscribers.remove(session)?.record(nil)

@@ -35,11 +35,11 @@ import ReeveWire
 /// Whether the process must end, both for code that polls and for code that waits.
 private struct MasterEnding {
   let isNear = LatestValue<Bool>()
-  let news: AsyncStream<Never>
+  let endSignal: AsyncStream<Never>
 
   init() {
     let (endSignal, end) = AsyncStream.makeStream(of: Never.self)
-    self.news = endSignal
+    self.endSignal = endSignal
     Task { [isNear] in
       await waitForTermination()
       isNear.value = true
@@ -67,7 +67,7 @@ private struct MasterEnding {
   }
   let directory = options.data + "/master"
   if !Standby.isForAnother(FileLease.holder(of: directory), than: "\(options.address)", in: directory),
-    let lease = try FileLease.take(directory)
+    let lease = try FileLease.acquire(directory)
   {
     return Standby.Succession(
       lease: lease,
@@ -123,7 +123,7 @@ private struct MasterEnding {
   let listener = entrances.listener(at: address)
   try await withThrowingTaskGroup(of: Void.self) { group in
     let port = try await start(listener, in: &group)
-    group.addTask { for await _ in ending.news {} }
+    group.addTask { for await _ in ending.endSignal {} }
     group.addTask { await entrances.history.run(runtime) }
     let ownAddress = Address(host: address.host, port: port)
     let http = try await entrances.gateway.open(
@@ -135,7 +135,7 @@ private struct MasterEnding {
     let page = http.isAnywhere ? Address(host: ownAddress.host, port: http.port) : http
     keeper.listens(at: ownAddress, http: page)
     cluster.masterGroup.listens(at: "\(ownAddress)", http: "\(page)")
-    runtime.entrance.value = (ownAddress, cluster.masterGroup)
+    runtime.listeningGroup.value = (ownAddress, cluster.masterGroup)
     log.info("listening", metadata: ["address": "\(ownAddress)", "http": "\(http)"])
     defer { group.cancelAll() }
     try await group.next()
@@ -182,8 +182,8 @@ extension Gateway {
       let opened = Promise<Result<Address, any Error>>()
       // Users wait for HTTP answers, and they take little time compared with a million tasks.
       group.addTask(priority: .high) {
-        do { try await serve(at: address) { opened.give(.success($0)) } } catch {
-          opened.give(.failure(error))
+        do { try await serve(at: address) { opened.fulfill(.success($0)) } } catch {
+          opened.fulfill(.failure(error))
           log.error("web server failed", metadata: ["address": "\(address)", "reason": "\(error)"])
         }
         for await _ in AsyncStream<Never>.makeStream().stream {}

@@ -26,14 +26,14 @@ package struct JournalExpectation: Sendable {
   /// The last position that the caller has from a snapshot. Earlier segments may be missing.
   package let after: UInt64
   /// The minimum last position of the journal. It comes from the newest snapshot, even if that can't be used.
-  package let reaches: UInt64
+  package let lastPositionMin: UInt64
   /// The record of the cluster's term file.
-  package let known: TermFile.Record?
+  package let termRecord: TermFile.Record?
 
-  package init(cluster: UInt128, after: UInt64 = 0, reaches: UInt64 = 0, known: TermFile.Record? = nil) {
+  package init(cluster: UInt128, after: UInt64 = 0, lastPositionMin: UInt64 = 0, termRecord: TermFile.Record? = nil) {
     self.cluster = cluster
-    self.known = known
+    self.termRecord = termRecord
     self.after = after
-    self.reaches = max(after, reaches)
+    self.lastPositionMin = max(after, lastPositionMin)
   }
 }

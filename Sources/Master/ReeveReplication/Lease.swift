@@ -11,7 +11,7 @@ package protocol Lease: Sendable {
 
   /// Chooses the standby that leads next.
   /// - Parameter successor: The address of the standby.
-  func leave(to successor: String)
+  func handOver(to successor: String)
 
   /// Gives up the lease. Nothing may be written or sent afterwards.
   func release()

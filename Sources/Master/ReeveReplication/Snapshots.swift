@@ -29,7 +29,7 @@ package protocol Snapshots {
 /// The snapshots in a store.
 package struct SnapshotList: Sendable {
   /// The complete snapshots, the newest first.
-  package var found: [SnapshotManifest] = []
+  package var complete: [SnapshotManifest] = []
   /// The position of the newest snapshot whose manifest can't be read now but may be intact. 0: there is
   /// none.
   package var unreadable: UInt64 = 0

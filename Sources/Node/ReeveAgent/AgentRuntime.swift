@@ -19,7 +19,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
   private let writes: WriteSyncer?
   private let launches = Metric.launches.counter
   private let refused = Metric.refused.counter
-  private let use = (
+  private let usageMeters = (
     cpus: Metric.nodeCPUs.meter, memory: Metric.nodeMemory.meter, disk: Metric.nodeDisk.meter,
     load: Metric.nodeLoad.meter
   )
@@ -54,12 +54,12 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
       }
     case .state(let session, let registration): racks[session]?.post(.statement(registration))
     case .report(let session, let report):
-      if let usage = report.use { measure(usage) }
+      if let usage = report.usage { measure(usage) }
       racks[session]?.post(.report(report))
     case .spawn(let spawns):
       launches.increment(by: spawns.count)
       tasks.spawn(spawns, on: node.value ?? NodeNumber(0))
-    case .tell(let messages): tasks.tell(messages)
+    case .notify(let messages): tasks.notify(messages)
     case .save(let attempt): tasks.save(attempt)
     case .resize(let attempt, let resources): tasks.resize(attempt, to: resources)
     case .answer(let ticket, let result): tasks.answer(ticket, result)
@@ -81,10 +81,10 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
   }
 
   private func measure(_ usage: NodeUse) {
-    self.use.cpus.set(Double(usage.cpuMillis) / 1_000)
-    self.use.memory.set(usage.memory)
-    self.use.disk.set(usage.diskFree)
-    self.use.load.set(Double(usage.load) / 1_000)
+    self.usageMeters.cpus.set(Double(usage.cpuMillis) / 1_000)
+    self.usageMeters.memory.set(usage.memory)
+    self.usageMeters.disk.set(usage.diskFree)
+    self.usageMeters.load.set(Double(usage.load) / 1_000)
   }
 }
 

@@ -9,7 +9,7 @@ import Synchronization
 /// don't survive a crash of the machine.
 final class AttemptFiles: Sendable {
   private let directory: String
-  private let known: Mutex<Set<AttemptID>>
+  private let trackedAttempts: Mutex<Set<AttemptID>>
 
   /// - Parameters:
   ///   - directory: The directory of the files. It is created if necessary.
@@ -26,7 +26,7 @@ final class AttemptFiles: Sendable {
         try? FileManager.default.removeItem(atPath: "\(directory)/\(name)")
       }
     }
-    self.known = Mutex(knownAttempts)
+    self.trackedAttempts = Mutex(knownAttempts)
   }
 
   private func path(_ attempt: AttemptID) -> String { "\(directory)/\(attempt.rawValue)" }
@@ -38,17 +38,17 @@ final class AttemptFiles: Sendable {
     guard rename(newPath, path) == 0 else {
       throw DataError(.system, "can't write \(path): \(String(cString: strerror(errno)))")
     }
-    known.withLock { _ = $0.insert(attempt) }
+    trackedAttempts.withLock { _ = $0.insert(attempt) }
   }
 
   /// - Returns: `nil` if there is no file.
   func read(_ attempt: AttemptID) -> Data? {
-    guard known.withLock({ $0.contains(attempt) }) else { return nil }
+    guard trackedAttempts.withLock({ $0.contains(attempt) }) else { return nil }
     return try? Data(contentsOf: URL(filePath: path(attempt)))
   }
 
   func remove(_ attempts: [AttemptID]) {
-    let removedAttempts = known.withLock { knownAttempts in attempts.filter { knownAttempts.remove($0) != nil } }
+    let removedAttempts = trackedAttempts.withLock { knownAttempts in attempts.filter { knownAttempts.remove($0) != nil } }
     for attempt in removedAttempts { unlink(path(attempt)) }
   }
 }

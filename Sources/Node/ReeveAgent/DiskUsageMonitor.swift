@@ -13,7 +13,7 @@ struct DiskUsageMonitor: Sendable {
   private static let interval = Duration.milliseconds(500)
   /// The pause after a measurement, as a multiple of its duration. Measuring therefore takes at most a
   /// twentieth of a CPU.
-  private static let rest = 20
+  private static let pauseFactor = 20
   /// The interval at which the short path of the slots is renewed.
   private static let renewal = Duration.seconds(60)
 
@@ -21,7 +21,7 @@ struct DiskUsageMonitor: Sendable {
   func start() { if let sample = processes.disk.sample() { post(.diskMeasured(sample)) } }
 
   /// Measures until cancelled.
-  @concurrent func keep() async {
+  @concurrent func runUntilCancelled() async {
     await withTaskExecutorPreference(FileThreads.shared) { await watch() }
   }
 
@@ -42,11 +42,11 @@ struct DiskUsageMonitor: Sendable {
       var usages: [AttemptID: DiskUse] = [:]
       if attemptsDue <= start || isLow && !wasLow {
         usages = processes.disk.measure(processes.started.filter { isLow || $0.value.resources.disk > 0 })
-        attemptsDue = clock.now + (clock.now - start) * Self.rest
+        attemptsDue = clock.now + (clock.now - start) * Self.pauseFactor
       }
       wasLow = isLow
       if var sample = processes.disk.sample() {
-        sample.uses = usages
+        sample.usageByAttempt = usages
         // Without all attempts, the largest consumer is unknown.
         if isLow || !sample.isLow { post(.diskMeasured(sample)) }
         processes.disk.noteLargestConsumer(in: sample)

@@ -18,7 +18,7 @@ protocol Executor: Sendable {
   /// Saves the attempt's checkpoint directory, and informs the core afterwards.
   func save(_ attempt: AttemptID)
   /// Sends lines to tasks, in order.
-  func tell(_ messages: [TaskMessage])
+  func notify(_ messages: [TaskMessage])
   /// The master has stored these results. Deletes the local copies.
   func forget(_ attempts: [AttemptID])
   /// Fetches a file into the node's store.

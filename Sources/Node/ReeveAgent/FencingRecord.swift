@@ -52,7 +52,7 @@ final class FencingRecord: Sendable {
   var obeyed: Generation { state.withLock { $0.obeyed } }
 
   /// Binds the node to the first cluster that it meets.
-  func belong(to cluster: ClusterID) throws {
+  func bind(to cluster: ClusterID) throws {
     try state.withLock { state in
       guard let storedCluster = state.cluster else {
         return try write(FencingRecordState(cluster: cluster, obeyed: state.obeyed), to: &state)

@@ -31,7 +31,7 @@ struct FileCleaner: Sendable {
   private static let shortestStay = TimeSpan.seconds(600)
   /// Uploaded files stay for this time after their last use, or for the shorter one if space is low. Sending
   /// many files may take long, and the job is submitted after that.
-  private static let uploadStay = (usual: TimeSpan.seconds(30 * 86_400), shortest: TimeSpan.seconds(3_600))
+  private static let uploadRetention = (usual: TimeSpan.seconds(30 * 86_400), shortest: TimeSpan.seconds(3_600))
   /// The maximum number of jobs per question.
   private static let jobsMax = 5_000
 
@@ -59,7 +59,7 @@ struct FileCleaner: Sendable {
   private var now: Now { Now(boot: BootClock.boot(), wall: WallTime(Date())) }
 
   /// Removes files until cancelled.
-  @concurrent func keep() async {
+  @concurrent func runUntilCancelled() async {
     await withTaskExecutorPreference(FileThreads.shared) { await clean() }
   }
 
@@ -75,7 +75,7 @@ struct FileCleaner: Sendable {
       do {
         if node.value != nil, nextQuestion <= now.boot {
           let needs = try await removeExpiredData()
-          try await removeUploads(unusedFor: Self.uploadStay.usual)
+          try await removeUploads(unusedFor: Self.uploadRetention.usual)
           store.removeOldParts()
           retention.keep(for: needs.keptFor)
           nextQuestion = now.boot + min(Self.questionInterval, .microseconds(needs.keptFor.microseconds / 2))
@@ -161,7 +161,7 @@ struct FileCleaner: Sendable {
   /// Removes the oldest published data until enough space is free.
   private func removeOldestData() async throws {
     guard isNearlyFull else { return }
-    try await removeUploads(unusedFor: Self.uploadStay.shortest)
+    try await removeUploads(unusedFor: Self.uploadRetention.shortest)
     let latest = latestRemoval
     let sets = store.writtenSets.filter { $0.modified <= latest }
     guard !sets.isEmpty else { return }

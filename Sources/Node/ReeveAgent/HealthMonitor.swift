@@ -38,7 +38,7 @@ final class HealthMonitor: Sendable {
   private struct HealthMonitorState {
     /// The time at which the running check of the directory started. `nil`: none is running.
     var began: Instant?
-    var told: Set<HealthCheck> = []
+    var reportedChecks: Set<HealthCheck> = []
     /// The problem that was last logged for each check.
     var logged: [HealthCheck: String] = [:]
     var isStopped = false
@@ -81,18 +81,18 @@ final class HealthMonitor: Sendable {
   @concurrent func start() async {
     begin("health of the node") { [self] in checkDirectory() }
     if let probe {
-      begin("health check") { [self] in tell(.probe, probe.run()) }
+      begin("health check") { [self] in reportHealth(.probe, probe.run()) }
     }
     let threadCount = probe == nil ? 2 : 3
     let end = BootClock.boot() + options.timeout + .seconds(2)
-    while state.withLock({ $0.told.count < threadCount }), BootClock.boot() < end {
+    while state.withLock({ $0.reportedChecks.count < threadCount }), BootClock.boot() < end {
       guard (try? await Task.sleep(for: .milliseconds(5))) != nil else { return }
     }
     noticeHanging()
   }
 
   /// Reports a check of the directory that hangs, until cancelled.
-  @concurrent func keep() async {
+  @concurrent func runUntilCancelled() async {
     while (try? await Task.sleep(for: .microseconds(options.interval.microseconds))) != nil {
       noticeHanging()
     }
@@ -119,11 +119,11 @@ final class HealthMonitor: Sendable {
     do throws(FileError) {
       // The free space is checked first, so that a full disk gets a clear message instead of a write error.
       let consumer = disk.largestConsumer.map { "; the largest consumer is \($0)" } ?? ""
-      tell(.disk, lackOfRoom(try directory.room()).map { $0 + consumer })
+      reportHealth(.disk, lackOfRoom(try directory.room()).map { $0 + consumer })
       try directory.write()
-      tell(.directory, nil)
+      reportHealth(.directory, nil)
     } catch {
-      tell(.directory, "\(error)")
+      reportHealth(.directory, "\(error)")
     }
     state.withLock { $0.began = nil }
   }
@@ -140,12 +140,12 @@ final class HealthMonitor: Sendable {
     guard let began = state.withLock({ $0.began }) else { return }
     let time = BootClock.boot() - began
     guard time >= options.timeout else { return }
-    tell(.directory, "a write to \(path) didn't finish within \(options.timeout)")
+    reportHealth(.directory, "a write to \(path) didn't finish within \(options.timeout)")
   }
 
-  private func tell(_ check: HealthCheck, _ problem: String?) {
+  private func reportHealth(_ check: HealthCheck, _ problem: String?) {
     let isNew = state.withLock { state in
-      state.told.insert(check)
+      state.reportedChecks.insert(check)
       defer { state.logged[check] = problem }
       return state.logged[check] != problem
     }

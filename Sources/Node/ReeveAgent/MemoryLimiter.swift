@@ -54,7 +54,7 @@ struct MemoryLimiter: Sendable {
   private static let unlimited: Int64 = 1 << 60
 
   /// Lowers the limit when it is due, and measures the tasks until cancelled.
-  func keep() async {
+  func runUntilCancelled() async {
     var limit = transitional
     while !Task.isCancelled, !isByKernel || limit > offered {
       if limit > offered, inherited.allSatisfy({ running[$0] == nil }) {

@@ -47,7 +47,7 @@ struct NodeDisk: Sendable {
     for attempt in latest.all.keys where !sandboxes.isRunning(attempt) { latest.remove(attempt) }
     var usages: [AttemptID: DiskUse] = [:]
     for (attempt, tag) in attempts {
-      let usage = use(of: attempt, tag, process: tag.pid)
+      let usage = diskUsage(of: attempt, tag, process: tag.pid)
       // Another attempt may have got the slot meanwhile.
       guard running[attempt] != nil else { continue }
       latest.insert(usage, for: attempt)
@@ -56,7 +56,7 @@ struct NodeDisk: Sendable {
     return usages
   }
 
-  private func use(of attempt: AttemptID, _ tag: AttemptMetadata, process: Int32?) -> DiskUse {
+  private func diskUsage(of attempt: AttemptID, _ tag: AttemptMetadata, process: Int32?) -> DiskUse {
     let inputs = tag.hasData ? data.inputInodes(of: attempt) : []
     var usage = SandboxUse.measure(
       sandboxes.directory(of: attempt, name: tag.name),
@@ -79,7 +79,7 @@ struct NodeDisk: Sendable {
 
   func noteLargestConsumer(in sample: DiskSample) {
     guard let attempt = sample.largestConsumer(request: { running[$0]?.resources.disk }),
-      let tag = running[attempt], let usage = sample.uses[attempt]
+      let tag = running[attempt], let usage = sample.usageByAttempt[attempt]
     else { return }
     noteLargestConsumer(attempt, tag, usage, sample)
   }
@@ -113,7 +113,7 @@ struct NodeDisk: Sendable {
   func review(_ end: inout TaskEnd, of process: ProcessEnd, _ tag: AttemptMetadata) -> Bool {
     var mustGo = false
     if needsReview(process, tag), let sample = sample() {
-      var usage = use(of: end.attempt, tag, process: nil)
+      var usage = diskUsage(of: end.attempt, tag, process: nil)
       let (request, wasStopped) = (tag.resources.disk, process.reason == FailureReason.outOfDisk.rawValue)
       if wasStopped, let last = latest[end.attempt], last.bytes > usage.bytes { usage = last }
       let isBeyondRequest = request > 0 && usage.bytes > request
@@ -121,8 +121,8 @@ struct NodeDisk: Sendable {
       mustGo = wasStopped && request == 0 || hasFailed && isLargest(end.attempt, usage, request, in: sample)
       if mustGo { noteLargestConsumer(end.attempt, tag, usage, sample) }
       // Any other reason of a kill command stays.
-      let isByItself = [.none, .exitCode, .signal].contains(end.reason)
-      if wasStopped || isByItself && (mustGo || isBeyondRequest) {
+      let endedOnItsOwn = [.none, .exitCode, .signal].contains(end.reason)
+      if wasStopped || endedOnItsOwn && (mustGo || isBeyondRequest) {
         end.reason = .outOfDisk
         end.detail = TaskEnd.Detail(message: Self.explain(usage.words(in: sample), of: tag, mustGo: mustGo))
       } else if mustGo {
@@ -143,8 +143,8 @@ struct NodeDisk: Sendable {
   {
     guard sample.blame(for: usage, requesting: request) != nil else { return false }
     var sample = sample
-    sample.uses = measure(running.all)
-    sample.uses[attempt] = usage
+    sample.usageByAttempt = measure(running.all)
+    sample.usageByAttempt[attempt] = usage
     return sample.largestConsumer { $0 == attempt ? request : running[$0]?.resources.disk } == attempt
   }
 

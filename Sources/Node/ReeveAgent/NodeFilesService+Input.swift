@@ -7,7 +7,7 @@ extension NodeFilesService {
     request: Reeve_V1_WriteInputRequest,
     context: ServerContext
   ) async throws -> Reeve_V1_WriteInputReply {
-    if request.hasUpload { return await keep(request) }
+    if request.hasUpload { return await storeUploadPart(request) }
     do {
       let piece = try InputPiece(wire: request)
       return Reeve_V1_WriteInputReply(await live.inputs.write(piece))

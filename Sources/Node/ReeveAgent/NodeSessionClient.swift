@@ -16,14 +16,14 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
   /// The silence after which the rack scheduler counts as disconnected.
   private static var heartbeatTimeout: TimeSpan { .seconds(3) }
 
-  @concurrent func keep() async {
+  @concurrent func runUntilCancelled() async {
     await keepOpen("rack scheduler", log: log, timeout: Self.heartbeatTimeout) { timeout in
       let pass = await connecting?.pass()
       let location = try await locate(within: timeout)
       guard let cluster = ClusterID(bytes: location.cluster) else {
         throw RPCError(code: .dataLoss, message: "the master didn't send its cluster ID")
       }
-      try runtime.fence.belong(to: cluster)
+      try runtime.fence.bind(to: cluster)
       runtime.node.value = NodeNumber(location.node)
       runtime.post(.placed(NodeNumber(location.node)))
       let address = try rackAddress(in: location)

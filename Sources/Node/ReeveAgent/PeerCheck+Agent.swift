@@ -5,7 +5,7 @@ import ReeveWire
 
 extension PeerCheck {
   /// Lets other agents exchange data and checkpoints. All other methods of an agent are for masters.
-  convenience init(ofAgent log: Logger) {
+  convenience init(agentVariables log: Logger) {
     let forNodes =
       Reeve_V1_NodeCheckpoints.Method.descriptors + [
         Reeve_V1_NodeFiles.Method.ReadData.descriptor, Reeve_V1_NodeFiles.Method.KeepData.descriptor,

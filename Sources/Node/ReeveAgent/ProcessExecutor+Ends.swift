@@ -19,7 +19,7 @@ extension ProcessExecutor {
       case .ended(let process): if let end = ended(process) { agentEvents.append(.ended(end)) }
       case .failed(let failure): if let end = failed(failure) { agentEvents.append(.ended(end)) }
       case .measured(let usages):
-        live.uses.note(usages)
+        live.usageSampler.recordSamples(usages)
         for usage in usages where live.running[AttemptID(usage.attempt)]?.memoryMax != nil {
           agentEvents.append(.usesMemory(AttemptID(usage.attempt), Int64(clamping: usage.memoryBytes)))
         }
@@ -38,10 +38,10 @@ extension ProcessExecutor {
     let attempt = AttemptID(process.attempt)
     let runningAttempt = live.running.remove(attempt)
     live.inputs.ended(attempt)
-    live.desk.ended(attempt)
+    live.requestHandler.ended(attempt)
     guard let tag = runningAttempt ?? AttemptMetadata(bytes: process.tag) else { return nil }
     live.supervision.ended(attempt)
-    let verdict = tag.image.map { drivers.verdict(on: attempt, $0, lastSample: live.uses[attempt]?.total) }
+    let verdict = tag.image.map { drivers.verdict(on: attempt, $0, lastSample: live.usageSampler[attempt]?.total) }
     // Ends from before the agent's start don't wait for the driver, because the registration must have them.
     let waitsForDriver = verdict != nil && drivers.attempts.isActive(attempt)
     let readsSlot = runningAttempt != nil && (process.hasTemporaryFiles || disk.needsReview(process, tag))
@@ -70,7 +70,7 @@ extension ProcessExecutor {
     let attempt = AttemptID(process.attempt)
     var end = TaskEnd(process, tag: tag)
     verdict?.explain(&end)
-    if end.reason == .driverFailed, let verdict { drivers.monitor.checkSoon(verdict.use.driver) }
+    if end.reason == .driverFailed, let verdict { drivers.monitor.checkSoon(verdict.imageUse.driver) }
     let mustFreeDisk = disk.review(&end, of: process, tag)
     if tag.hasData {
       let problem = data.collect(

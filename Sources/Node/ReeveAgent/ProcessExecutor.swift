@@ -62,7 +62,7 @@ final class ProcessExecutor: Executor {
   }
 
   func close() {
-    live.supervision.leave()
+    live.supervision.expectDisconnect()
     supervisor.close()
   }
 
@@ -96,20 +96,20 @@ final class ProcessExecutor: Executor {
   func prepare(_ spawn: AgentEffect.Spawn, on node: NodeNumber) throws -> SpawnRequest? {
     let account = try sandboxes.accounts.account(of: spawn.shared.user)
     let hasFiles = TaskData.concerns(spawn.template) || spawn.template.checkpoint != nil
-    let slot = try sandboxes.take(for: spawn.attempt, of: account, isOwn: hasFiles && account != nil)
+    let slot = try sandboxes.acquireSlot(for: spawn.attempt, of: account, isOwn: hasFiles && account != nil)
     let work = "\(options.data)/\(slot.path)/work"
     guard try data.prepare(spawn, in: work) else {
       // The sandbox is still empty.
       sandboxes.giveBack(spawn.attempt, [], name: spawn.keptAs, hasFailed: true)
       return nil
     }
-    if hasFiles { try account?.own(work) }
+    if hasFiles { try account?.takeOwnership(work) }
     var request = request(for: spawn, on: node, in: slot, as: account)
     if let imageUse = spawn.image, let container = spawn.template.container {
       try ContainerLaunch(
         spawn: spawn,
         container: container,
-        use: imageUse,
+        imageUse: imageUse,
         sandbox: work,
         temporary: "\(options.data)/\(slot.temporary)",
         shares: options.shares,
@@ -133,7 +133,7 @@ final class ProcessExecutor: Executor {
       return live.checkpoints.abandon(attempt)
     }
     data.stop(attempt, reason, grace: grace)
-    live.desk.warn(attempt, reason, grace: grace)
+    live.requestHandler.warn(attempt, reason, grace: grace)
     supervisor.kill([
       SupervisorKill(
         attempt: attempt.rawValue,
@@ -155,7 +155,7 @@ final class ProcessExecutor: Executor {
       let queue = live.checkpoints.queue(of: attempt)
     else { return post([.checkpointMade(attempt)]) }
     queue.async { [self] in
-      let waiting = live.desk.savers(of: attempt)
+      let waiting = live.requestHandler.savers(of: attempt)
       let problem = save(attempt, tag, rule, process: tag.pid)
       for waiter in waiting { waiter.post(problem) }
       post([.checkpointMade(attempt)])
@@ -188,9 +188,9 @@ final class ProcessExecutor: Executor {
     supervisor.signal(attempt.rawValue, UInt8(clamping: number))
   }
 
-  func tell(_ messages: [TaskMessage]) {
+  func notify(_ messages: [TaskMessage]) {
     for message in messages {
-      do { try sandboxes.tell(message) } catch {
+      do { try sandboxes.notify(message) } catch {
         log.warning(
           "message to task lost",
           metadata: ["attempt": "\(message.attempt)", "reason": "\(error)"]

@@ -3,60 +3,10 @@ import GRPCCore
 import GRPCNIOTransportHTTP2
 import Logging
 import ReeveCore
-package import ReeveModel
+import ReeveModel
 import ReeveNode
 import ReeveRuntime
 import ReeveWire
-
-/// The resources of this machine. An agent offers them by default.
-package func discoverMachine(data: String) throws -> Resources {
-  let machine = try Machine.discover(directory: data)
-  return Resources(
-    cpuMillis: Int64(machine.cpuMillis),
-    memory: Int64(clamping: machine.memoryBytes),
-    disk: Int64(clamping: machine.diskBytes)
-  )
-}
-
-/// The bytes that are free now on the disk of a data directory.
-package func freeDisk(data: String) throws -> Int64 {
-  Int64(clamping: try NodeDirectory(data).room().available)
-}
-
-/// The GPUs of this machine as a custom resource, which an agent offers by default. `nil`: there are none.
-package func discoverGPUs() -> CustomResourceAmount? {
-  guard let gpus = GPUs.discover(), !gpus.ids.isEmpty else { return nil }
-  return CustomResourceAmount("gpu", ids: gpus.ids)
-}
-
-/// Gives IDs to a number of GPUs: the first that the agent may use, or else the numbers from 0 on.
-package func numberGPUs(count: Int) throws(Refusal) -> CustomResourceAmount {
-  let platform = GPUs.discover()?.platform ?? .cuda
-  let ids = GPUs.selectedIDs(of: platform) ?? (0..<count).map(String.init)
-  guard ids.count >= count else {
-    throw Refusal(
-      .invalid,
-      field: "--resource",
-      "gpu=\(count) is more than the \(ids.count) in \(platform.selection)",
-      hint: "offer fewer GPUs, or unset the variable"
-    )
-  }
-  return CustomResourceAmount(CustomResourceAmount.gpuName, ids: Array(ids.prefix(count)))
-}
-
-/// The maximum resources that an agent may offer.
-///
-/// Disk space counts as a whole, even if some is used. CPUs count 32 times, because several tasks may share
-/// one. The node's directory may be on a smaller file system, which the health checks monitor.
-package func machineLimits(data: String) throws -> Resources {
-  let machine = try discoverMachine(data: data)
-  let disk = max(machine.disk, Int64(clamping: try Machine.capacityBytes(of: "/")))
-  return Resources(
-    cpuMillis: machine.cpuMillis * 32,
-    memory: machine.memory,
-    disk: disk
-  )
-}
 
 /// Rejects programs that another user could replace. Only trusted users can change the result later.
 private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal) {
@@ -116,18 +66,18 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
     let recoveredEnds = opened.writes.withoutDoubtedResults(supervisorState.ended)
     processes.handle(recoveredEnds.map { .ended($0) } + supervisorState.failed.map { .failed($0) })
     startupEvents.open { processes.handle($0) }
-    let logins = TaskLogins(membership: options.membership, callers: live.desk.callers)
+    let logins = TaskLogins(membership: options.membership, callers: live.requestHandler.callers)
     for directory in socketDirectories { logins.serve(in: directory, log: log) }
     await live.interruptions.poll()
     await watch.start()
     sandboxWatch.start()
     await drivers.monitor.awaitFirstResults()
     await withDiscardingTaskGroup { group in
-      keep(opened.shared, watch, sandboxWatch, post, in: &group)
-      group.addTask { await cleaner.keep() }
-      group.addTask { await sandboxes.saver?.keep(from: sandboxes, store) }
-      group.addTask { await live.keep(in: socketDirectories, log: log) }
-      group.addTask { await NodeSessionClient(runtime: runtime, log: log, onWelcome: options.onReady).keep() }
+      monitorNode(opened.shared, watch, sandboxWatch, post, in: &group)
+      group.addTask { await cleaner.runUntilCancelled() }
+      group.addTask { await sandboxes.saver?.runUntilCancelled(from: sandboxes, store) }
+      group.addTask { await live.runUntilCancelled(in: socketDirectories, log: log) }
+      group.addTask { await NodeSessionClient(runtime: runtime, log: log, onWelcome: options.onReady).runUntilCancelled() }
     }
   }
   watch.stop()
@@ -215,7 +165,7 @@ extension TaskData {
 }
 
 /// Monitors the node's data, health and sandboxes until the agent ends.
-private func keep(
+private func monitorNode(
   _ sharedData: SharedData,
   _ health: HealthMonitor,
   _ sandboxes: DiskUsageMonitor,
@@ -223,8 +173,8 @@ private func keep(
   in group: inout DiscardingTaskGroup
 ) {
   group.addTask(executorPreference: FileThreads.shared) { await sharedData.watch(post) }
-  group.addTask { await health.keep() }
-  group.addTask { await sandboxes.keep() }
+  group.addTask { await health.runUntilCancelled() }
+  group.addTask { await sandboxes.runUntilCancelled() }
 }
 
 extension AgentOptions {
@@ -249,7 +199,7 @@ extension AgentOptions {
       as: membership.certificate,
       services: [files]
         + (runningTasks.copies.map { [CheckpointService(copies: $0)] } ?? []),
-      check: PeerCheck(ofAgent: log)
+      check: PeerCheck(agentVariables: log)
     )
   }
 

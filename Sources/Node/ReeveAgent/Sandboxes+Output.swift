@@ -119,7 +119,7 @@ extension Sandboxes {
     var search = LineSearch(lines: lines, size: size(of: source))
     while let range = search.next {
       let piece = try read(source, from: range.lowerBound, count: range.count)
-      search.look(at: piece.bytes, from: piece.offset)
+      search.scan(at: piece.bytes, from: piece.offset)
     }
     return search.start
   }

@@ -16,7 +16,7 @@ final class Sandboxes: Sendable {
     var readers: [AttemptID: [Outbox<Bool>]] = [:]
     /// Attempts that got messages. The last one may have come after the supervisor had checked the slot for
     /// changes.
-    var told: Set<AttemptID> = []
+    var notifiedAttempts: Set<AttemptID> = []
 
     func location(of attempt: AttemptID, name: String) -> OutputLog.Location {
       running[attempt].map { .slot($0) } ?? .kept(task: name, attempt: attempt)
@@ -60,21 +60,21 @@ final class Sandboxes: Sendable {
   ///   - isOwn: Whether earlier tasks must have had no access to the slot.
   /// - Returns: The slot.
   /// - Throws: An error if no slot can be created.
-  func take(for attempt: AttemptID, of account: Account?, isOwn: Bool) throws -> Slot {
+  func acquireSlot(for attempt: AttemptID, of account: Account?, isOwn: Bool) throws -> Slot {
     try state.withLock { state in
-      let slot = try state.slots.take(for: account?.user, isOwn: isOwn)
+      let slot = try state.slots.acquireSlot(for: account?.user, isOwn: isOwn)
       state.running[attempt] = slot
       return slot
     }
   }
 
   /// Appends a line to the messages of a running attempt.
-  func tell(_ message: TaskMessage) throws {
+  func notify(_ message: TaskMessage) throws {
     // The lock is held during the write. Otherwise another attempt could get the slot.
     try state.withLock { state in
       guard let slot = state.running[message.attempt] else { return }
-      state.told.insert(message.attempt)
-      try slot.tell(message.line, in: directory)
+      state.notifiedAttempts.insert(message.attempt)
+      try slot.appendMessage(message.line, in: directory)
     }
   }
 
@@ -144,12 +144,12 @@ final class Sandboxes: Sendable {
     }
     let readers = state.withLock { state -> [Outbox<Bool>] in
       guard let slot = state.running.removeValue(forKey: attempt) else { return [] }
-      let isTold = state.told.remove(attempt) != nil
-      if isTold { unlink("\(directory)/\(slot.messages)") }
+      let wasNotified = state.notifiedAttempts.remove(attempt) != nil
+      if wasNotified { unlink("\(directory)/\(slot.messages)") }
       do {
         try state.slots.giveBack(
           slot,
-          isTold ? changes.union(.work) : changes,
+          wasNotified ? changes.union(.work) : changes,
           of: ArchivedAttempt(attempt, of: name, hasFailed: hasFailed)
         )
       } catch {

@@ -40,7 +40,7 @@ struct SlurmCommands: Sendable {
   /// Puts `srun` before all other programs.
   ///
   /// Login shells set the `PATH` anew, so Bash also gets a function with this name.
-  func found(by variables: [String]) -> [String] {
+  func prependingToPath(by variables: [String]) -> [String] {
     let path = "PATH="
     let function = "BASH_FUNC_srun%%="
     var variables = variables.map { variable in

@@ -51,26 +51,26 @@ final class SupervisorWatch: Sendable {
   }
 
   /// Checks the supervisor until cancelled. Restarts the agent when an outdated supervisor can be replaced.
-  @concurrent func keep(_ running: LockedDictionary<AttemptID, AttemptMetadata>) async {
+  @concurrent func runUntilCancelled(_ running: LockedDictionary<AttemptID, AttemptMetadata>) async {
     let isKeptForTasks = isOutdated && !running.isEmpty
     while !Task.isCancelled {
       if isKeptForTasks, running.isEmpty, !state.withLock({ $0.isLeaving }) {
         log.notice("replacing older supervisor")
         restartProgram()
       }
-      look()
+      sendPing()
       do { try await Task.sleep(for: Self.interval) } catch { return }
     }
   }
 
   /// Sends a ping, and reports missing answers. It counts pings instead of seconds, because none are sent
   /// while the machine is suspended.
-  private func look() {
+  private func sendPing() {
     let unanswered = state.withLock { state in
       state.unanswered += 1
       return state.unanswered - 1
     }
-    if unanswered > 1, let problem = problem(after: unanswered) { tell(problem) }
+    if unanswered > 1, let problem = problem(after: unanswered) { reportHealth(problem) }
     supervisor.ping()
   }
 
@@ -89,7 +89,7 @@ final class SupervisorWatch: Sendable {
     }
   }
 
-  private func tell(_ problem: String?) {
+  private func reportHealth(_ problem: String?) {
     let isNew = state.withLock { state in
       defer { state.problem = problem }
       return state.problem != problem
@@ -111,7 +111,7 @@ final class SupervisorWatch: Sendable {
       state.unanswered = 0
       state.isShuttingDown = isShuttingDown
     }
-    tell(isShuttingDown ? "the node is shutting down" : nil)
+    reportHealth(isShuttingDown ? "the node is shutting down" : nil)
   }
 
   func ended(_ attempt: AttemptID) { state.withLock { _ = $0.unreported.insert(attempt) } }
@@ -142,13 +142,13 @@ final class SupervisorWatch: Sendable {
   // MARK: The agent's end
 
   /// Notes that the connection will be closed.
-  func leave() { state.withLock { $0.isLeaving = true } }
+  func expectDisconnect() { state.withLock { $0.isLeaving = true } }
 
   /// If the node is shutting down, waits until the master has stored all results.
   ///
   /// The tasks can then start elsewhere at once.
   @concurrent func stayForShutdown(of running: LockedDictionary<AttemptID, AttemptMetadata>) async {
-    leave()
+    expectDisconnect()
     // The supervisor may get its signal a little later.
     guard !running.isEmpty || state.withLock({ $0.isShuttingDown }),
       await wait(for: Self.signalWait, until: { $0.isShuttingDown })
@@ -162,7 +162,7 @@ final class SupervisorWatch: Sendable {
 
   /// Ends the supervisor with all its tasks, and waits for that.
   @concurrent func endSupervisor() async {
-    leave()
+    expectDisconnect()
     supervisor.shutdown(graceMax: .zero)
     _ = await wait(for: Self.endsWait, until: { $0.isGone })
   }

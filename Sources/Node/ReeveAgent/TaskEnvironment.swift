@@ -32,7 +32,7 @@ struct TaskEnvironment {
   private static let threads = "OMP_NUM_THREADS"
 
   /// The variables that tasks get from the agent, if they are set.
-  private static func ofAgent(_ names: [String]) -> [String] {
+  private static func agentVariables(_ names: [String]) -> [String] {
     names.compactMap { name in ProcessInfo.processInfo.environment[name].map { "\(name)=\($0)" } }
   }
 
@@ -60,7 +60,7 @@ struct TaskEnvironment {
     cpuMillis: Int64
   ) {
     let path = Self.searchPath("/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
-    defaults = ["PATH=\(path)"] + Self.ofAgent(["LANG", "TZ"] + Self.identity)
+    defaults = ["PATH=\(path)"] + Self.agentVariables(["LANG", "TZ"] + Self.identity)
     common =
       ["REEVE_NODE=\(node)", "REEVE_LOGIN_SOCKET=\(TaskLogins.path(in: directory))"]
       + (socket.map { ["REEVE_SOCKET=\($0)"] } ?? [])
@@ -110,7 +110,7 @@ struct TaskEnvironment {
     // Scripts bring their own `SLURM_SUBMIT_DIR`, unless they work on uploaded files.
     if isForSlurm { variables = variables.overridden(by: slurm.variables + ["SLURM_SUBMIT_DIR=\(sandbox)"]) }
     let mergedVariables = variables.overridden(by: units(of: spawn)).overridden(by: taskVariables)
-    return isForSlurm ? slurm.found(by: mergedVariables) : mergedVariables
+    return isForSlurm ? slurm.prependingToPath(by: mergedVariables) : mergedVariables
   }
 
   /// The variables of the process that submitted the task, with those that all tasks have.

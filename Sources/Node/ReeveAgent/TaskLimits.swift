@@ -21,7 +21,7 @@ package enum TaskLimits: String, Sendable, CaseIterable {
     var limits = limits(of: template.resources)
     if self != .none { limits.memory = UInt64(clamping: template.memoryLimit ?? 0) }
     // No other task could use the rest of the node.
-    if template.placement.isExclusive { limits.cpuMostMillis = 0 }
+    if template.placement.isExclusive { limits.cpuLimitMillis = 0 }
     limits.output = output
     return limits
   }
@@ -33,7 +33,7 @@ package enum TaskLimits: String, Sendable, CaseIterable {
     return ProcessLimits(
       memory: UInt64(clamping: resources.memory),
       cpuMillis: max(1, cpu),
-      cpuMostMillis: self == .hard ? cpu : 0,
+      cpuLimitMillis: self == .hard ? cpu : 0,
       processes: Self.processesMax
     )
   }

@@ -16,9 +16,9 @@ final class UsageSampler: Sendable {
   private let unanswered = Mutex<[Promise<[ProcessUse]?>?]>([])
 
   /// How long `measureNow` waits for the supervisor.
-  private static let patience = Duration.seconds(10)
+  private static let measureTimeout = Duration.seconds(10)
   /// The number of measurements of tasks per measurement of the machine.
-  private static let looksToOne = 5
+  private static let samplesPerMachineSample = 5
 
   init(
     _ supervisor: Supervisor,
@@ -33,9 +33,9 @@ final class UsageSampler: Sendable {
   }
 
   /// Measures until cancelled. If no tasks are running, it measures only the machine.
-  @concurrent func keep(whether runs: @escaping @Sendable () -> Bool) async {
+  @concurrent func runUntilCancelled(whether runs: @escaping @Sendable () -> Bool) async {
     for tick in 0... {
-      if tick % Self.looksToOne == 0 { lookAtMachine() }
+      if tick % Self.samplesPerMachineSample == 0 { measureMachine() }
       if runs() { request(nil) }
       do { try await Task.sleep(for: .microseconds(UsageHistory.interval.microseconds)) } catch { return }
     }
@@ -48,8 +48,8 @@ final class UsageSampler: Sendable {
     request(answer)
     return await withTaskGroup(of: Void.self) { group in
       group.addTask {
-        try? await Task.sleep(for: Self.patience)
-        answer.give(nil)
+        try? await Task.sleep(for: Self.measureTimeout)
+        answer.fulfill(nil)
       }
       defer { group.cancelAll() }
       return await answer.value
@@ -61,13 +61,13 @@ final class UsageSampler: Sendable {
     supervisor.measure()
   }
 
-  private func lookAtMachine() {
+  private func measureMachine() {
     if let usage = meter.withLock({ $0.read(at: BootClock.boot()) }) { post(.used(usage)) }
   }
 
   /// Handles the supervisor's answer to the oldest request.
-  func note(_ usages: [ProcessUse]) {
-    if let answer = unanswered.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) { return answer.give(usages) }
+  func recordSamples(_ usages: [ProcessUse]) {
+    if let answer = unanswered.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) { return answer.fulfill(usages) }
     let counterSamples = usages.map { usage in
       UsageHistory.CounterSample(
         attempt: AttemptID(usage.attempt),
@@ -85,7 +85,7 @@ final class UsageSampler: Sendable {
       guard let usage = driverUsage(sample.attempt) else { return sample }
       return usage.correct(sample)
     }
-    history.withLock { $0.note(corrected, at: BootClock.boot()) }
+    history.withLock { $0.recordSamples(corrected, at: BootClock.boot()) }
   }
 
   subscript(attempt: AttemptID) -> AttemptUse? { history.withLock { $0[attempt] } }

@@ -70,25 +70,25 @@ final class WriteSyncer: Sendable {
     queue.async { [self] in
       while !complete(sync) { sleep(Self.retrySeconds) }
       post(.synced(sync.record))
-      if sync.record.isClosed { closed.give(true) }
+      if sync.record.isClosed { closed.fulfill(true) }
     }
   }
 
   /// - Returns: Whether the files and the record are durable.
   private func complete(_ sync: WriteTracker.Sync) -> Bool {
     switch sync.hasFiles ? fileSystems.sync() : .synced(problems: []) {
-    case .notStarted(let reason): note([reason])
+    case .notStarted(let reason): recordProblems([reason])
     case .synced(let problems):
       do {
         try store(sync.record)
-        note(problems)
+        recordProblems(problems)
         return true
-      } catch { note([error.message]) }
+      } catch { recordProblems([error.message]) }
     }
     return false
   }
 
-  private func note(_ problems: [String]) {
+  private func recordProblems(_ problems: [String]) {
     for problem in problems where lastProblems.value?.contains(problem) != true {
       log.warning("files of tasks not synced", metadata: ["reason": "\(problem)"])
     }
@@ -99,9 +99,9 @@ final class WriteSyncer: Sendable {
   @concurrent func close() async {
     post(.leaving)
     DispatchQueue.global().asyncAfter(deadline: .now() + .seconds(Self.closeSeconds)) { [closed] in
-      closed.give(false)
+      closed.fulfill(false)
     }
-    if await !closed.value { note(["the last sync took more than \(Self.closeSeconds) s"]) }
+    if await !closed.value { recordProblems(["the last sync took more than \(Self.closeSeconds) s"]) }
   }
 
   // MARK: The file

@@ -78,13 +78,13 @@ package struct Account: Equatable, Sendable {
   ///
   /// Files with several hard links keep their owner, because they may belong to others. The content is
   /// changed first. No task can put a link into the directory while this process still owns it.
-  package func own(_ directory: String) throws(FileError) {
+  package func takeOwnership(_ directory: String) throws(FileError) {
     for entry in try Files.list(directory) {
       let path = "\(directory)/\(entry)"
       var fileStatus = stat()
       guard lstat(path, &fileStatus) == 0 else { continue }
       if fileStatus.st_mode & S_IFMT == S_IFDIR {
-        try own(path)
+        try takeOwnership(path)
       } else if fileStatus.st_nlink == 1 {
         lchown(path, user, gid_t.max)
       }

@@ -9,7 +9,7 @@ struct ControlGroups {
     let mounts = Self.mounts(root)
     for (controllers, path) in Self.memberships(in: "\(root)/proc/self/cgroup") {
       for mount in mounts where mount.serves(controllers) {
-        for group in mount.groups(from: path) { take("\(root)\(group)", controllers) }
+        for group in mount.groups(from: path) { claimGroup("\(root)\(group)", controllers) }
       }
     }
   }
@@ -32,7 +32,7 @@ struct ControlGroups {
     }
   }
 
-  private mutating func take(_ group: String, _ controllers: [String]) {
+  private mutating func claimGroup(_ group: String, _ controllers: [String]) {
     if controllers.isEmpty {
       let parts = (Files.text("\(group)/cpu.max") ?? "").split(whereSeparator: \.isWhitespace)
       if parts.count == 2 { limitCPU(quota: Int(parts[0]), period: Int(parts[1])) }
@@ -67,7 +67,7 @@ struct ControlGroups {
   private struct Mount {
     var mountPoint: String
     /// The group that is mounted at `mountPoint`.
-    var shown: String
+    var rootGroup: String
     /// Empty for cgroups v2.
     var options: Set<String>
 
@@ -78,7 +78,7 @@ struct ControlGroups {
     /// Returns the visible directories of a group and of all groups above it.
     func groups(from path: String) -> [String] {
       var below = path
-      if shown != "/" && path.hasPrefix(shown) { below = String(path.dropFirst(shown.count)) }
+      if rootGroup != "/" && path.hasPrefix(rootGroup) { below = String(path.dropFirst(rootGroup.count)) }
       var names = below.split(separator: "/").filter { $0 != ".." }
       var result = [mountPoint]
       while !names.isEmpty {
@@ -97,11 +97,11 @@ struct ControlGroups {
       }
       let (mountRoot, mountPoint) = (String(fields[3]), String(fields[4]))
       switch fields[dash + 1] {
-      case "cgroup2": return Mount(mountPoint: mountPoint, shown: mountRoot, options: [])
+      case "cgroup2": return Mount(mountPoint: mountPoint, rootGroup: mountRoot, options: [])
       case "cgroup":
         return Mount(
           mountPoint: mountPoint,
-          shown: mountRoot,
+          rootGroup: mountRoot,
           options: Set(fields[dash + 3].split(separator: ",").map(String.init))
         )
       default: return nil

@@ -7,7 +7,7 @@ import Synchronization
 /// It runs below `reeve-driver --call`, which leaves none of its processes, even if this process is killed.
 package final class DriverCall: Sendable {
   /// The limit for the program.
-  package enum Patience: Sendable {
+  package enum Timeout: Sendable {
     case total(Duration)
     /// The time without output.
     case silence(Duration)
@@ -54,7 +54,7 @@ package final class DriverCall: Sendable {
     below wrapper: String,
     environment: [String: String],
     asTaskUser: Bool,
-    _ timeout: Patience
+    _ timeout: Timeout
   ) {
     let limit: HelperProgram.TimeLimit =
       switch timeout {

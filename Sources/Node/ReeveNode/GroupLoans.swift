@@ -36,11 +36,11 @@ final class GroupLoans: Sendable {
   }
 
   /// Takes the body of a frame `LENT`.
-  func take(_ body: ArraySlice<UInt8>) throws(MalformedFrame) {
+  func handleFrame(_ body: ArraySlice<UInt8>) throws(MalformedFrame) {
     var frame = FrameReader(body)
-    let ticket = try frame.take(UInt64.self)
+    let ticket = try frame.readNumber(UInt64.self)
     var directories: [String] = []
-    for _ in 0..<(try frame.take(UInt32.self)) { directories.append(try frame.takeString()) }
+    for _ in 0..<(try frame.readNumber(UInt32.self)) { directories.append(try frame.takeString()) }
     state.withLock { state in
       if state.waiting.remove(ticket) != nil { state.answers[ticket] = directories }
     }

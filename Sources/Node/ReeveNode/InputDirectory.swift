@@ -10,7 +10,7 @@ package final class InputDirectory: Sendable {
   private struct InputPipe {
     /// `nil`: the task hasn't opened the pipe yet.
     var file: Int32?
-    var taken: UInt64
+    var acceptedBytes: UInt64
   }
 
   private struct InputDirectoryState {
@@ -22,7 +22,7 @@ package final class InputDirectory: Sendable {
   /// The answer to `write`.
   package struct WriteProgress: Equatable, Sendable {
     /// Number of bytes that the attempt has got.
-    package var taken: UInt64
+    package var acceptedBytes: UInt64
     /// Whether it takes no more.
     package var isClosed: Bool
   }
@@ -45,8 +45,8 @@ package final class InputDirectory: Sendable {
     try Files.makeDirectory(directory)
     for name in try Files.list(directory) {
       if let attempt = UInt64(name), running.contains(attempt) {
-        let acceptedBytes = readTaken(by: attempt)
-        state.withLock { $0.pipes[attempt] = InputPipe(file: nil, taken: acceptedBytes) }
+        let acceptedBytes = readAcceptedBytes(by: attempt)
+        state.withLock { $0.pipes[attempt] = InputPipe(file: nil, acceptedBytes: acceptedBytes) }
       } else if name.split(separator: ".").first.flatMap({ UInt64($0) }).map({ !running.contains($0) })
         ?? true
       {
@@ -69,15 +69,15 @@ package final class InputDirectory: Sendable {
     guard Files.write(bytes[...], to: file) else {
       throw FileError(action: "write the standard input to \(path)", errno: errno)
     }
-    try give(path, to: owner)
+    try changeOwner(path, to: owner)
   }
 
   /// Creates a pipe for the input of an attempt.
   package func createPipe(for attempt: UInt64, owner: Account?) throws(FileError) {
     let path = path(attempt)
     guard mkfifo(path, 0o600) == 0 else { throw FileError(action: "create \(path)", errno: errno) }
-    state.withLock { $0.pipes[attempt] = InputPipe(file: nil, taken: 0) }
-    try give(path, to: owner)
+    state.withLock { $0.pipes[attempt] = InputPipe(file: nil, acceptedBytes: 0) }
+    try changeOwner(path, to: owner)
   }
 
   /// Gives an attempt that hasn't started a whole input in place of its pipe.
@@ -109,7 +109,7 @@ package final class InputDirectory: Sendable {
   }
 
   /// Lets programs open `/dev/stdin`.
-  private func give(_ path: String, to owner: Account?) throws(FileError) {
+  private func changeOwner(_ path: String, to owner: Account?) throws(FileError) {
     guard let owner, lchown(path, owner.user, gid_t.max) != 0 else { return }
     throw FileError(action: "change the owner of \(path) to \(owner.name)", errno: errno)
   }
@@ -131,24 +131,24 @@ package final class InputDirectory: Sendable {
   /// - Returns: what the attempt has got.
   package func write(_ bytes: [UInt8], at offset: UInt64, to attempt: UInt64) -> WriteProgress {
     state.withLock { state in
-      guard var pipe = state.pipes[attempt] else { return WriteProgress(taken: offset, isClosed: true) }
+      guard var pipe = state.pipes[attempt] else { return WriteProgress(acceptedBytes: offset, isClosed: true) }
       defer { state.pipes[attempt] = pipe }
-      guard offset <= pipe.taken, let file = pipe.file ?? openPipe(of: attempt) else {
-        return WriteProgress(taken: pipe.taken, isClosed: false)
+      guard offset <= pipe.acceptedBytes, let file = pipe.file ?? openPipe(of: attempt) else {
+        return WriteProgress(acceptedBytes: pipe.acceptedBytes, isClosed: false)
       }
       pipe.file = file
-      var unwritten = bytes.dropFirst(Int(min(pipe.taken - offset, UInt64(bytes.count))))
+      var unwritten = bytes.dropFirst(Int(min(pipe.acceptedBytes - offset, UInt64(bytes.count))))
       while !unwritten.isEmpty {
         let count = unwritten.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
         if count < 0, errno == EINTR { continue }
         // Without a reader, nothing more can be written.
-        if count < 0, errno == EPIPE { return WriteProgress(taken: pipe.taken, isClosed: true) }
+        if count < 0, errno == EPIPE { return WriteProgress(acceptedBytes: pipe.acceptedBytes, isClosed: true) }
         guard count > 0 else { break }
         unwritten = unwritten.dropFirst(count)
-        pipe.taken += UInt64(count)
-        keepTaken(pipe.taken, by: attempt)
+        pipe.acceptedBytes += UInt64(count)
+        storeAcceptedBytes(pipe.acceptedBytes, by: attempt)
       }
-      return WriteProgress(taken: pipe.taken, isClosed: false)
+      return WriteProgress(acceptedBytes: pipe.acceptedBytes, isClosed: false)
     }
   }
 
@@ -181,14 +181,14 @@ package final class InputDirectory: Sendable {
 extension InputDirectory {
   private func takenPath(_ attempt: UInt64) -> String { "\(path(attempt)).taken" }
 
-  private func keepTaken(_ count: UInt64, by attempt: UInt64) {
+  private func storeAcceptedBytes(_ count: UInt64, by attempt: UInt64) {
     let file = open(takenPath(attempt), O_WRONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o600)
     guard file >= 0 else { return }
     withUnsafeBytes(of: count.littleEndian) { _ = pwrite(file, $0.baseAddress, $0.count, 0) }
     close(file)
   }
 
-  private func readTaken(by attempt: UInt64) -> UInt64 {
+  private func readAcceptedBytes(by attempt: UInt64) -> UInt64 {
     let file = open(takenPath(attempt), O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
     guard file >= 0 else { return 0 }
     defer { close(file) }

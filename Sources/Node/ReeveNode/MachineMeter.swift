@@ -20,7 +20,7 @@ package struct MachineMeter: Sendable {
     var time: Instant
     /// Ticks of all cores together. `all` includes idle ticks.
     var busy: Int64 = 0
-    var all: Int64 = 0
+    var totalTicks: Int64 = 0
     var cores: Int64 = 0
     var received: Int64 = 0
     var sent: Int64 = 0
@@ -38,7 +38,7 @@ package struct MachineMeter: Sendable {
     let micros = (time - last.time).microseconds
     func rate(_ grown: Int64) -> Int64 { max(0, grown) * 1_000_000 / micros }
     return NodeUse(
-      cpuMillis: max(0, now.busy - last.busy) * now.cores * 1000 / max(1, now.all - last.all),
+      cpuMillis: max(0, now.busy - last.busy) * now.cores * 1000 / max(1, now.totalTicks - last.totalTicks),
       memory: max(0, bytes("MemTotal:") - bytes("MemAvailable:")),
       diskFree: Int64(clamping: (try? directory.room())?.available ?? 0),
       load: thousandths(text("loadavg").prefix { $0 != " " }),
@@ -63,8 +63,8 @@ package struct MachineMeter: Sendable {
       // The remaining fields are already included in these.
       let ticks = fields.dropFirst().prefix(8).map { Int64($0) ?? 0 }
       guard ticks.count > 4 else { return }
-      counters.all = ticks.reduce(0, +)
-      counters.busy = counters.all - ticks[3] - ticks[4]
+      counters.totalTicks = ticks.reduce(0, +)
+      counters.busy = counters.totalTicks - ticks[3] - ticks[4]
     }
   }
 

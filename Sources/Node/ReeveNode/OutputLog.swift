@@ -169,14 +169,14 @@ package struct OutputLog: Sendable {
   ) throws(FileError) -> Piece {
     let emptyPiece = Piece(offset: offset, bytes: [])
     guard offset < UInt64(fileStatus.st_size), count > 0 else { return emptyPiece }
-    let keptRange = kept(of: file, fileStatus, from: offset)
+    let keptRange = keptRange(of: file, fileStatus, from: offset)
     guard !keptRange.isEmpty else { return emptyPiece }
     let bytes = try readAll(file, path, from: keptRange.lowerBound, count: min(count, keptRange.count))
     return Piece(offset: keptRange.lowerBound, bytes: bytes)
   }
 
   /// Returns the range from `offset` to the next hole. The supervisor cuts holes into long output.
-  private static func kept(of file: Int32, _ fileStatus: stat, from offset: UInt64) -> Range<UInt64> {
+  private static func keptRange(of file: Int32, _ fileStatus: stat, from offset: UInt64) -> Range<UInt64> {
     let size = UInt64(fileStatus.st_size)
     guard fileStatus.st_blocks * 512 < fileStatus.st_size else { return offset..<size }
     // `SEEK_DATA` (3) and `SEEK_HOLE` (4) of GNU's <unistd.h>.

@@ -85,7 +85,7 @@ package struct Slot: Hashable, Sendable {
 
   /// Appends a line in one write, so that readers never see a part of it.
   /// - Throws: if the file can't be written or the task has replaced it.
-  package func tell(_ line: [UInt8], in directory: String) throws(FileError) {
+  package func appendMessage(_ line: [UInt8], in directory: String) throws(FileError) {
     // The task may have replaced the file. Links could lead out of the sandbox, and pipes would block the
     // agent.
     let work = "\(directory)/\(path)/work"

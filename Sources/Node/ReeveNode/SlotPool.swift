@@ -49,10 +49,10 @@ package struct SlotPool {
   ///   - isOwn: whether this process must own `work/`, see `Slot.renew`.
   /// - Returns: a slot that no task has deleted, locked or replaced, and that no other user has open.
   /// - Throws: if no slot can be created.
-  package mutating func take(for user: UInt32? = nil, isOwn: Bool = false) throws -> Slot {
+  package mutating func acquireSlot(for user: UInt32? = nil, isOwn: Bool = false) throws -> Slot {
     let user = user ?? ownUser
     while let slot = takeFree(preferring: user) {
-      if isSound(slot), hasStreams(slot), (try? prepare(slot, for: user, isOwn: isOwn)) != nil { return slot }
+      if isUsable(slot), hasStreams(slot), (try? prepare(slot, for: user, isOwn: isOwn)) != nil { return slot }
       // A task has changed this slot since it became free. If it can't be moved away, it is never used again.
       // Otherwise the next task would find the changes.
       do {
@@ -95,7 +95,7 @@ package struct SlotPool {
   }
 
   /// Returns whether the slot's directories still exist and are usable.
-  private func isSound(_ slot: Slot) -> Bool {
+  private func isUsable(_ slot: Slot) -> Bool {
     let path = "\(directory)/\(slot.path)"
     return Files.isUsableDirectory(path) && Files.isUsableDirectory("\(path)/work")
   }
@@ -108,7 +108,7 @@ package struct SlotPool {
   /// Takes a slot back when its attempt has ended.
   ///
   /// - Parameters:
-  ///   - slot: the slot, from `take` or from the supervisor's report.
+  ///   - slot: the slot, from `acquireSlot` or from the supervisor's report.
   ///   - changes: the parts that the attempt or the agent has written to.
   ///   - attempt: the attempt, under which the archive keeps the files.
   /// - Throws: if the slot can't be emptied or moved. The pool then never uses it again.
@@ -133,7 +133,7 @@ package struct SlotPool {
 
   /// Returns whether the slot has exactly its usual parts, with their usual types.
   private func isWhole(_ slot: Slot) -> Bool {
-    guard isSound(slot), hasStreams(slot), let entries = try? Files.list("\(directory)/\(slot.path)") else {
+    guard isUsable(slot), hasStreams(slot), let entries = try? Files.list("\(directory)/\(slot.path)") else {
       return false
     }
     return entries.allSatisfy(["work", Slot.temporaryName, "stdout", "stderr"].contains)

@@ -232,7 +232,7 @@ package final class Supervisor: Sendable {
 extension ProcessLimits {
   fileprivate var keyed: [(key: LimitKey, value: UInt64)] {
     [
-      (.memory, memory), (.cpu, cpuMillis), (.cpuMost, cpuMostMillis), (.processes, processes),
+      (.memory, memory), (.cpu, cpuMillis), (.cpuLimit, cpuLimitMillis), (.processes, processes),
       (.output, output),
     ] + processors.map { (.pin, UInt64($0) + 1) }
   }

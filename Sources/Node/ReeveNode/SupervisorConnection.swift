@@ -9,7 +9,7 @@ final class SupervisorConnection: Sendable {
   let loans = GroupLoans()
   private let onEvents: @Sendable ([SupervisorEvent]) -> Void
   private let unsent = Mutex(Unsent())
-  private let early: Mutex<[UInt8]>
+  private let unreadBytes: Mutex<[UInt8]>
 
   /// Bytes that the socket couldn't take yet. A separate thread sends them.
   private struct Unsent {
@@ -17,10 +17,10 @@ final class SupervisorConnection: Sendable {
     var closed = false
   }
 
-  private init(_ file: Int32, early: [UInt8], onEvents: @escaping @Sendable ([SupervisorEvent]) -> Void) {
+  private init(_ file: Int32, unreadBytes: [UInt8], onEvents: @escaping @Sendable ([SupervisorEvent]) -> Void) {
     self.file = file
     peer = PeerProcess(of: file)
-    self.early = Mutex(early)
+    self.unreadBytes = Mutex(unreadBytes)
     self.onEvents = onEvents
   }
 
@@ -59,36 +59,36 @@ extension SupervisorConnection {
         continue
       }
       guard try inbox.fill(from: file) else { return nil }
-      while !welcome.isComplete, let frame = try inbox.next() { try welcome.take(frame.kind, frame.body) }
+      while !welcome.isComplete, let frame = try inbox.next() { try welcome.handleFrame(frame.kind, frame.body) }
     }
     isKept = true
     // The last read of the answer may already contain events.
-    return (SupervisorConnection(file, early: inbox.rest, onEvents: onEvents), welcome.state)
+    return (SupervisorConnection(file, unreadBytes: inbox.unread, onEvents: onEvents), welcome.state)
   }
 }
 
 /// The answer to HELLO. Its first frame contains the number of frames that follow.
 private struct Welcome {
   var state = SupervisorState()
-  private var toCome: UInt32?
+  private var remainingFrames: UInt32?
 
-  var isComplete: Bool { toCome == 0 }
+  var isComplete: Bool { remainingFrames == 0 }
 
-  mutating func take(_ kind: FrameKind, _ body: ArraySlice<UInt8>) throws {
+  mutating func handleFrame(_ kind: FrameKind, _ body: ArraySlice<UInt8>) throws {
     var frame = FrameReader(body)
-    switch (kind, toCome) {
+    switch (kind, remainingFrames) {
     case (.welcome, nil):
-      guard try frame.take(UInt32.self) == supervisorProtocolVersion else { throw MalformedFrame() }
-      toCome = try frame.take()
-      for _ in 0..<(try frame.take(UInt32.self)) { state.running.append(try RunningProcess(from: &frame)) }
-      state.controls = HostControls(rawValue: try frame.take())
-      state.isOutdated = try frame.take(UInt32.self) < supervisorRevision
+      guard try frame.readNumber(UInt32.self) == supervisorProtocolVersion else { throw MalformedFrame() }
+      remainingFrames = try frame.readNumber()
+      for _ in 0..<(try frame.readNumber(UInt32.self)) { state.running.append(try RunningProcess(from: &frame)) }
+      state.controls = HostControls(rawValue: try frame.readNumber())
+      state.isOutdated = try frame.readNumber(UInt32.self) < supervisorRevision
     case (.ended, .some(let leftover)):
       state.ended.append(try ProcessEnd(from: &frame))
-      toCome = leftover - 1
+      remainingFrames = leftover - 1
     case (.failed, .some(let leftover)):
       state.failed.append(try ProcessFailure(from: &frame))
-      toCome = leftover - 1
+      remainingFrames = leftover - 1
     default: throw MalformedFrame()
     }
   }
@@ -99,16 +99,16 @@ private struct Welcome {
 /// Splits received bytes into frames.
 private struct FrameInbox {
   private var bytes: [UInt8] = []
-  private var taken = 0
+  private var consumedBytes = 0
 
   init(_ bytes: [UInt8] = []) { self.bytes = bytes }
 
-  var rest: [UInt8] { Array(bytes[taken...]) }
+  var unread: [UInt8] { Array(bytes[consumedBytes...]) }
 
   /// Reads the available bytes. `false`: the stream has ended.
   mutating func fill(from file: Int32) throws -> Bool {
-    bytes.removeFirst(taken)
-    taken = 0
+    bytes.removeFirst(consumedBytes)
+    consumedBytes = 0
     let chunk = 128 << 10
     let count = withUnsafeTemporaryAllocation(byteCount: chunk, alignment: 16) { room in
       var count = -1
@@ -120,14 +120,14 @@ private struct FrameInbox {
   }
 
   mutating func next() throws(MalformedFrame) -> (kind: FrameKind, body: ArraySlice<UInt8>)? {
-    guard bytes.count - taken >= 5 else { return nil }
-    var head = FrameReader(bytes[taken..<taken + 4])
-    let length = Int(try head.take(UInt32.self))
-    guard length > 0, let kind = FrameKind(rawValue: bytes[taken + 4]) else { throw MalformedFrame() }
-    guard bytes.count - taken - 4 >= length else { return nil }
-    let end = taken + 4 + length
-    defer { taken = end }
-    return (kind, bytes[taken + 5..<end])
+    guard bytes.count - consumedBytes >= 5 else { return nil }
+    var head = FrameReader(bytes[consumedBytes..<consumedBytes + 4])
+    let length = Int(try head.readNumber(UInt32.self))
+    guard length > 0, let kind = FrameKind(rawValue: bytes[consumedBytes + 4]) else { throw MalformedFrame() }
+    guard bytes.count - consumedBytes - 4 >= length else { return nil }
+    let end = consumedBytes + 4 + length
+    defer { consumedBytes = end }
+    return (kind, bytes[consumedBytes + 5..<end])
   }
 }
 
@@ -139,13 +139,13 @@ extension SupervisorConnection {
   }
 
   private func readAll() {
-    var inbox = FrameInbox(early.withLock { earlyBytes in exchange(&earlyBytes, with: []) })
+    var inbox = FrameInbox(unreadBytes.withLock { earlyBytes in exchange(&earlyBytes, with: []) })
     do {
       repeat {
         var events: [SupervisorEvent] = []
         while let frame = try inbox.next() {
           if frame.kind == .lent {
-            try loans.take(frame.body)
+            try loans.handleFrame(frame.body)
           } else {
             events.append(try SupervisorEvent(frame.kind, frame.body))
           }
@@ -166,14 +166,14 @@ extension SupervisorEvent {
     switch kind {
     case .started:
       self = .started(
-        attempt: try frame.take(),
-        pid: Int32(bitPattern: try frame.take()),
-        startedMicros: try frame.take()
+        attempt: try frame.readNumber(),
+        pid: Int32(bitPattern: try frame.readNumber()),
+        startedMicros: try frame.readNumber()
       )
     case .ended: self = .ended(try ProcessEnd(from: &frame))
     case .failed: self = .failed(try ProcessFailure(from: &frame))
     case .usage: self = .measured(try [ProcessUse](from: &frame))
-    case .pong: self = .answered(isShuttingDown: try frame.take(UInt8.self) != 0)
+    case .pong: self = .answered(isShuttingDown: try frame.readNumber(UInt8.self) != 0)
     default: throw MalformedFrame()
     }
   }

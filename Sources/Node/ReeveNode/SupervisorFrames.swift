@@ -12,7 +12,7 @@ enum FrameKind: UInt8 {
 /// The keys of limits, as in `protocol.h`.
 enum LimitKey: UInt8 {
   case memory = 1
-  case cpu, cpuMost, processes, time, timeReason, grace, output, user, group, ownTmp, input, keepRights
+  case cpu, cpuLimit, processes, time, timeReason, grace, output, user, group, ownTmp, input, keepRights
   case ownSharedMemory
   case pin = 40
   case umask
@@ -61,25 +61,25 @@ struct MalformedFrame: Error {}
 
 /// Decodes the body of a frame.
 struct FrameReader {
-  private var rest: ArraySlice<UInt8>
+  private var unread: ArraySlice<UInt8>
 
-  init(_ body: ArraySlice<UInt8>) { rest = body }
+  init(_ body: ArraySlice<UInt8>) { unread = body }
 
-  mutating func take<Number: FixedWidthInteger>(_: Number.Type = Number.self) throws(MalformedFrame) -> Number
+  mutating func readNumber<Number: FixedWidthInteger>(_: Number.Type = Number.self) throws(MalformedFrame) -> Number
   {
     let size = MemoryLayout<Number>.size
-    guard rest.count >= size else { throw MalformedFrame() }
+    guard unread.count >= size else { throw MalformedFrame() }
     var number = Number.zero
-    for (i, byte) in rest.prefix(size).enumerated() { number |= Number(truncatingIfNeeded: byte) << (8 * i) }
-    rest = rest.dropFirst(size)
+    for (i, byte) in unread.prefix(size).enumerated() { number |= Number(truncatingIfNeeded: byte) << (8 * i) }
+    unread = unread.dropFirst(size)
     return number
   }
 
   mutating func takeBytes() throws(MalformedFrame) -> [UInt8] {
-    let count = Int(try take(UInt32.self))
-    guard rest.count >= count else { throw MalformedFrame() }
-    defer { rest = rest.dropFirst(count) }
-    return Array(rest.prefix(count))
+    let count = Int(try readNumber(UInt32.self))
+    guard unread.count >= count else { throw MalformedFrame() }
+    defer { unread = unread.dropFirst(count) }
+    return Array(unread.prefix(count))
   }
 
   mutating func takeString() throws(MalformedFrame) -> String {
@@ -89,10 +89,10 @@ struct FrameReader {
 
 extension RunningProcess {
   init(from frame: inout FrameReader) throws(MalformedFrame) {
-    attempt = try frame.take()
-    pid = Int32(bitPattern: try frame.take())
-    startedMicros = try frame.take()
-    reason = try frame.take()
+    attempt = try frame.readNumber()
+    pid = Int32(bitPattern: try frame.readNumber())
+    startedMicros = try frame.readNumber()
+    reason = try frame.readNumber()
     tag = try frame.takeBytes()
     slot = try frame.takeString()
   }
@@ -100,19 +100,19 @@ extension RunningProcess {
 
 extension ProcessEnd {
   init(from frame: inout FrameReader) throws(MalformedFrame) {
-    attempt = try frame.take()
-    let status: UInt32 = try frame.take()
+    attempt = try frame.readNumber()
+    let status: UInt32 = try frame.readNumber()
     exit = Exit(waitStatus: Int32(bitPattern: status))
-    reason = try frame.take()
-    startedMicros = try frame.take()
-    endedMicros = try frame.take()
-    cpuMicros = try frame.take()
-    peakBytes = try frame.take()
-    readBytes = try frame.take()
-    writtenBytes = try frame.take()
-    stdoutBytes = try frame.take()
-    stderrBytes = try frame.take()
-    let changes: UInt8 = try frame.take()
+    reason = try frame.readNumber()
+    startedMicros = try frame.readNumber()
+    endedMicros = try frame.readNumber()
+    cpuMicros = try frame.readNumber()
+    peakBytes = try frame.readNumber()
+    readBytes = try frame.readNumber()
+    writtenBytes = try frame.readNumber()
+    stdoutBytes = try frame.readNumber()
+    stderrBytes = try frame.readNumber()
+    let changes: UInt8 = try frame.readNumber()
     (workTouched, hasTemporaryFiles) = (changes & 1 != 0, changes & 2 != 0)
     tag = try frame.takeBytes()
     slot = try frame.takeString()
@@ -124,21 +124,21 @@ extension [ProcessUse] {
   /// Decodes one column after the other.
   init(from frame: inout FrameReader) throws(MalformedFrame) {
     self = []
-    for _ in 0..<(try frame.take(UInt32.self)) { append(ProcessUse(attempt: try frame.take())) }
+    for _ in 0..<(try frame.readNumber(UInt32.self)) { append(ProcessUse(attempt: try frame.readNumber())) }
     let columns: [WritableKeyPath<ProcessUse, UInt64>] = [
       \.cpuMicros, \.memoryBytes, \.peakBytes, \.readBytes, \.writtenBytes, \.processes,
     ]
     for column in columns {
-      for i in indices { self[i][keyPath: column] = try frame.take() }
+      for i in indices { self[i][keyPath: column] = try frame.readNumber() }
     }
   }
 }
 
 extension ProcessFailure {
   init(from frame: inout FrameReader) throws(MalformedFrame) {
-    attempt = try frame.take()
-    errno = Int32(bitPattern: try frame.take())
-    guard let step = Step(rawValue: try frame.take()) else { throw MalformedFrame() }
+    attempt = try frame.readNumber()
+    errno = Int32(bitPattern: try frame.readNumber())
+    guard let step = Step(rawValue: try frame.readNumber()) else { throw MalformedFrame() }
     self.step = step
     tag = try frame.takeBytes()
     slot = try frame.takeString()

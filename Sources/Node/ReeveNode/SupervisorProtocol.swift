@@ -63,7 +63,7 @@ package struct ProcessLimits: Equatable, Sendable {
   /// Guaranteed CPU share while the cores are busy, in thousandths of a core.
   package var cpuMillis: UInt64
   /// Maximum CPU use, even while cores are idle, in thousandths of a core.
-  package var cpuMostMillis: UInt64
+  package var cpuLimitMillis: UInt64
   /// Maximum number of processes and threads.
   package var processes: UInt64
   /// Bytes to keep of each output stream, half of them from its end.
@@ -74,13 +74,13 @@ package struct ProcessLimits: Equatable, Sendable {
   package init(
     memory: UInt64 = 0,
     cpuMillis: UInt64 = 0,
-    cpuMostMillis: UInt64 = 0,
+    cpuLimitMillis: UInt64 = 0,
     processes: UInt64 = 0,
     output: UInt64 = 0
   ) {
     self.memory = memory
     self.cpuMillis = cpuMillis
-    self.cpuMostMillis = cpuMostMillis
+    self.cpuLimitMillis = cpuLimitMillis
     self.processes = processes
     self.output = output
   }

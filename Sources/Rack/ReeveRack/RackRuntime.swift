@@ -63,7 +63,7 @@ final class RackRuntime: Sendable {
     case .state(let session, let report): master[session]?.post(.statement(report))
     case .report(let session, let report):
       for node in report.nodes where node.state == .lost {
-        log.warning("node lost", metadata: ["name": "\(node.name)", "reason": "\(node.doubt)"])
+        log.warning("node lost", metadata: ["name": "\(node.name)", "reason": "\(node.trialReason)"])
       }
       master[session]?.post(.report(report))
     case .welcome(let session, _, let generation): nodes[session]?.post(.welcome(generation))

@@ -47,7 +47,7 @@ struct RackSessionClient: Sendable {
   }
 
   /// Runs until the task is cancelled, or until the master has assigned the rack to another process.
-  @concurrent func keep() async {
+  @concurrent func runUntilCancelled() async {
     runtime.start()
     await keepOpen(peer, log: log, timeout: Self.heartbeatTimeout) { timeout in
       do {

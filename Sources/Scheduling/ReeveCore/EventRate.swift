@@ -5,7 +5,7 @@ struct EventRate: Sendable {
   private let window: TimeSpan
   private var windowEnd = Instant(microseconds: 0)
   private var now = 0
-  private var before = 0
+  private var previousCount = 0
 
   init(per window: TimeSpan = .milliseconds(100)) { self.window = window }
 
@@ -17,12 +17,12 @@ struct EventRate: Sendable {
   /// The number of events per window: the last full window or the current one, if that has more.
   mutating func current(at time: Instant) -> Int {
     roll(to: time)
-    return max(before, now)
+    return max(previousCount, now)
   }
 
   private mutating func roll(to time: Instant) {
     guard time >= windowEnd else { return }
-    before = time < windowEnd + window ? now : 0
+    previousCount = time < windowEnd + window ? now : 0
     now = 0
     windowEnd = time + window
   }

@@ -3,7 +3,7 @@ package import ReeveModel
 /// Detects that this process was suspended. Peers' deadlines are extended by the gap.
 package struct SuspensionDetector: Sendable {
   /// The deadline that the last turn set for the next turn.
-  private var wanted: Instant?
+  private var expectedTurn: Instant?
   /// The latest time for the next turn. A core with only a distant deadline couldn't detect a suspension
   /// otherwise.
   private var nextTick: Instant?
@@ -12,11 +12,11 @@ package struct SuspensionDetector: Sendable {
 
   /// The delay of this turn. Zero: at most `tolerance`.
   package func gap(at now: Instant, tolerance: TimeSpan) -> TimeSpan {
-    guard let wanted, now - wanted > tolerance else { return .zero }
-    return now - wanted
+    guard let expectedTurn, now - expectedTurn > tolerance else { return .zero }
+    return now - expectedTurn
   }
 
-  package mutating func want(_ next: Instant?) { wanted = next }
+  package mutating func expectTurn(_ next: Instant?) { expectedTurn = next }
 
   package mutating func tick(at now: Instant, every interval: TimeSpan) { nextTick = now + interval }
 

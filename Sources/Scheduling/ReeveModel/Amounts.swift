@@ -27,9 +27,9 @@ package enum Amounts {
     if millis < 1_000 { return "\(millis)ms" }
     if millis < 59_950 { return decimal(Double(millis) / 1_000, whole: false) + "s" }
     let seconds = (millis + 500) / 1_000
-    if seconds < 3_600 { return "\(seconds / 60)m\(two(seconds % 60))s" }
-    if seconds < 86_400 { return "\(seconds / 3_600)h\(two(seconds / 60 % 60))m" }
-    return "\(seconds / 86_400)d\(two(seconds / 3_600 % 24))h"
+    if seconds < 3_600 { return "\(seconds / 60)m\(twoDigits(seconds % 60))s" }
+    if seconds < 86_400 { return "\(seconds / 3_600)h\(twoDigits(seconds / 60 % 60))m" }
+    return "\(seconds / 86_400)d\(twoDigits(seconds / 3_600 % 24))h"
   }
 
   /// Formats a count: `1,234,567`.
@@ -45,7 +45,7 @@ package enum Amounts {
 
   package static func count(_ number: Int, _ noun: String) -> String { "\(count(number)) \(noun)\(number == 1 ? "" : "s")" }
 
-  private static func two(_ number: Int64) -> String { number < 10 ? "0\(number)" : "\(number)" }
+  private static func twoDigits(_ number: Int64) -> String { number < 10 ? "0\(number)" : "\(number)" }
 
   /// Formats an amount of at least 0, with one decimal unless that is zero.
   ///

@@ -184,19 +184,19 @@ package struct RackOwnership: Hashable, Sendable {
   package var incarnation: UInt64
   package var generation: Generation
   /// Whether an operator chose this process. The rack then stays there as long as the process lives.
-  package var isByOrder: Bool
+  package var isSetByOperator: Bool
 
   package init(
     rack: RackNumber,
     name: String,
     incarnation: UInt64,
     generation: Generation,
-    isByOrder: Bool = false
+    isSetByOperator: Bool = false
   ) {
     self.rack = rack
     self.name = name
     self.incarnation = incarnation
     self.generation = generation
-    self.isByOrder = isByOrder
+    self.isSetByOperator = isSetByOperator
   }
 }

@@ -13,7 +13,7 @@ extension Quantity {
       // Units must descend without repeats. `1m1h` and `1m1m` are typing errors.
       guard let scale = scale(ofTimeUnit: unit), scale < smallest else { throw notADuration(text, field) }
       smallest = scale
-      total = try sum(total, amount.scaled(by: scale), shown: text.quoted, field)
+      total = try sum(total, amount.scaled(by: scale), valueText: text.quoted, field)
     } while !unparsed.isEmpty
     return TimeSpan(microseconds: total)
   }
@@ -22,7 +22,7 @@ extension Quantity {
   package static func duration(number text: String, field: String) throws(Refusal) -> TimeSpan {
     guard let amount = ExactDecimal(text) else { throw notADuration(text, field) }
     try refuseNegative(amount, text, field, timeExamples)
-    return TimeSpan(microseconds: try sum(0, amount.scaled(by: 1_000_000), shown: text, field))
+    return TimeSpan(microseconds: try sum(0, amount.scaled(by: 1_000_000), valueText: text, field))
   }
 
   private static let timeExamples =
@@ -44,14 +44,14 @@ extension Quantity {
   private static func sum(
     _ total: Int64,
     _ addend: Int64?,
-    shown: @autoclosure () -> String,
+    valueText: @autoclosure () -> String,
     _ field: String
   ) throws(Refusal) -> Int64 {
     if let addend {
       let (sum, overflow) = total.addingReportingOverflow(addend)
       if !overflow && sum <= Limits.timeLimit.microseconds { return sum }
     }
-    throw Refusal(.invalid, field: field, "duration \(shown()) is longer than ten years", hint: timeExamples)
+    throw Refusal(.invalid, field: field, "duration \(valueText()) is longer than ten years", hint: timeExamples)
   }
 
   private static func takeUnit(from text: inout Substring.UTF8View) -> String {
@@ -97,7 +97,7 @@ extension Quantity {
       guard let amount = clockPart(part, isLast: i == scales.count - 1),
         i == 0 || (amount.scaled(by: 1_000_000) ?? .max) < (scale == 3_600_000_000 ? 24 : 60) * 1_000_000
       else { throw notADuration(text, field) }
-      total = try sum(total, amount.scaled(by: scale), shown: text.quoted, field)
+      total = try sum(total, amount.scaled(by: scale), valueText: text.quoted, field)
     }
     return TimeSpan(microseconds: total)
   }

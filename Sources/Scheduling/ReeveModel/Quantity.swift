@@ -19,13 +19,13 @@ package enum Quantity {
       )
     }
     guard let scale = scale(ofSizeUnit: unit) else { throw notASize(text, field) }
-    return try bytes(amount, scale, shown: text.quoted, field)
+    return try bytes(amount, scale, valueText: text.quoted, field)
   }
 
   /// Parses an unquoted number from a file as bytes: `1048576`, `1e9`.
   package static func bytes(number text: String, field: String) throws(Refusal) -> Int64 {
     guard let amount = ExactDecimal(text) else { throw notASize(text, field) }
-    return try bytes(amount, 1, shown: text, field)
+    return try bytes(amount, 1, valueText: text, field)
   }
 
   /// Parses a number of cores into thousandths: `2`, `0.5`, `500m`.
@@ -75,12 +75,12 @@ package enum Quantity {
   private static func bytes(
     _ amount: ExactDecimal,
     _ scale: Int64,
-    shown: @autoclosure () -> String,
+    valueText: @autoclosure () -> String,
     _ field: String
   ) throws(Refusal) -> Int64 {
-    try refuseNegative(amount, shown(), field, sizeExamples)
+    try refuseNegative(amount, valueText(), field, sizeExamples)
     guard let bytes = amount.scaled(by: scale), bytes <= Limits.bytes else {
-      throw Refusal(.invalid, field: field, "size \(shown()) is more than 1EiB", hint: sizeExamples)
+      throw Refusal(.invalid, field: field, "size \(valueText()) is more than 1EiB", hint: sizeExamples)
     }
     return bytes
   }

@@ -25,7 +25,7 @@ private struct CriteriaReader {
   let document: Document
 
   func criteria() throws(Refusal) -> PriorityCriteria {
-    guard document.kind(0) == .object else { throw wrong(0, "", "an object with a list \"terms\"") }
+    guard document.kind(0) == .object else { throw invalidValue(0, "", "an object with a list \"terms\"") }
     var criteria = PriorityCriteria(terms: [])
     for (key, value) in document.children(of: 0) {
       switch CriteriaKey(rawValue: document.string(key)) {
@@ -41,7 +41,7 @@ private struct CriteriaReader {
 
   private func terms(_ list: Int) throws(Refusal) -> [PriorityCriteria.WeightedFactor] {
     guard document.kind(list) == .array else {
-      throw wrong(list, "terms", "a list, such as [{term: age, weight: 10, per: 1h}]")
+      throw invalidValue(list, "terms", "a list, such as [{term: age, weight: 10, per: 1h}]")
     }
     var terms: [PriorityCriteria.WeightedFactor] = []
     for (_, node) in document.children(of: list) { terms.append(try term(node, "terms[\(terms.count)]")) }
@@ -50,7 +50,7 @@ private struct CriteriaReader {
 
   private func term(_ node: Int, _ path: String) throws(Refusal) -> PriorityCriteria.WeightedFactor {
     guard document.kind(node) == .object else {
-      throw wrong(node, path, "an object, such as {term: age, weight: 10}")
+      throw invalidValue(node, path, "an object, such as {term: age, weight: 10}")
     }
     for (key, _) in document.children(of: node) where TermKey(rawValue: document.string(key)) == nil {
       throw unknown(key, "\(path).\(document.string(key))", TermKey.allCases.map(\.rawValue))
@@ -97,7 +97,7 @@ private struct CriteriaReader {
           otherwise: otherwise ?? 0
         )
       )
-    default: throw wrong(node, path, "either a \"term\" or a \"label\", such as {term: age} or {label: team}")
+    default: throw invalidValue(node, path, "either a \"term\" or a \"label\", such as {term: age} or {label: team}")
     }
   }
 
@@ -105,7 +105,7 @@ private struct CriteriaReader {
 
   private func number(_ node: Int, _ path: String) throws(Refusal) -> Double {
     guard document.kind(node) == .number, let number = Double(document.string(node)) else {
-      throw wrong(node, path, "a number, such as 10 or -0.5")
+      throw invalidValue(node, path, "a number, such as 10 or -0.5")
     }
     return number
   }
@@ -126,7 +126,7 @@ private struct CriteriaReader {
   /// Reads an object of numbers, and sorts it by name.
   private func numbers(_ node: Int, _ path: String) throws(Refusal) -> [(String, Double)] {
     guard document.kind(node) == .object else {
-      throw wrong(node, path, "an object of numbers, such as {imaging: 3}")
+      throw invalidValue(node, path, "an object of numbers, such as {imaging: 3}")
     }
     var numbers: [(String, Double)] = []
     for (key, value) in document.children(of: node) {
@@ -171,7 +171,7 @@ private struct CriteriaReader {
     )
   }
 
-  private func wrong(_ node: Int, _ path: String, _ validForm: String) -> Refusal {
+  private func invalidValue(_ node: Int, _ path: String, _ validForm: String) -> Refusal {
     document.refusal(
       .invalid,
       at: node,

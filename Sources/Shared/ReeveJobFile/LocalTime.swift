@@ -21,8 +21,8 @@ struct LocalTime {
       return .word
     }
     let parts = text.split(separator: "-", omittingEmptySubsequences: false)
-    guard parts.map(\.utf8.count) == [4, 2, 2], let year = Self.whole(parts[0]),
-      let month = Self.whole(parts[1]), (1...12).contains(month), let day = Self.whole(parts[2])
+    guard parts.map(\.utf8.count) == [4, 2, 2], let year = Self.wholeNumber(parts[0]),
+      let month = Self.wholeNumber(parts[1]), (1...12).contains(month), let day = Self.wholeNumber(parts[2])
     else { return nil }
     (fields.tm_year, fields.tm_mon, fields.tm_mday) = (year - 1_900, month - 1, day)
     return .date
@@ -49,7 +49,7 @@ struct LocalTime {
     }
     let isHalf = text.hasSuffix("am") || text.hasSuffix("pm")
     let parts = text.dropLast(isHalf ? 2 : 0).split(separator: ":", omittingEmptySubsequences: false)
-    let numbers = parts.compactMap(Self.whole)
+    let numbers = parts.compactMap(Self.wholeNumber)
     guard numbers.count == parts.count, (2...3).contains(parts.count),
       numbers.dropFirst().allSatisfy({ $0 < 60 }),
       isHalf ? (1...12).contains(numbers[0]) : numbers[0] < 24
@@ -68,7 +68,7 @@ struct LocalTime {
     }
     guard let sign = clock.lastIndex(where: { $0 == "+" || $0 == "-" }) else { return nil }
     let digits = clock[sign...].dropFirst().filter { $0 != ":" }
-    guard digits.count == 4, let number = whole(digits[...]), number / 100 < 15, number % 100 < 60 else {
+    guard digits.count == 4, let number = wholeNumber(digits[...]), number / 100 < 15, number % 100 < 60 else {
       return nil
     }
     let seconds = Int(number / 100 * 3_600 + number % 100 * 60)
@@ -87,7 +87,7 @@ struct LocalTime {
     return WallTime(microseconds: Int64(seconds) * 1_000_000)
   }
 
-  private static func whole(_ text: Substring) -> Int32? {
+  private static func wholeNumber(_ text: Substring) -> Int32? {
     text.utf8.allSatisfy { (0x30...0x39).contains($0) } ? Int32(text) : nil
   }
 }

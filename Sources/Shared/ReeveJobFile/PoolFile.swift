@@ -34,7 +34,7 @@ package struct PoolFile {
 
   private func pools() throws(Refusal) -> [MachinePool] {
     guard let list = document.member("pools", of: 0), document.kind(list) == .array else {
-      throw place(Self.invalid("the file has no list \"pools\"", use: "pools: [{name: …}]"), at: 0, "pools")
+      throw locate(Self.invalid("the file has no list \"pools\"", use: "pools: [{name: …}]"), at: 0, "pools")
     }
     for (key, _) in document.children(of: 0) where document.string(key) != "pools" {
       throw unknown(key, "", among: ["pools"])
@@ -47,8 +47,8 @@ package struct PoolFile {
 
   private func pool(_ node: Int, _ path: String) throws(Refusal) -> MachinePool {
     guard document.kind(node) == .object else {
-      throw place(
-        wrong(node, use: "an object, such as {name: mine, provider: ./machines.sh}"),
+      throw locate(
+        invalidValue(node, use: "an object, such as {name: mine, provider: ./machines.sh}"),
         at: node,
         path
       )
@@ -59,16 +59,16 @@ package struct PoolFile {
         throw unknown(word, path + ".", among: PoolKey.allCases.map(\.rawValue))
       }
       do throws(Refusal) { try read(key, value, into: &pool) } catch {
-        throw place(error, at: value, "\(path).\(key.rawValue)")
+        throw locate(error, at: value, "\(path).\(key.rawValue)")
       }
     }
     for key in [PoolKey.name, .provider, .cpus, .memory] where document.member(key.rawValue, of: node) == nil
     {
       let missingKey = Self.invalid("the pool has no \(key.rawValue)", use: "name, provider, cpus and memory")
-      throw place(missingKey, at: node, "\(path).\(key.rawValue)")
+      throw locate(missingKey, at: node, "\(path).\(key.rawValue)")
     }
     do throws(Refusal) { try pool.validate() } catch {
-      throw place(error, at: document.member(error.field, of: node) ?? node, "\(path).\(error.field)")
+      throw locate(error, at: document.member(error.field, of: node) ?? node, "\(path).\(error.field)")
     }
     return pool
   }
@@ -96,7 +96,7 @@ package struct PoolFile {
     case .packageSHA256: pool.packageSHA256 = try text(node)
     case .agentArguments:
       guard document.kind(node) == .array else {
-        throw wrong(node, use: "a list, such as [--run-as, nobody]")
+        throw invalidValue(node, use: "a list, such as [--run-as, nobody]")
       }
       pool.agentArguments = try document.children(of: node).map { item throws(Refusal) in try text(item.value)
       }
@@ -106,14 +106,14 @@ package struct PoolFile {
 
   private func text(_ node: Int) throws(Refusal) -> String {
     guard [.string, .number, .bool].contains(document.kind(node)) else {
-      throw wrong(node, use: "a single text or number")
+      throw invalidValue(node, use: "a single text or number")
     }
     return document.string(node)
   }
 
   private func number<Number: LosslessStringConvertible>(_ node: Int, use: String) throws(Refusal) -> Number {
     guard document.kind(node) == .number, let number = Number(document.string(node)) else {
-      throw wrong(node, use: use)
+      throw invalidValue(node, use: use)
     }
     return number
   }
@@ -129,7 +129,7 @@ package struct PoolFile {
   }
 
   private func members(_ node: Int, use example: String) throws(Refusal) -> [(name: String, value: Int)] {
-    guard document.kind(node) == .object else { throw wrong(node, use: "an object, such as \(example)") }
+    guard document.kind(node) == .object else { throw invalidValue(node, use: "an object, such as \(example)") }
     return document.children(of: node).map { (document.string($0.key), $0.value) }
   }
 
@@ -145,7 +145,7 @@ package struct PoolFile {
   }
 
   private func options(_ node: Int) throws(Refusal) -> String {
-    guard document.kind(node) == .object else { throw wrong(node, use: "an object, such as {zone: a}") }
+    guard document.kind(node) == .object else { throw invalidValue(node, use: "an object, such as {zone: a}") }
     return json(node)
   }
 
@@ -176,7 +176,7 @@ package struct PoolFile {
     )
   }
 
-  private func wrong(_ node: Int, use validForm: String) -> Refusal {
+  private func invalidValue(_ node: Int, use validForm: String) -> Refusal {
     Self.invalid("invalid value \(document.written(node).quoted)", use: validForm)
   }
 
@@ -184,7 +184,7 @@ package struct PoolFile {
     Refusal(.invalid, message, hint: "use \(validForm)")
   }
 
-  private func place(_ refusal: Refusal, at node: Int, _ path: String) -> Refusal {
+  private func locate(_ refusal: Refusal, at node: Int, _ path: String) -> Refusal {
     document.refusal(refusal.code, at: node, field: path, refusal.message, hint: refusal.hint)
   }
 }

@@ -36,11 +36,11 @@ package enum ExitStatus {
     // A skipped task hasn't failed.
     if state == .succeeded || state == .skipped { return done }
     switch reason {
-    case .exitCode, .signal: return own(status)
+    case .exitCode, .signal: return taskExitCode(status)
     case .timedOut, .outOfMemory, .outOfDisk, .cancelled:
       // Reeve has stopped the task, so it hasn't succeeded, even if it exits with 0. In that case, the code
       // is that of SIGTERM.
-      return status == 0 ? 128 + 15 : own(status)
+      return status == 0 ? 128 + 15 : taskExitCode(status)
     case .couldNotStart:
       // These codes are used like in shells. 127: the program is missing. 126: it isn't executable.
       return [126, 127].contains(status) ? status : reeveFailed
@@ -51,7 +51,7 @@ package enum ExitStatus {
     }
   }
 
-  private static func own(_ status: Int32) -> Int32 { status < 0 ? 128 - status : status & 0xff }
+  private static func taskExitCode(_ status: Int32) -> Int32 { status < 0 ? 128 - status : status & 0xff }
 
   /// Returns the exit code after waiting for jobs.
   package static func of(_ jobs: [Reeve_Api_V1_Job]) -> Int32 {

@@ -79,13 +79,13 @@ package enum LocalClusterNotice {
     let names = tasks.prefix(namesMax).joined(separator: ", ") + overflowText
     let count = Amounts.count(tasks.count, "task")
     guard !stopsTasks else {
-      return ["reeve: stopping \(count): \(names)", "hint: the next `reeve up` runs \(them(tasks)) again"]
+      return ["reeve: stopping \(count): \(names)", "hint: the next `reeve up` runs \(pronoun(tasks)) again"]
     }
     return [
       "reeve: the cluster has stopped, and \(count) continue\(tasks.count == 1 ? "s" : ""): \(names)",
-      "hint: the next `reeve up` takes \(them(tasks)) over, and `reeve down --stop-tasks` stops \(them(tasks))",
+      "hint: the next `reeve up` takes \(pronoun(tasks)) over, and `reeve down --stop-tasks` stops \(pronoun(tasks))",
     ]
   }
 
-  private static func them(_ tasks: [String]) -> String { tasks.count == 1 ? "it" : "them" }
+  private static func pronoun(_ tasks: [String]) -> String { tasks.count == 1 ? "it" : "them" }
 }

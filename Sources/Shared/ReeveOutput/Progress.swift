@@ -10,7 +10,7 @@ package struct Progress: Sendable {
 
   package init(at now: Instant) { began = now }
 
-  package mutating func note(_ job: Reeve_Api_V1_Job) {
+  package mutating func recordProgress(_ job: Reeve_Api_V1_Job) {
     jobs[job.jobID] = job
   }
 
@@ -19,7 +19,7 @@ package struct Progress: Sendable {
     if endedBefore == nil { endedBefore = ended }
   }
 
-  package var known: [String: Reeve_Api_V1_Job] { jobs }
+  package var progressByJob: [String: Reeve_Api_V1_Job] { jobs }
   private var ended: Int { jobs.values.reduce(0) { $0 + $1.taskCounts.ended } }
   private var total: Int { jobs.values.reduce(0) { $0 + Int($1.taskCounts.total) } }
 

@@ -10,7 +10,7 @@ package enum Readiness {
   private static var ownVariable: String { "REEVE_NOTIFY_\(getpid())" }
 
   /// The longest wait for other machines. Otherwise their outage would block the boot of this one.
-  private static let patience = Duration.seconds(30)
+  private static let waitLimit = Duration.seconds(30)
 
   /// Takes the socket from the environment, so that child processes don't get it. Call it at the start.
   /// - Parameter awaited: The reason for a late start, such as `the master`.
@@ -20,7 +20,7 @@ package enum Readiness {
     setenv(ownVariable, path, 1)
     socket.withLock { $0 = path }
     Task {
-      try? await Task.sleep(for: patience)
+      try? await Task.sleep(for: waitLimit)
       socket.withLock { send("READY=1\nSTATUS=waiting for \(awaited)", to: $0) }
     }
   }

@@ -65,7 +65,7 @@ struct AnswerTimeout: Sendable {
   var timeout = AnswerTimeout(first)
   var lastDenial: Refusal?
   // A new leader waits ten seconds for the former rack schedulers, so a rack may lack one after a normal start.
-  let patienceEnd = BootClock.boot() + .seconds(20)
+  let waitDeadline = BootClock.boot() + .seconds(20)
   while !Task.isCancelled {
     let started = BootClock.boot()
     var wasTooSlow = false
@@ -80,7 +80,7 @@ struct AnswerTimeout: Sendable {
       guard !Task.isCancelled else { return }
       // A denial lasts until an operator acts, so it is logged once.
       let denial = Refusal(error).flatMap { $0.code == .denied ? $0 : nil }
-      if started < patienceEnd, let refusal = Refusal(error), refusal.code == .unavailable,
+      if started < waitDeadline, let refusal = Refusal(error), refusal.code == .unavailable,
         refusal.field == "rack"
       {
         log.info("waiting for rack scheduler")

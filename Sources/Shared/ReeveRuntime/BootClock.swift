@@ -25,7 +25,7 @@ import Synchronization
   }
 
   /// Makes sure that `now().wall` is never before `wall`, the last time in the journal.
-  package func goOn(after wall: WallTime) { lastWall.max(wall.microseconds, ordering: .relaxed) }
+  package func advance(after wall: WallTime) { lastWall.max(wall.microseconds, ordering: .relaxed) }
 
   @usableFromInline package static func boot() -> Instant { Instant(microseconds: read(CLOCK_BOOTTIME)) }
 

@@ -57,7 +57,7 @@ package func rpcError(for error: any Error) -> any Error {
         let pause = heartbeatState.untilNext
         await MonotonicTimer.shared.sleep(for: pause)
         try Task.checkCancellation()
-        outbox.beat(heartbeat)
+        outbox.postHeartbeat(heartbeat)
         let now = BootClock.boot()
         // This process was suspended, so its peer isn't to blame. The messages in the sockets are read first.
         let slept = now - lastBeat

@@ -16,7 +16,7 @@ public import Synchronization
   /// The time after which a turn ends, so that one large request can't block the others.
   @usableFromInline static var turnMax: TimeSpan { .milliseconds(2) }
   /// The time after which a turn with queries ends. It is shorter, because more queries may be waiting.
-  @usableFromInline static var askedTurnMax: TimeSpan { .milliseconds(1) }
+  @usableFromInline static var queryTurnMax: TimeSpan { .milliseconds(1) }
 
   package init(clock: BootClock) { self.clock = clock }
 
@@ -73,14 +73,14 @@ public import Synchronization
       repeat {
         let now = clock.now()
         answer(&queries, core: &core, at: now, into: &effects)
-        let end = now.boot + (effects.isEmpty ? Self.turnMax : Self.askedTurnMax)
+        let end = now.boot + (effects.isEmpty ? Self.turnMax : Self.queryTurnMax)
         while let event = batch.popLast() {
           core.handle(event, at: now, into: &effects)
           // The time is checked after each event, because one page of a list can take a large part of a turn.
           if BootClock.boot() > end { break }
         }
         core.decide(at: now, into: &effects)
-        times.note(since: now.boot)
+        times.recordTurn(since: now.boot)
         if !effects.isEmpty {
           perform(effects)
           effects.removeAll(keepingCapacity: true)
@@ -121,7 +121,7 @@ extension CoreLoop {
     timer = Metrics.Timer(label: "reeve_decision_seconds", dimensions: [("core", core)])
   }
 
-  @usableFromInline func note(since start: Instant) {
+  @usableFromInline func recordTurn(since start: Instant) {
     timer.recordMicroseconds((BootClock.boot() - start).microseconds)
   }
 }

@@ -15,7 +15,7 @@ package final class MasterEndpoints: Sendable {
   package var current: Address { addresses[index.load(ordering: .relaxed)] }
 
   /// Makes the next address the current one, unless another call has already left `address`.
-  package func moveOn(from address: Address) {
+  package func switchMaster(from address: Address) {
     let oldIndex = index.load(ordering: .relaxed)
     guard addresses[oldIndex] == address else { return }
     _ = index.compareExchange(expected: oldIndex, desired: (oldIndex + 1) % addresses.count, ordering: .relaxed)
@@ -41,7 +41,7 @@ package final class MasterEndpoints: Sendable {
         return try await ReeveRuntime.withChannel(to: address, .master, credentials: credentials, body: body)
       } catch {
         guard Self.isGone(error) else { throw error }
-        moveOn(from: address)
+        switchMaster(from: address)
         tries -= 1
         guard tries > 0, !Task.isCancelled else { throw error }
       }

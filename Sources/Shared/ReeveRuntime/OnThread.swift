@@ -5,6 +5,6 @@ import Dispatch
 /// The pool has few threads, and the function may wait for a task that needs one of them.
 package func onThread<Result: Sendable>(_ body: @escaping @Sendable () -> Result) async -> Result {
   let reply = Promise<Result>()
-  DispatchQueue.global().async { reply.give(body()) }
+  DispatchQueue.global().async { reply.fulfill(body()) }
   return await reply.value
 }

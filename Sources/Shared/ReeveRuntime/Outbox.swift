@@ -12,7 +12,7 @@ public import Synchronization
     @usableFromInline var sleeper: CheckedContinuation<Void, Never>?
     @usableFromInline var isClosed = false
     /// The time at which messages were last taken out to be written.
-    var spokenAt = Instant(microseconds: 0)
+    var lastSentAt = Instant(microseconds: 0)
   }
 
   @usableFromInline let state = Mutex(OutboxState())
@@ -29,13 +29,13 @@ public import Synchronization
   }
 
   /// Posts a heartbeat, unless another message was sent within the last 0.5 s.
-  package func beat(_ heartbeat: Message) {
-    let isBusy = state.withLock { BootClock.boot() - $0.spokenAt < Self.justNow }
+  package func postHeartbeat(_ heartbeat: Message) {
+    let isBusy = state.withLock { BootClock.boot() - $0.lastSentAt < Self.heartbeatSkipWindow }
     if !isBusy { post(heartbeat) }
   }
 
   /// The time after a message during which no heartbeat is needed. The longest silence grows by this much.
-  private static var justNow: TimeSpan { .milliseconds(500) }
+  private static var heartbeatSkipWindow: TimeSpan { .milliseconds(500) }
 
   /// Ignores all further messages. Waiting ones can still be taken out.
   package func close() {
@@ -57,7 +57,7 @@ public import Synchronization
       let (ready, closed) = state.withLock { state in
         var ready: [Message] = []
         swap(&ready, &state.waiting)
-        if !ready.isEmpty { state.spokenAt = BootClock.boot() }
+        if !ready.isEmpty { state.lastSentAt = BootClock.boot() }
         return (ready, state.isClosed)
       }
       if !ready.isEmpty { return ready }

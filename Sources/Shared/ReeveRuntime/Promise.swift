@@ -13,7 +13,7 @@ package final class Promise<Value: Sendable>: Sendable {
   package init() {}
 
   /// Provides the value. Further calls have no effect.
-  package func give(_ value: Value) {
+  package func fulfill(_ value: Value) {
     let waiter = state.withLock { state -> CheckedContinuation<Value, Never>? in
       switch state {
       case .open:

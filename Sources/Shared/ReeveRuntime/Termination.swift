@@ -18,7 +18,7 @@ package func interruptingSignals() -> [Int32] {
   let sources = numbers.map { number in
     // Dispatch installs its handler a little later. With SIG_IGN, a signal before that would be lost.
     let source = DispatchSource.makeSignalSource(signal: number, queue: .global())
-    source.setEventHandler { reply.give(number) }
+    source.setEventHandler { reply.fulfill(number) }
     source.resume()
     return source
   }
@@ -27,7 +27,7 @@ package func interruptingSignals() -> [Int32] {
   _ = await withTaskCancellationHandler {
     await reply.value
   } onCancel: {
-    reply.give(0)
+    reply.fulfill(0)
   }
   for source in sources { source.cancel() }
 }

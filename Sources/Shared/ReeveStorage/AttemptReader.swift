@@ -32,14 +32,14 @@ package struct AttemptReader: Sendable {
   ///   - content: the stream or the file.
   ///   - offset: the position of the first byte.
   ///   - count: the maximum number of bytes.
-  ///   - readsOn: whether the following files will be read next.
+  ///   - readsAhead: whether the following files will be read next.
   /// - Returns: the bytes, which are only empty at the end. Their offset is higher if output was discarded.
   /// - Throws: `CloudError`.
   package mutating func read(
     _ content: Reeve_V1_StoredContent,
     from offset: Int64,
     atMost count: Int,
-    readsOn: Bool = false
+    readsAhead: Bool = false
   ) async throws -> (offset: Int64, bytes: [UInt8]) {
     if !content.data.isEmpty, offset < content.size {
       return (offset, try await read(content.data, offset..<content.size, upTo: content.size, atMost: count))
@@ -53,7 +53,7 @@ package struct AttemptReader: Sendable {
     let key = "parts/\(batch)/\(part)"
     return (
       extent.offset + skipped,
-      try await read(key, start..<end, upTo: readsOn ? partBytes : end, atMost: count)
+      try await read(key, start..<end, upTo: readsAhead ? partBytes : end, atMost: count)
     )
   }
 
@@ -81,7 +81,7 @@ package struct AttemptReader: Sendable {
         guard nextBytes.offset == end, !nextBytes.bytes.isEmpty else { break }
         piece.bytes += nextBytes.bytes
       }
-      search.look(at: piece.bytes, from: UInt64(piece.offset))
+      search.scan(at: piece.bytes, from: UInt64(piece.offset))
     }
     return Int64(search.start)
   }

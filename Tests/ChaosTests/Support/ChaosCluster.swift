@@ -94,7 +94,7 @@ final class ChaosCluster: Sendable {
 
   /// Keeps all roles running until `end`.
   func keep(in group: inout ThrowingTaskGroup<Void, any Error>) {
-    for role in roles.values { group.addTask { try await role.keep() } }
+    for role in roles.values { group.addTask { try await role.keepRunning() } }
   }
 
   /// Asks all roles to end except etcd, because the masters need it until then.

@@ -73,7 +73,7 @@ final class Client: Sendable {
     guard let again = job.again else { return }
     try await Task.sleep(for: .milliseconds(again))
     let answer = try await insist("submit \(job.spec.id) again") { try await $0.submit(job.spec) }
-    if !answer.known || answer.tasks != job.spec.count {
+    if !answer.isDuplicate || answer.tasks != job.spec.count {
       record.withLock { $0.wrongAnswers.append("\(job.spec.id), submitted again, is answered \(answer)") }
     }
     guard job.isImpersonated else { return }

@@ -20,8 +20,8 @@ enum Check: String, CaseIterable {
 
 struct Finding: CustomStringConvertible {
   var check: Check
-  var what: String
-  var description: String { "against \"\(check.rawValue)\": \(what)" }
+  var violation: String
+  var description: String { "against \"\(check.rawValue)\": \(violation)" }
 }
 
 /// Checks the record of a run.
@@ -63,7 +63,7 @@ struct Review {
   private mutating func find(_ check: Check, _ what: String) {
     // Ten findings of one kind are enough.
     guard findings.count(where: { $0.check == check }) < 10 else { return }
-    findings.append(Finding(check: check, what: what))
+    findings.append(Finding(check: check, violation: what))
   }
 
   // MARK: Journal and answers
@@ -93,7 +93,7 @@ struct Review {
       if !isSame { find(.acknowledged, "job \(id) is on record as another") }
     }
     var audit = RecordAudit()
-    for (entry, _) in record.entries { audit.take(entry) }
+    for (entry, _) in record.entries { audit.checkEntry(entry) }
     audit.close(acknowledged: record.acknowledged.mapValues(\.count), shown: record.shown)
     for what in audit.findings { find(.ended, what) }
     for (job, ordered) in record.cancelsAnswered {

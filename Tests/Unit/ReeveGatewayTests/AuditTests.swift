@@ -13,18 +13,18 @@ import Testing
     var (buffer, now) = (AuditBuffer(), BootClock().now())
     for port in 0..<100 { buffer.add(record("denied", from: "10.0.0.1:\(port)")) }
     for _ in 0..<2 { buffer.add(record("ok")) }
-    #expect(buffer.take(at: now).map(\.result) == ["denied", "ok", "ok"])
-    #expect(buffer.take(at: now).isEmpty)
+    #expect(buffer.takeDueRecords(at: now).map(\.result) == ["denied", "ok", "ok"])
+    #expect(buffer.takeDueRecords(at: now).isEmpty)
     now.boot = now.boot + AuditBuffer.period
-    #expect(buffer.take(at: now).map(\.count) == [99])
+    #expect(buffer.takeDueRecords(at: now).map(\.count) == [99])
     buffer.add(record("denied"))
-    #expect(buffer.take(at: now).map(\.count) == [1])
+    #expect(buffer.takeDueRecords(at: now).map(\.count) == [1])
   }
 
   @Test func `rejections of many peers are counted together`() {
     var buffer = AuditBuffer()
     for host in 0..<10_000 { buffer.add(record("denied", from: "\(host):1")) }
-    let records = buffer.take(at: BootClock().now(), isLast: true)
+    let records = buffer.takeDueRecords(at: BootClock().now(), isLast: true)
     #expect(records.count == AuditBuffer.kindsMax + 1 && records.reduce(0) { $0 + $1.count } == 10_000)
   }
 

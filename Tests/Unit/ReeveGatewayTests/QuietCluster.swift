@@ -24,18 +24,18 @@ final class QuietCluster: ClusterAPI {
     }
   }
 
-  func copies(_ wanted: JobCopy.Wanted) async -> [JobCopy] { [] }
+  func copies(_ wanted: JobCopy.Selection) async -> [JobCopy] { [] }
   func jobs(_ numbers: [JobNumber]) async -> [JobProgress] { [] }
   func views(of tasks: [TaskNumber]) async -> [TaskView] { [] }
   func masters() async -> [MasterView] { [] }
   func owners(of jobs: [JobID]) async -> [JobID: String] { [:] }
-  func order(_ order: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int {
+  func execute(_ order: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int {
     0
   }
-  func watch(_ job: JobID, told: @Sendable (JobProgress) async -> Void) async throws(Refusal) {
+  func watch(_ job: JobID, onUpdate: @Sendable (JobProgress) async -> Void) async throws(Refusal) {
     throw Self.refusal
   }
-  func follow(_ task: TaskSelector, told: @Sendable (TaskView) async -> Void) async throws(Refusal) {}
+  func follow(_ task: TaskSelector, onUpdate: @Sendable (TaskView) async -> Void) async throws(Refusal) {}
 
   static var refusal: Refusal { Refusal(.notFound, field: "job", "There is no such job.") }
 }

@@ -10,7 +10,7 @@ import Testing
     _ = await outbox.next()
     let start = ContinuousClock.now
     try await Task.sleep(for: pause)
-    outbox.beat("beat")
+    outbox.postHeartbeat("beat")
     let span = ContinuousClock.now - start
     outbox.post("next order")
     return (await outbox.next() ?? [], span)

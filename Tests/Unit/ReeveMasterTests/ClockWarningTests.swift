@@ -10,7 +10,7 @@ import Testing
 
   private func goOn(after seconds: TimeInterval) -> String {
     let wall = machine.addingTimeInterval(seconds)
-    clock.goOn(after: WallTime(microseconds: Int64(wall.timeIntervalSince1970 * 1e6)))
+    clock.advance(after: WallTime(microseconds: Int64(wall.timeIntervalSince1970 * 1e6)))
     return wall.formatted(.iso8601)
   }
 

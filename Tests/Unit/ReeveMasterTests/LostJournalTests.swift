@@ -132,7 +132,7 @@ import Testing
     try cut(master + "/journal/" + segment, behind: 4)
     expectRefusal("up to position 4", "--keep")
     var reset: StoreReset? = try await StoreReset(of: data.path, nil)
-    #expect(try await reset?.keep() == 4)
+    #expect(try await reset?.keepRemainingState() == 4)
     reset = nil
     let files = try data.open()
     #expect(files.cluster == cluster && files.position == 4)

@@ -42,7 +42,7 @@ import Testing
     let end = TaskEnd(attempt: AttemptID(term: Term(1), number: 1), task: TaskNumber(1), reason: .exitCode)
     func follow() throws -> RestoredState {
       let standby = try data.open()
-      standby.history.note([.ended([end])])
+      standby.history.remember([.ended([end])])
       return standby.handOver(RestoredState())
     }
     let followed = try follow()

@@ -8,7 +8,7 @@ import Testing
     while let range = search.next {
       let from = gap.contains(Int(range.lowerBound)) ? gap.upperBound : Int(range.lowerBound)
       let end = min(from + range.count, from < gap.lowerBound ? gap.lowerBound : text.count)
-      search.look(at: Array(text[from..<end]), from: UInt64(from))
+      search.scan(at: Array(text[from..<end]), from: UInt64(from))
     }
     return Int(search.start)
   }

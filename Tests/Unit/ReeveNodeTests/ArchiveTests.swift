@@ -39,7 +39,7 @@ import Testing
     in pool: inout SlotPool,
     _ fixture: Fixture
   ) throws {
-    let slot = try pool.take()
+    let slot = try pool.acquireSlot()
     let path = "\(fixture.node.directory)/\(slot.path)"
     try Data(output.utf8).write(to: URL(filePath: "\(path)/stdout"))
     if let file { try Data().write(to: URL(filePath: "\(path)/work/\(file)")) }
@@ -103,14 +103,14 @@ import Testing
     try await run { fixture in
       let archive = try fixture.open()
       var pool = try fixture.node.pool(archive)
-      let slot = try pool.take()
+      let slot = try pool.acquireSlot()
       let path = "\(fixture.node.directory)/\(slot.path)/stdout"
       let file = Glibc.open(path, O_WRONLY | O_APPEND)
       defer { close(file) }
       #expect(write(file, "first", 5) == 5)
       try pool.giveBack(slot, .stdout, of: ArchivedAttempt(AttemptID(1), of: "job/t", hasFailed: false))
       #expect(write(file, "late", 4) == 4)
-      #expect(try pool.take() == slot)
+      #expect(try pool.acquireSlot() == slot)
       #expect(try Data(contentsOf: URL(filePath: path)).isEmpty)
       #expect(try output(1, archive, fixture) == "first")
     }
@@ -122,7 +122,7 @@ import Testing
       var pool = try fixture.node.pool(archive)
       try run(1, "whole", in: &pool, fixture)
       // The next agent finds only the other stream.
-      let slot = try pool.take()
+      let slot = try pool.acquireSlot()
       let path = "\(fixture.node.directory)/\(slot.path)/stderr"
       try Data("error".utf8).write(to: URL(filePath: path))
       try pool.giveBack(slot, .all, of: ArchivedAttempt(AttemptID(1), of: "job/t", hasFailed: false))
@@ -141,7 +141,7 @@ import Testing
       try run(2, "b", file: "large", in: &pool, fixture)
       #expect(try output(2, archive, fixture) == "b")
       #expect(fixture.files.contains { $0.hasSuffix("/work/large") })
-      let slot = try pool.take()
+      let slot = try pool.acquireSlot()
       #expect(access("\(fixture.node.directory)/\(slot.path)/work/large", F_OK) != 0)
       let group = try #require(archive.groups.first { !$0.isOpen })
       #expect(archive.remove(group))
@@ -199,7 +199,7 @@ import Testing
     try await run { fixture in
       let archive = try fixture.open()
       var pool = try fixture.node.pool(archive)
-      let slot = try pool.take()
+      let slot = try pool.acquireSlot()
       let work = "\(fixture.node.directory)/\(slot.path)/work"
       let deep = "\(work)/" + Array(repeating: "d", count: 500).joined(separator: "/")
       try FileManager.default.createDirectory(atPath: deep, withIntermediateDirectories: true)

@@ -245,7 +245,7 @@ import Testing
       symlink("\(node.directory)/secret", "\(shared)/link")
       var directory = try SharedDirectory(set: "genomes", path: shared, field: "--share")
       let first = directory.scan(into: store)
-      #expect(first.stored.map(\.item.name.description) == ["genomes:species/1.fa"] && first.gone == [])
+      #expect(first.stored.map(\.item.name.description) == ["genomes:species/1.fa"] && first.removed == [])
       let links = try store.link(first.stored.map(\.item.name), into: sandbox)
       #expect(text("\(sandbox)/species/1.fa") == "human")
       #expect(directory.scan(into: store).stored == [])
@@ -260,7 +260,7 @@ import Testing
       try FileManager.default.removeItem(atPath: "\(sandbox)/species")
       #expect(text("\(sandbox)/species/1.fa") == nil && text("\(shared)/species/1.fa") == "human")
       unlink("\(shared)/species/1.fa")
-      #expect(directory.scan(into: store).gone == first.stored.map(\.item.name))
+      #expect(directory.scan(into: store).removed == first.stored.map(\.item.name))
       #expect(store.held == [])
       #expect(throws: Refusal.self) { try SharedDirectory(set: "a/b", path: shared, field: "--share") }
       #expect(throws: Refusal.self) {

@@ -22,7 +22,7 @@ import Testing
     async throws
   {
     try await waitUntil("the program has got it") {
-      inputs.write(bytes, at: offset, to: attempt).taken == offset + UInt64(bytes.count)
+      inputs.write(bytes, at: offset, to: attempt).acceptedBytes == offset + UInt64(bytes.count)
     }
   }
 
@@ -98,7 +98,7 @@ import Testing
       var taken: UInt64 = 2
       try await waitUntil("it has closed its input") {
         let progress = inputs.write([1], at: taken, to: 1)
-        taken = progress.taken
+        taken = progress.acceptedBytes
         return progress.isClosed
       }
     }
@@ -123,7 +123,7 @@ import Testing
       try await waitUntil("the connection ends") { events.all.contains(.disconnected) }
 
       let after = try inputs(node, running: [1])
-      #expect(after.write(Array("abc".utf8), at: 0, to: 1).taken == 3)
+      #expect(after.write(Array("abc".utf8), at: 0, to: 1).acceptedBytes == 3)
       kill(try #require(node.supervisorPID), SIGKILL)
       let ends = Events()
       let (second, state) = try node.connect(ends)

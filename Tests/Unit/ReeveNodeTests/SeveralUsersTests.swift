@@ -19,7 +19,7 @@ struct `A node with several users` {
   @Test func `a slot gets new files for another user, and keeps them for the same one`() async throws {
     try await TestNode.run { node in
       var pool = try node.pool()
-      let slot = try pool.take(for: first.user)
+      let slot = try pool.acquireSlot(for: first.user)
       let path = "\(node.directory)/\(slot.path)"
       // A process that has escaped from its task keeps these descriptors.
       let kept = ["work", "stdout", "stderr"].map { open("\(path)/\($0)", O_RDONLY | O_CLOEXEC) }
@@ -32,10 +32,10 @@ struct `A node with several users` {
       }
       let attempt = ArchivedAttempt(AttemptID(1), of: "job/7", hasFailed: false)
       try pool.giveBack(slot, [], of: attempt)
-      #expect(try pool.take(for: first.user) == slot)
+      #expect(try pool.acquireSlot(for: first.user) == slot)
       #expect(areDeleted() == [false, false, false])
       try pool.giveBack(slot, [], of: attempt)
-      #expect(try pool.take(for: second.user) == slot)
+      #expect(try pool.acquireSlot(for: second.user) == slot)
       #expect(areDeleted().suffix(2) == [true, true])
       #expect(openat(kept[0], "planted", O_WRONLY | O_CREAT | O_CLOEXEC, 0o600) < 0)
       #expect(["", "/work", "/stdout", "/stderr"].map { mode(path + $0) } == [0o711, 0o700, 0o600, 0o600])
@@ -101,7 +101,7 @@ struct `A node with several users` {
     try await TestNode.run { node in
       try node.write(["work/own": "own", "secret": "secret"])
       let (work, secret) = ("\(node.directory)/work", "\(node.directory)/secret")
-      try first.own(work)
+      try first.takeOwnership(work)
       chmod(secret, 0o600)
       #expect(link(secret, "\(work)/foreign") == 0)
       let sandbox = try #require(try SandboxReader(work))

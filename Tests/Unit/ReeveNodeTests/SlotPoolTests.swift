@@ -9,14 +9,14 @@ import Testing
   @Test func `an untouched slot is reused first`() async throws {
     try await TestNode.run { node in
       var pool = try node.pool()
-      let first = try pool.take()
-      let second = try pool.take()
+      let first = try pool.acquireSlot()
+      let second = try pool.acquireSlot()
       #expect(first.path == "slots/0" && second.path == "slots/1")
       for name in ["work", "stdout", "stderr"] {
         #expect(access("\(node.directory)/slots/0/\(name)", F_OK) == 0)
       }
       try pool.giveBack(first, [], of: attempt(1))
-      #expect(try pool.take() == first)
+      #expect(try pool.acquireSlot() == first)
     }
   }
 
@@ -26,7 +26,7 @@ import Testing
       var pool = try node.pool(archive)
       let log = OutputLog(directory: node.directory, archive: archive)
       for number in 1...2 as ClosedRange<UInt64> {
-        let slot = try pool.take()
+        let slot = try pool.acquireSlot()
         #expect(slot.path == "slots/0" && node.text("slots/0/stdout").isEmpty)
         #expect(try FileManager.default.contentsOfDirectory(atPath: "\(node.directory)/slots/0/work").isEmpty)
         write("hello \(number)", to: "\(node.directory)/slots/0/stdout")
@@ -45,7 +45,7 @@ import Testing
   @Test func `slots of earlier processes are free, in use or orphans`() async throws {
     try await TestNode.run { node in
       var earlier = try node.pool()
-      let slots = try (0..<4).map { _ in try earlier.take() }
+      let slots = try (0..<4).map { _ in try earlier.acquireSlot() }
       write("lost", to: "\(node.directory)/slots/1/work/file")
       write("mine", to: "\(node.directory)/slots/2/stdout")
       let archive = try node.archive()
@@ -53,7 +53,7 @@ import Testing
       let orphans = try #require(FileManager.default.subpaths(atPath: "\(node.directory)/finished"))
       #expect(orphans.contains { $0.hasSuffix("/orphans/1/work/file") })
       #expect(node.text("slots/2/stdout") == "mine")
-      let taken = try (0..<4).map { _ in try pool.take().number }
+      let taken = try (0..<4).map { _ in try pool.acquireSlot().number }
       #expect(taken.sorted() == [0, 1, 3, 4])
       #expect(Slot(path: "slots/12") == Slot(number: 12))
       #expect(Slot(path: "elsewhere/12") == nil)
@@ -66,7 +66,7 @@ import Testing
       let archive = try node.archive()
       var pool = try node.pool(archive)
       let log = OutputLog(directory: node.directory, archive: archive)
-      let slot = try pool.take()
+      let slot = try pool.acquireSlot()
       let text = String(repeating: "0123456789", count: length / 10)
       write(text, to: "\(node.directory)/\(slot.path)/stdout")
       let end = UInt64(length)
@@ -89,12 +89,12 @@ import Testing
   @Test func `messages to a task are lines of a file, which is removed before the next task`() async throws {
     try await TestNode.run { node in
       var pool = try node.pool()
-      let slot = try pool.take()
-      try slot.tell(Array("one".utf8), in: node.directory)
-      try slot.tell(Array("two".utf8), in: node.directory)
+      let slot = try pool.acquireSlot()
+      try slot.appendMessage(Array("one".utf8), in: node.directory)
+      try slot.appendMessage(Array("two".utf8), in: node.directory)
       #expect(node.text(slot.messages) == "one\ntwo\n")
       try pool.giveBack(slot, .work, of: attempt(1))
-      #expect(try pool.take() == slot)
+      #expect(try pool.acquireSlot() == slot)
       #expect(access("\(node.directory)/\(slot.messages)", F_OK) != 0)
     }
   }
@@ -105,7 +105,7 @@ import Testing
       var pool = try node.pool(archive)
       let log = OutputLog(directory: node.directory, archive: archive)
       for (number, own) in [(1, nil), (2, ["made"])] as [(UInt64, [String]?)] {
-        let slot = try pool.take()
+        let slot = try pool.acquireSlot()
         for name in [".reeve-job.sh", ".reeve-srun"] + (own ?? []) {
           write("", to: "\(node.directory)/\(slot.path)/work/\(name)")
         }
@@ -120,14 +120,14 @@ import Testing
   @Test func `messages to a task never leave its sandbox, and never wait for a reader`() async throws {
     try await TestNode.run { node in
       var pool = try node.pool()
-      let slot = try pool.take()
+      let slot = try pool.acquireSlot()
       write("mine", to: "\(node.directory)/elsewhere")
       #expect(symlink("\(node.directory)/elsewhere", "\(node.directory)/\(slot.messages)") == 0)
-      #expect(throws: FileError.self) { try slot.tell([1], in: node.directory) }
+      #expect(throws: FileError.self) { try slot.appendMessage([1], in: node.directory) }
       #expect(node.text("elsewhere") == "mine")
       unlink("\(node.directory)/\(slot.messages)")
       #expect(mkfifo("\(node.directory)/\(slot.messages)", 0o600) == 0)
-      #expect(throws: FileError.self) { try slot.tell([1], in: node.directory) }
+      #expect(throws: FileError.self) { try slot.appendMessage([1], in: node.directory) }
     }
   }
 

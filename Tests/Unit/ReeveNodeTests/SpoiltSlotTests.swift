@@ -27,7 +27,7 @@ import Testing
       let events = Events()
       let (supervisor, _) = try node.connect(events)
       // Three slots are free, and the supervisor has their files open.
-      let first = try (0..<3).map { _ in try pool.take() }
+      let first = try (0..<3).map { _ in try pool.acquireSlot() }
       for slot in first.reversed() {
         supervisor.spawn([node.shell(UInt64(slot.number) + 1, "true", slot: slot.number)])
         let end = try await events.end(of: UInt64(slot.number) + 1)
@@ -58,7 +58,7 @@ import Testing
     _ supervisor: Supervisor,
     _ events: Events
   ) async throws -> ProcessEnd {
-    let slot = try pool.take()
+    let slot = try pool.acquireSlot()
     supervisor.spawn([node.shell(attempt, script, slot: slot.number)])
     let end = try await events.end(of: attempt)
     try pool.giveBack(slot, end.changes, of: Self.attempt(end))

@@ -24,7 +24,7 @@ import Testing
       var lines = lines
       var shown: [UInt8] = []
       for start in stride(from: 0, to: bytes.count, by: size) {
-        shown += lines.take(Array(bytes[start..<min(start + size, bytes.count)]))
+        shown += lines.consume(Array(bytes[start..<min(start + size, bytes.count)]))
       }
       return String(decoding: shown + lines.end(), as: UTF8.self)
     }
@@ -60,25 +60,25 @@ import Testing
   @Test func `each state of a progress bar is a line if several tasks are followed`() throws {
     var shared = try lines(prefix: "t: ", isShared: true)
     #expect(shown("\r1%\r2%\r\n\nend\r\n", by: shared) == ["t: 1%\nt: 2%\nt: \nt: end\n"])
-    #expect(shared.take(Array("\r1%\r2%".utf8)) == Array("t: 1%\n".utf8))
+    #expect(shared.consume(Array("\r1%\r2%".utf8)) == Array("t: 1%\n".utf8))
     #expect(shown("1%\r2%\n", by: try lines(prefix: "t: ")) == ["t: 1%\r2%\n"])
   }
 
   @Test func `after the existing output, new lines come at once`() throws {
     var alone = try lines(tail: 1)
-    #expect(alone.take(Array("a\nb\nhalf".utf8)).isEmpty)
+    #expect(alone.consume(Array("a\nb\nhalf".utf8)).isEmpty)
     #expect(alone.release() == Array("half".utf8))
-    #expect(alone.take(Array(" done\nnext".utf8)) == Array(" done\nnext".utf8))
+    #expect(alone.consume(Array(" done\nnext".utf8)) == Array(" done\nnext".utf8))
     var shared = try lines(tail: 1, isShared: true)
-    #expect(shared.take(Array("a\nb\nhalf".utf8)).isEmpty)
+    #expect(shared.consume(Array("a\nb\nhalf".utf8)).isEmpty)
     #expect(shared.release() == Array("b\n".utf8))
-    #expect(shared.take(Array(" done\nnext".utf8)) == Array("half done\n".utf8))
+    #expect(shared.consume(Array(" done\nnext".utf8)) == Array("half done\n".utf8))
     #expect(shared.end() == Array("next\n".utf8))
   }
 
   @Test func `matching lines are counted`() throws {
     var lines = try lines(grep: "a", tail: 1)
-    _ = lines.take(Array("a\nb\na\na".utf8))
+    _ = lines.consume(Array("a\nb\na\na".utf8))
     _ = lines.end()
     #expect(lines.count == 3)
   }
@@ -96,7 +96,7 @@ import Testing
     return tasks.filter { task in
       let hasOutput = [.running, .succeeded, .failed].contains(task.state)
       defer { search.endPage(nextToken: "after \(task.name)") }
-      return search.take(.init(task), hasOutput: hasOutput, hasRoom: hasRoom)
+      return search.considerTask(.init(task), hasOutput: hasOutput, hasRoom: hasRoom)
     }.map(\.number.rawValue)
   }
 

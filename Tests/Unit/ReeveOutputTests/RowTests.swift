@@ -216,9 +216,9 @@ import Testing
 @Suite("Progress") struct ProgressTests {
   @Test func `rate and time left ignore tasks that completed before the display`() {
     var progress = Progress(at: Instant(microseconds: 0))
-    progress.note(.init(job(completed: 100, running: 10, queued: 390)))
+    progress.recordProgress(.init(job(completed: 100, running: 10, queued: 390)))
     progress.start()
-    progress.note(.init(job(completed: 300, running: 10, queued: 190)))
+    progress.recordProgress(.init(job(completed: 300, running: 10, queued: 190)))
     let now = Instant(microseconds: 2_000_000)
     #expect(
       progress.plainLine(at: now) == "300/500  100/s, 2s left  10 running, 190 pending, 300 completed"
@@ -234,7 +234,7 @@ import Testing
     job.counts[.skipped] = 1
     job.counts[.cancelled] = 3
     var progress = Progress(at: Instant(microseconds: 0))
-    progress.note(.init(job))
+    progress.recordProgress(.init(job))
     let line = progress.plainLine(at: Instant(microseconds: 0))
     #expect(line == "11/11  2 completed, 1 failed, 5 skipped, 3 cancelled")
   }

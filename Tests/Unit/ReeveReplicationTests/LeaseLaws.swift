@@ -13,7 +13,7 @@ func checkLease(_ take: (_ address: String) throws -> (any Lease)?) throws {
   first?.listens(at: one, http: "h:1")
   #expect(first?.masters().first?.address == one)
   #expect(try take(other) == nil)
-  first?.leave(to: other)
+  first?.handOver(to: other)
   first?.release()
   first = nil
   let second = try #require(try take(other))

@@ -203,7 +203,7 @@ extension VirtualCluster {
   }
 
   fileprivate func limitQueue(to limit: ResourceQuota) {
-    order(.role(RoleChange(name: Role.batchName, limit: .amounts(limit.standard, custom: limit.custom))))
+    execute(.role(RoleChange(name: Role.batchName, limit: .amounts(limit.standard, custom: limit.custom))))
   }
 
   fileprivate func starts(_ job: String) -> [ObservedAttempt] { attempts.filter { $0.spawn.job.text == job } }

@@ -56,7 +56,7 @@ import Testing
     -> [String]
   {
     var audit = RecordAudit()
-    for entry in entries { audit.take(entry) }
+    for entry in entries { audit.checkEntry(entry) }
     audit.close(acknowledged: ["job": 3], shown: shown)
     return audit.findings
   }

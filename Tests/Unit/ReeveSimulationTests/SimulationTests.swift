@@ -107,11 +107,11 @@ import Testing
     // Uses the smallest world in which tasks succeed, because each moment needs a run of its own.
     let worlds = (1...60 as ClosedRange<UInt64>).map { simulate(options($0, nil)) }
     let world = try #require(
-      worlds.filter { $0.tally[.succeeded] > 2 }.min { $0.happenings < $1.happenings }
+      worlds.filter { $0.tally[.succeeded] > 2 }.min { $0.eventCount < $1.eventCount }
     )
-    let summary = await simulate((0..<world.happenings).map { options(world.seed, $0) })
+    let summary = await simulate((0..<world.eventCount).map { options(world.seed, $0) })
     for result in summary.failures { Issue.record("seed \(world.seed): \(result.findings)") }
-    #expect(summary.tally[.masterDied] > world.happenings / 2, "\(world.happenings) moments")
+    #expect(summary.tally[.masterDied] > world.eventCount / 2, "\(world.eventCount) moments")
   }
 
   @Test func `a seed gives the same world each time`() {

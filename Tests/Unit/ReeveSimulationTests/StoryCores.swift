@@ -120,7 +120,7 @@ extension AgentCore: Narrated {
       "report \(session)" + list("starts", report.starts.map(\.attempt))
         + list("ends", report.ends.map(\.attempt)) + list("refused", report.refused.map(\.attempt))
     case .spawn(let spawns): "spawn\(list("", spawns.map(\.attempt)))"
-    case .tell(let messages): "tell\(list("", messages.map(\.attempt)))"
+    case .notify(let messages): "tell\(list("", messages.map(\.attempt)))"
     case .save(let attempt): "save \(attempt)"
     case .resize(let attempt, let resources): "resize \(attempt) to \(resources)"
     case .answer(let ticket, let result): "answer \(ticket): \(result)"
@@ -186,7 +186,7 @@ extension MasterCore: Narrated {
         + list("recall", commands.recalls.map { "\($0.count) of \($0.shape)" })
     case .refuseRack(let session, let why): "refuse \(session): \(why)"
     case .located(let request, .success(let location)): "located \(request) node \(location.node)"
-    case .submitted(let request, .success(let job)): "submitted \(request) \(job.id) known \(job.known)"
+    case .submitted(let request, .success(let job)): "submitted \(request) \(job.id) known \(job.isDuplicate)"
     case .obeyed(let request, .success(let count)): "cancelled \(request) \(count)"
     default: "\("\(effect)".prefix { $0.isLetter })"
     }

@@ -36,7 +36,7 @@ import Testing
   }
 
   /// Disables batching, so that each event shows its effects at once.
-  private static let prompt = RackSettings(gatherInterval: .zero, acknowledgeWithin: .zero)
+  private static let prompt = RackSettings(batchInterval: .zero, acknowledgeWithin: .zero)
 
   private func tell(_ story: inout StoryFile, to core: some Narrated) throws {
     var core = core

@@ -52,7 +52,7 @@ import Testing
     let cluster = VirtualCluster([NodeBlueprint(cpus: 1)])
     cluster.submit(JobSpec("endless", of: .sleeping(nil)))
     #expect(throws: Refusal.self) { try cluster.finish() }
-    cluster.order(.cancel, [TaskSelector(job: "endless")])
+    cluster.execute(.cancel, [TaskSelector(job: "endless")])
     cluster.run(for: .seconds(1))
     #expect(cluster.attempts.map(\.reason) == [.cancelled])
   }

@@ -116,7 +116,7 @@ struct ExtremeValueTests {
   private func lookAtAll(of story: inout MasterStory) throws {
     let queries: [Query] = [
       .jobs(.init(all: true, limit: 100)),
-      .tasks(.init(what: TaskSelector(job: ""), limit: 20, details: true)), .nodes, .racks,
+      .tasks(.init(selector: TaskSelector(job: ""), limit: 20, details: true)), .nodes, .racks,
       .queue(limit: 20), .policy, .frameworks, .offers, .roles, .users, .overview,
       .fileNeeds([JobID("job-0")], withInputs: true),
       .explain(TaskSelector(job: "job-0")),
@@ -137,7 +137,7 @@ struct ExtremeValueTests {
     #expect(replayed == story.core.state, "seed \(seed)")
     var restoration = Restoration()
     for part in story.core.state.parts(tasks: 1_000, bytes: 1 << 20) {
-      try restoration.take(decodeSnapshotPart(encodeSnapshotPart(part)))
+      try restoration.restore(decodeSnapshotPart(encodeSnapshotPart(part)))
     }
     #expect(try restoration.finish().state == story.core.state, "seed \(seed)")
   }

@@ -74,14 +74,14 @@ struct JobChunkTests {
 
   @Test func `no chunk is accepted after a refusal`() throws {
     var staging = JobStaging()
-    _ = try staging.take(sample[0])
-    #expect(throws: WireError.self) { _ = try staging.take(Reeve_V1_SubmitChunk()) }
-    #expect(throws: WireError.self) { _ = try staging.take(sample[1]) }
+    _ = try staging.addChunk(sample[0])
+    #expect(throws: WireError.self) { _ = try staging.addChunk(Reeve_V1_SubmitChunk()) }
+    #expect(throws: WireError.self) { _ = try staging.addChunk(sample[1]) }
   }
 
   @Test func `a job that exceeds the limit is refused before it is complete`() {
     var staging = JobStaging(limit: 10_000)
-    let error = #expect(throws: WireError.self) { for chunk in sample { _ = try staging.take(chunk) } }
+    let error = #expect(throws: WireError.self) { for chunk in sample { _ = try staging.addChunk(chunk) } }
     #expect(error?.message == "the job is larger than 10000 bytes")
   }
 
@@ -108,7 +108,7 @@ struct JobChunkTests {
       var bytes: [UInt8] = try chunk.serializedBytes()
       if random.count(0...3) == 0 { bytes = random.mutation(of: bytes) }
       guard let chunk = try? Reeve_V1_SubmitChunk(serializedBytes: bytes) else { continue }
-      _ = try? staging.take(chunk)
+      _ = try? staging.addChunk(chunk)
     }
   }
 
@@ -123,7 +123,7 @@ struct JobChunkTests {
     for chunk in chunks {
       // Encodes and decodes each chunk, as a stream does.
       let bytes: [UInt8] = try chunk.serializedBytes()
-      job = try staging.take(Reeve_V1_SubmitChunk(serializedBytes: bytes))
+      job = try staging.addChunk(Reeve_V1_SubmitChunk(serializedBytes: bytes))
     }
     return job
   }

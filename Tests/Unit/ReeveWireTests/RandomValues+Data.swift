@@ -63,7 +63,7 @@ extension RandomValues {
     var data = NodeData()
     data.stored = list { $0.dataItem() }
     data.dropped = list { $0.dataName() }
-    data.wanted = list { $0.dataName() }
+    data.missingInputs = list { $0.dataName() }
     data.figures = some { $0.dataFigures() }
     data.images = some { $0.list { $0.nodeImage() } }
     return data
@@ -98,7 +98,7 @@ extension RandomValues {
 
   mutating func dataExchange() -> DataExchange {
     var exchange = DataExchange()
-    exchange.sought = list { $0.dataName() }
+    exchange.soughtNames = list { $0.dataName() }
     exchange.located = list { $0.location() }
     exchange.queries = list { random in
       let image = DataName(image: "registry:5000/" + random.name(), driver: random.name())

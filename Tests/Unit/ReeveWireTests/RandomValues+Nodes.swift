@@ -54,7 +54,7 @@ extension RandomValues {
     report.data = nodeData()
     report.attributes = some { _ in [TaskTemplate.Variable(name: "driver", value: "jail")] }
     report.awaitingDriver = some { $0.list { $0.attempt() } }
-    report.use = some { $0.nodeUse() }
+    report.usage = some { $0.nodeUse() }
     report.usableDisk = some { Int64($0.count(1...9)) << 30 }
     report.writes = some { $0.nodeWrites() }
     report.sharedGPUs = list { SharedGPUGrant(attempt: $0.attempt(), device: $0.count(1...9)) }

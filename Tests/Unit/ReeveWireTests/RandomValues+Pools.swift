@@ -37,7 +37,7 @@ extension RandomValues {
   }
 
   private mutating func machineOrder() -> MachineOrder {
-    var order = MachineOrder(key: word(), pool: word(), count: Int(u32()), ordered: wall())
+    var order = MachineOrder(key: word(), pool: word(), count: Int(u32()), orderedAt: wall())
     (order.expected, order.isAccepted) = (Int(u32()), bool())
     return order
   }

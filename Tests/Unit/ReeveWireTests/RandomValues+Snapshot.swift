@@ -78,7 +78,7 @@ extension RandomValues {
     )
     active.node = node()
     active.started = wall()
-    active.ordered = reason()
+    active.killReason = reason()
     active.placement = placement()
     return active
   }
@@ -93,7 +93,7 @@ extension RandomValues {
     setback.status = i32()
     setback.preemptions = UInt8(bits(8))
     setback.preemptor = task()
-    setback.past = list { $0.pastAttempt() }
+    setback.pastAttempts = list { $0.pastAttempt() }
     return setback
   }
 
@@ -140,7 +140,7 @@ extension RandomValues {
           name: $0.word(),
           incarnation: $0.bits(64),
           generation: $0.generation(),
-          isByOrder: $0.bool()
+          isSetByOperator: $0.bool()
         )
       },
       nodes: list {

@@ -27,7 +27,7 @@ extension RandomValues {
           name: word(),
           incarnation: bits(64),
           generation: generation(),
-          isByOrder: bool()
+          isSetByOperator: bool()
         )
       )
     case 9: .nodePlaced(rosterNode(), rack())

@@ -239,7 +239,7 @@ extension RandomValues {
     end.memoryStep = UInt8(bits(8))
     end.epoch = WriteEpoch(u32())
     end.placement = placement()
-    end.detail?.past = list { $0.pastAttempt() }
+    end.detail?.pastAttempts = list { $0.pastAttempt() }
     end.locality = some { $0.locality() }
     return end
   }
@@ -279,7 +279,7 @@ extension RandomValues {
   }
 
   mutating func rosterNode() -> RegisteredNode {
-    RegisteredNode(number: node(), name: word(), since: bool() ? generation() : .none)
+    RegisteredNode(number: node(), name: word(), lowestGeneration: bool() ? generation() : .none)
   }
 
   mutating func rackAssignment() -> RackAssignment {
@@ -307,13 +307,13 @@ extension RandomValues {
       address: word(),
       attributes: attributes(),
       health: health(),
-      doubt: word(),
+      trialReason: word(),
       units: list { $0.units() },
       unitsFree: list { $0.units() }
     )
     status.gpuRemainders = list { Int64($0.u32()) }
     status.data = some { $0.dataFigures() } ?? DataFigures()
-    status.use = some { $0.nodeUse() }
+    status.usage = some { $0.nodeUse() }
     status.images = some { $0.list { $0.nodeImage() } }
     status.awaitingDriver = list { $0.attempt() }
     status.writes = some { $0.nodeWrites() }
@@ -339,7 +339,7 @@ extension RandomValues {
     report.lost = list { LostAttempt($0.taskAttempt(), on: $0.node()) }
     report.offer = some { $0.rackOffer() }
     report.nodes = list { $0.nodeStatus() }
-    report.held = list { GrantedReservation(id: $0.hold(), node: $0.node()) }
+    report.grantedReservations = list { GrantedReservation(id: $0.hold(), node: $0.node()) }
     report.unheld = list { $0.hold() }
     report.preempted = list { PreemptedAttempt(attempt: $0.attempt(), for: $0.hold()) }
     report.data = dataExchange()
@@ -364,15 +364,15 @@ extension RandomValues {
         id: random.hold(),
         shape: random.shape(),
         suggestedNode: random.some { NodeNumber(max(1, $0.u32())) },
-        takes: random.list { ReservationRequest.Take(role: RoleNumber($0.u32()), most: $0.resources()) },
+        reclaimLimits: random.list { ReservationRequest.ReclaimLimit(role: RoleNumber($0.u32()), limit: $0.resources()) },
         preemption: random.some { ReservationRequest.Preemption(role: RoleNumber($0.u32()), below: $0.i32()) }
       )
     }
-    orders.uses = list { ReservationClaim(attempt: $0.attempt(), reservation: $0.hold()) }
+    orders.reservationClaims = list { ReservationClaim(attempt: $0.attempt(), reservation: $0.hold()) }
     orders.releases = list { $0.hold() }
     orders.placement = some { $0.rule() }
     orders.services = list { ServiceChange(node: $0.node(), isDrained: $0.bool()) }
-    orders.known = list { random in
+    orders.attemptFacts = list { random in
       AttemptFacts(
         attempt: random.attempt(),
         role: RoleNumber(random.u32()),

@@ -8,7 +8,7 @@ enum LongCommandLine {
   private static let longMin = 100
 
   /// The verbs that unpack their list of words.
-  private static let listVerbs: Set<String> = [
+  private static let listCommands: Set<String> = [
     "cancel", "close", "delete", "hold", "nodes", "priority", "release", "retry", "wait",
   ]
   /// Words before a list that have a meaning of their own, such as the name of a subcommand.
@@ -32,7 +32,7 @@ enum LongCommandLine {
     var options = TaskWords(packing: true)
     var tries = 0
     for (i, word) in words.enumerated() where tries < triesMax {
-      options.take(word)
+      options.addWord(word)
       guard word == "--" || options.endsWithValue else { continue }
       // Only the parser can tell a script from the value of an option. An error here is an error of the whole
       // line, too.
@@ -51,7 +51,7 @@ enum LongCommandLine {
 
   /// Packs the list of a verb that takes one.
   static func packed(_ words: [String]) -> [String] {
-    guard words.count > longMin, listVerbs.contains(words[0]) else { return words }
+    guard words.count > longMin, listCommands.contains(words[0]) else { return words }
     var packed: [String] = []
     var list: [String] = []
     var isBehindTerminator = false
@@ -96,10 +96,10 @@ private struct TaskWords {
 
   init(_ words: ArraySlice<String> = [], packing: Bool) {
     isPacking = packing
-    for word in words { take(word) }
+    for word in words { addWord(word) }
   }
 
-  mutating func take(_ word: String) {
+  mutating func addWord(_ word: String) {
     endsWithValue = false
     if let option = open.take() {
       // A missing value is left to the parser, which has a message for it.

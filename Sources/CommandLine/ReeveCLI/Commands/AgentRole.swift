@@ -6,7 +6,7 @@ import ReeveOutput
 import ReeveProcess
 import ReeveRuntime
 
-struct AgentRole: Verb {
+struct AgentRole: Command {
   static let configuration = CommandConfiguration(
     commandName: "agent",
     abstract: "Run the agent of a node",
@@ -136,12 +136,12 @@ struct AgentRole: Verb {
     role.begin()
     Readiness.begin(awaiting: "the master")
     let attributes = try attributes.ofNodes(virtual.count ?? 1)
-    if virtual.count == nil { try await runOne(attributes[0]) } else { try await play(attributes) }
+    if virtual.count == nil { try await runOne(attributes[0]) } else { try await runVirtualNodes(attributes) }
     return ExitStatus.done
   }
 
   @concurrent private func runOne(_ attributes: [TaskTemplate.Variable]) async throws {
-    let invitation = try joining.take()
+    let invitation = try joining.takeInvitation()
     let data = data ?? ClusterAddress.dataDirectory()
     try limits.rights.validate(for: data)
     try makeDirectory("\(data)/agent/\(name)")
@@ -179,10 +179,10 @@ struct AgentRole: Verb {
     options.allowedInputs = buckets.allowInput
     options.interruptions = spot.options
     options.onReady = { Readiness.report() }
-    try await metrics.tell { [options] in try await runAgent(options) }
+    try await metrics.serve { [options] in try await runAgent(options) }
   }
 
-  @concurrent private func play(_ attributes: [[TaskTemplate.Variable]]) async throws {
+  @concurrent private func runVirtualNodes(_ attributes: [[TaskTemplate.Variable]]) async throws {
     let (masters, token) = try locator.find()
     let resources = try resources(of: "/")
     let names = VirtualOptions.names(attributes.count, of: name)
@@ -206,7 +206,7 @@ struct AgentRole: Verb {
       seed: virtual.seed ?? 1
     )
     Readiness.report()
-    try await metrics.tell { try await runVirtualAgents(options) }
+    try await metrics.serve { try await runVirtualAgents(options) }
   }
 
   /// The machine's resources, unless options replace them.

@@ -59,15 +59,15 @@ package struct Bench: ParsableCommand, Sendable {
     for (name, value) in [("--repeats", repeats), ("--racks", racks)] where !(1...1_000).contains(value) {
       throw UsageError.outOfRange(name, value, use: "1 to 1000")
     }
-    guard (racks...VirtualOptions.most).contains(nodes) else {
+    guard (racks...VirtualOptions.nodesMax).contains(nodes) else {
       throw UsageError.outOfRange(
         "--nodes",
         nodes,
-        use: "\(racks) to \(VirtualOptions.most), at least as many as --racks"
+        use: "\(racks) to \(VirtualOptions.nodesMax), at least as many as --racks"
       )
     }
-    guard (1...VirtualOptions.most).contains(virtual) else {
-      throw UsageError.outOfRange("--virtual", virtual, use: "1 to \(VirtualOptions.most)")
+    guard (1...VirtualOptions.nodesMax).contains(virtual) else {
+      throw UsageError.outOfRange("--virtual", virtual, use: "1 to \(VirtualOptions.nodesMax)")
     }
     guard (1...1_000).contains(tasks / 10_000), tasks % 10_000 == 0 else {
       throw UsageError.outOfRange("--tasks", tasks, use: "a multiple of 10000, up to 10000000")

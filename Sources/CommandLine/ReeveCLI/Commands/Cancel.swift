@@ -6,7 +6,7 @@ import ReeveModel
 import ReeveOutput
 import SwiftProtobuf
 
-struct Cancel: Verb {
+struct Cancel: Command {
   static let configuration = CommandConfiguration(
     commandName: "cancel",
     abstract: "Cancel jobs or tasks",
@@ -24,13 +24,13 @@ struct Cancel: Verb {
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    try await selection.order(.cancel, output, nothing: "nothing to cancel: all selected tasks have ended") {
+    try await selection.execute(.cancel, output, nothing: "nothing to cancel: all selected tasks have ended") {
       "cancelling \($0)"
     }
   }
 }
 
-struct Hold: Verb {
+struct Hold: Command {
   static let configuration = CommandConfiguration(
     commandName: "hold",
     abstract: "Keep tasks from starting until you release them",
@@ -46,13 +46,13 @@ struct Hold: Verb {
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    try await selection.order(.hold, output, nothing: "nothing to hold: no selected task is pending") {
+    try await selection.execute(.hold, output, nothing: "nothing to hold: no selected task is pending") {
       "holding \($0)"
     }
   }
 }
 
-struct Release: Verb {
+struct Release: Command {
   static let configuration = CommandConfiguration(
     commandName: "release",
     abstract: "Let held tasks start",
@@ -66,13 +66,13 @@ struct Release: Verb {
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    try await selection.order(.release, output, nothing: "nothing to release: no selected task is held") {
+    try await selection.execute(.release, output, nothing: "nothing to release: no selected task is held") {
       "released \($0)"
     }
   }
 }
 
-struct Retry: Verb {
+struct Retry: Command {
   static let configuration = CommandConfiguration(
     commandName: "retry",
     abstract: "Run failed tasks again",
@@ -101,7 +101,7 @@ struct Retry: Verb {
 
   @concurrent func perform() async throws -> Int32 {
     let command = TaskChange.retry(alsoCancelled: cancelled)
-    return try await selection.order(
+    return try await selection.execute(
       command,
       output,
       nothing: "nothing to retry: no selected task has failed"
@@ -111,7 +111,7 @@ struct Retry: Verb {
   }
 }
 
-struct Close: Verb {
+struct Close: Command {
   static let configuration = CommandConfiguration(
     commandName: "close",
     abstract: "Close open jobs, so that no more tasks can be added",
@@ -156,7 +156,7 @@ struct Close: Verb {
 /// Options that select the tasks for a command.
 struct SelectionOptions: ParsableArguments {
   @Argument(help: Selector.help)
-  var what: [Selector]
+  var selectors: [Selector]
 
   @Option(help: "Only tasks in this state")
   var state: ShownState?
@@ -167,27 +167,27 @@ struct SelectionOptions: ParsableArguments {
   @OptionGroup var connection: ConnectionOptions
 
   func validate() throws {
-    for selector in what.unpacked { try selector.check() }
+    for selector in selectors.unpacked { try selector.check() }
     // The API takes an empty name for all users.
     if user == "" { throw UsageError("--user is empty", hint: "name a user, or leave the option out") }
   }
 
   /// The selection in a message, such as `job 12` or `job 12 and 3 others`.
   var names: String {
-    let selectors = what.unpacked
+    let selectors = selectors.unpacked
     let first = selectors.first.map { $0.isWholeJob ? "job \($0.text)" : $0.text } ?? ""
     return selectors.count > 1 ? "\(first) and \(Amounts.count(selectors.count - 1, "other"))" : first
   }
 
   /// Sends the command, and prints how many tasks it applies to.
-  func order(
+  func execute(
     _ order: TaskChange,
     _ output: JSONOption,
     nothing: String,
     _ line: (_ tasks: String) -> String
   ) async throws -> Int32 {
     let count = try await connection.with { client in
-      let selectors = try await what.resolve(client, state: state, user: user)
+      let selectors = try await selectors.resolve(client, state: state, user: user)
       let count = try await client.apply(order, to: selectors)
       if case .priority = order, count > 0, !output.json { await client.noticeIgnoredPriorities() }
       return count

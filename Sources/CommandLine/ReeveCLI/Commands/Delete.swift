@@ -6,7 +6,7 @@ import ReeveModel
 import ReeveOutput
 import SwiftProtobuf
 
-struct Delete: Verb {
+struct Delete: Command {
   static let configuration = CommandConfiguration(
     commandName: "delete",
     abstract: "Delete the output and the files of finished jobs",

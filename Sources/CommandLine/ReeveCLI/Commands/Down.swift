@@ -7,7 +7,7 @@ import ReeveModel
 import ReeveOutput
 import ReeveRuntime
 
-struct Down: Verb {
+struct Down: Command {
   static let configuration = CommandConfiguration(
     commandName: "down",
     abstract: "Stop the cluster that `reeve up` runs on this machine",
@@ -28,7 +28,7 @@ struct Down: Verb {
   var data: String?
 
   /// Exceeds the time that `reeve up` gives to its roles and then to its tasks.
-  private static let patience = Duration.seconds(150)
+  private static let stopTimeout = Duration.seconds(150)
   /// The time in which a new `reeve up` records its ID, and in which the masters of a killed one end.
   private static let settling = Duration.seconds(2)
 
@@ -63,7 +63,7 @@ struct Down: Verb {
     }
     // Ctrl-Z may have suspended it.
     kill(pid, SIGCONT)
-    guard try await wait(for: Self.patience, until: { !DataDirectory.isHeld(path) }) else {
+    guard try await wait(for: Self.stopTimeout, until: { !DataDirectory.isHeld(path) }) else {
       throw Refusal(
         .unavailable,
         "the cluster in \(path.quoted) hasn't stopped in time",

@@ -15,7 +15,7 @@ struct DriverTools: ParsableCommand {
   )
 }
 
-struct TestDriver: Verb {
+struct TestDriver: Command {
   static let configuration = CommandConfiguration(
     commandName: "test",
     abstract: "Check that a driver behaves as agents expect",

@@ -6,7 +6,7 @@ import ReeveModel
 import ReeveOutput
 import Synchronization
 
-struct Explain: Verb {
+struct Explain: Command {
   static let configuration = CommandConfiguration(
     commandName: "explain",
     abstract: "Say why a task is waiting, or why it failed",
@@ -28,22 +28,22 @@ struct Explain: Verb {
       valueName: "task"
     )
   )
-  var what: Selector
+  var selector: Selector
 
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
-  func validate() throws { try what.check() }
+  func validate() throws { try selector.check() }
 
   @concurrent func perform() async throws -> Int32 {
     try await connection.with { client in
-      let selector = try await what.resolve(client)
+      let selector = try await selector.resolve(client)
       let first = try await client.firstTasks(2, of: selector)
       guard first.count > 1 else {
         show(try await client.explain(first[0].taskID, in: first[0].jobID))
         return ExitStatus.done
       }
-      guard what.isWholeJob else { throw try await Self.severalTasks(selector, first: first[0], client) }
+      guard self.selector.isWholeJob else { throw try await Self.severalTasks(selector, first: first[0], client) }
       let job = try await client.job(selector.job)
       show(try await client.explain(try await Self.task(of: job, client), in: job.jobID))
       if !output.json {

@@ -5,7 +5,7 @@ import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 
-struct GetFiles: Verb {
+struct GetFiles: Command {
   static let configuration = CommandConfiguration(
     commandName: "get",
     abstract: "Copy files from the sandboxes of tasks to this machine",
@@ -20,7 +20,7 @@ struct GetFiles: Verb {
   )
 
   @Argument(help: Selector.help)
-  var what: Selector
+  var selector: Selector
 
   @Argument(help: SandboxPath.help, transform: SandboxPath.init(parsing:))
   var path: SandboxPath?
@@ -46,7 +46,7 @@ struct GetFiles: Verb {
   private static let page = 1_000
 
   func validate() throws {
-    try what.check()
+    try selector.check()
     if to.isEmpty { throw UsageError("--to is empty", hint: "name a directory, such as --to results") }
   }
 
@@ -59,12 +59,12 @@ struct GetFiles: Verb {
         overwrites: overwrite,
         outagePolicy: try connection.outagePolicy
       )
-      let selector = try await what.resolve(client)
+      let selector = try await selector.resolve(client)
       let first: [Reeve_Api_V1_Task]
       do { first = try await client.firstTasks(2, of: selector) } catch var refusal as Refusal {
-        if refusal.code == .notFound, ["nodes", "jobs", "pods"].contains(what.text) {
+        if refusal.code == .notFound, ["nodes", "jobs", "pods"].contains(self.selector.text) {
           refusal.hint =
-            "`reeve get` copies files; for a list, use `reeve \(what.text == "nodes" ? "nodes" : "ps")`"
+            "`reeve get` copies files; for a list, use `reeve \(self.selector.text == "nodes" ? "nodes" : "ps")`"
         }
         throw refusal
       }

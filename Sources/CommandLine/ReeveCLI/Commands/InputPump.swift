@@ -39,7 +39,7 @@ struct InputPump: Sendable {
     }
     var unsent = 0
     while true {
-      while let piece = buffer.next(atMost: Self.pieceBytes) { try buffer.note(try await send(piece)) }
+      while let piece = buffer.next(atMost: Self.pieceBytes) { try buffer.recordReceipt(try await send(piece)) }
       // If the task takes no more, neither does this process.
       while !buffer.isClosed, unsent > 0 {
         window.leave()
@@ -53,7 +53,7 @@ struct InputPump: Sendable {
           unsent += 1
         case .ended: buffer.finish()
         case .failed(let error): throw error
-        case .clock: if let question = buffer.question { try buffer.note(try await send(question)) }
+        case .clock: if let question = buffer.question { try buffer.recordReceipt(try await send(question)) }
         }
       }
     }

@@ -28,7 +28,7 @@ extension ConnectTimeoutOption {
   }
 }
 
-struct ReportProgress: Verb {
+struct ReportProgress: Command {
   static let configuration = CommandConfiguration(
     commandName: "progress",
     abstract: "Report the progress of this task to `reeve show`",
@@ -52,12 +52,12 @@ struct ReportProgress: Verb {
   @OptionGroup var connection: ConnectTimeoutOption
 
   @concurrent func perform() async throws -> Int32 {
-    try connection.line().tell(try progress())
+    try connection.line().reportProgress(try progress())
     return ExitStatus.done
   }
 }
 
-struct SetOutputs: Verb {
+struct SetOutputs: Command {
   static let configuration = CommandConfiguration(
     commandName: "output",
     abstract: "Set values for tasks that depend on this one",
@@ -95,7 +95,7 @@ struct SetOutputs: Verb {
   }
 }
 
-struct PublishFiles: Verb {
+struct PublishFiles: Command {
   static let configuration = CommandConfiguration(
     commandName: "publish",
     abstract: "Let other tasks read files before this task has ended",
@@ -117,7 +117,7 @@ struct PublishFiles: Verb {
   }
 }
 
-struct SaveCheckpoint: Verb {
+struct SaveCheckpoint: Command {
   static let configuration = CommandConfiguration(
     commandName: "checkpoint",
     abstract: "Save the checkpoint of this task now",
@@ -137,7 +137,7 @@ struct SaveCheckpoint: Verb {
   }
 }
 
-struct ResizeItself: Verb {
+struct ResizeItself: Command {
   static let configuration = CommandConfiguration(
     commandName: "resize",
     abstract: "Change the resources of this task, and print them",
@@ -157,7 +157,7 @@ struct ResizeItself: Verb {
   }
 }
 
-struct AwaitWarning: Verb {
+struct AwaitWarning: Command {
   static let configuration = CommandConfiguration(
     commandName: "warning",
     abstract: "Wait until this task is about to be stopped",

@@ -7,7 +7,7 @@ import ReeveOutput
 import ReeveRuntime
 import SwiftProtobuf
 
-struct InviteNodes: Verb {
+struct InviteNodes: Command {
   static let configuration = CommandConfiguration(
     commandName: "invite",
     abstract: "Print the command that adds a machine to the cluster",
@@ -55,7 +55,7 @@ struct InviteNodes: Verb {
   }
 }
 
-struct RemoveNode: Verb {
+struct RemoveNode: Command {
   static let configuration = CommandConfiguration(
     commandName: "remove",
     abstract: "Remove a node at once, and reject its agent",

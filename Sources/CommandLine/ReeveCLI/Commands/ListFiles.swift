@@ -4,7 +4,7 @@ import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 
-struct ListFiles: Verb {
+struct ListFiles: Command {
   static let configuration = CommandConfiguration(
     commandName: "ls",
     abstract: "List the files in a task's sandbox",
@@ -19,7 +19,7 @@ struct ListFiles: Verb {
   @Argument(
     help: Selector.taskHelp
   )
-  var what: Selector
+  var selector: Selector
 
   @Argument(help: SandboxPath.help, transform: SandboxPath.init(parsing:))
   var path: SandboxPath?
@@ -30,12 +30,12 @@ struct ListFiles: Verb {
   @OptionGroup var list: ListOptions
   @OptionGroup var connection: ConnectionOptions
 
-  func validate() throws { try what.check() }
+  func validate() throws { try selector.check() }
 
   @concurrent func perform() async throws -> Int32 {
     try await connection.with { client in
       // `sandbox` asks for the details if it needs them. For running tasks, they cost a call to the node.
-      let task = try await client.task(try await what.resolve(client), details: attempt != nil)
+      let task = try await client.task(try await selector.resolve(client), details: attempt != nil)
       let files = try await client.connection.files(
         in: try await client.sandbox(of: task, attempt),
         path: path?.text

@@ -5,7 +5,7 @@ import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 
-struct ListImages: Verb {
+struct ListImages: Command {
   static let configuration = CommandConfiguration(
     commandName: "images",
     abstract: "List the container images on nodes",

@@ -6,7 +6,7 @@ import ReeveModel
 import ReeveOutput
 import ReeveRuntime
 
-struct InstallLogin: Verb {
+struct InstallLogin: Command {
   static let configuration = CommandConfiguration(
     commandName: "login",
     abstract: "Store the login for a remote cluster, and use that cluster",
@@ -105,7 +105,7 @@ private func warnIfOverridden(_ name: String) {
   )
 }
 
-struct RemoveLogin: Verb {
+struct RemoveLogin: Command {
   static let configuration = CommandConfiguration(
     commandName: "logout",
     abstract: "Remove the login for a remote cluster",
@@ -162,7 +162,7 @@ struct Clusters: ParsableCommand {
   )
 }
 
-struct ListClusters: Verb {
+struct ListClusters: Command {
   static let configuration = CommandConfiguration(
     commandName: "list",
     abstract: "List your stored logins and configured clusters"
@@ -214,7 +214,7 @@ struct ListClusters: Verb {
   }
 }
 
-struct UseCluster: Verb {
+struct UseCluster: Command {
   static let configuration = CommandConfiguration(
     commandName: "use",
     abstract: "Choose the cluster that commands use by default",

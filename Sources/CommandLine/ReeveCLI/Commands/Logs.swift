@@ -3,7 +3,7 @@ import ReeveClient
 import ReeveModel
 import ReeveOutput
 
-struct Logs: Verb {
+struct Logs: Command {
   static let configuration = CommandConfiguration(
     commandName: "logs",
     abstract: "Print the output of tasks",
@@ -46,12 +46,12 @@ struct Logs: Verb {
   var noPrefix = false
 
   @Argument(help: Selector.help)
-  var what: Selector
+  var selector: Selector
 
   @OptionGroup var connection: ConnectionOptions
 
   func validate() throws {
-    try what.check()
+    try selector.check()
     guard let tail else { return }
     guard tail >= 0 else { throw UsageError.outOfRange("--tail", tail, use: "0 or more, such as 10") }
     guard tail > 0 || follow else {
@@ -66,7 +66,7 @@ struct Logs: Verb {
     return try await connection.with { [format] client in
       var reader = LogReader(
         client: client,
-        what: try await what.resolve(client),
+        selector: try await selector.resolve(client),
         format: format,
         outagePolicy: follow ? .announced { StandardError.write($0 + "\n") } : try connection.outagePolicy
       )

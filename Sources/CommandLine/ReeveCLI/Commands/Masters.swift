@@ -18,7 +18,7 @@ struct Masters: ParsableCommand {
   )
 }
 
-struct ListMasters: Verb {
+struct ListMasters: Command {
   static let configuration = CommandConfiguration(
     commandName: "list",
     abstract: "List the leader and the standbys"
@@ -36,7 +36,7 @@ struct ListMasters: Verb {
   }
 }
 
-struct PromoteMaster: Verb {
+struct PromoteMaster: Command {
   static let configuration = CommandConfiguration(
     commandName: "promote",
     abstract: "Make another master the leader",

@@ -25,7 +25,7 @@ struct Nodes: ParsableCommand {
   )
 }
 
-struct ListNodes: Verb {
+struct ListNodes: Command {
   static let configuration = CommandConfiguration(
     commandName: "list",
     abstract: "List nodes and their free resources"
@@ -43,7 +43,7 @@ struct ListNodes: Verb {
   }
 }
 
-struct DrainNodes: Verb {
+struct DrainNodes: Command {
   static let configuration = CommandConfiguration(
     commandName: "drain",
     abstract: "Stop placing tasks on nodes",
@@ -101,7 +101,7 @@ struct DrainNodes: Verb {
   }
 }
 
-struct ResumeNodes: Verb {
+struct ResumeNodes: Command {
   static let configuration = CommandConfiguration(
     commandName: "resume",
     abstract: "Let drained nodes get tasks again",
@@ -133,7 +133,7 @@ struct ResumeNodes: Verb {
   }
 }
 
-struct MoveNodes: Verb {
+struct MoveNodes: Command {
   static let configuration = CommandConfiguration(
     commandName: "move",
     abstract: "Move nodes to another rack",
@@ -184,7 +184,7 @@ struct MoveNodes: Verb {
   }
 }
 
-struct ForgetNode: Verb {
+struct ForgetNode: Command {
   static let configuration = CommandConfiguration(
     commandName: "forget",
     abstract: "Forget a lost or removed node",
@@ -235,7 +235,7 @@ struct Racks: ParsableCommand {
   )
 }
 
-struct MoveRack: Verb {
+struct MoveRack: Command {
   static let configuration = CommandConfiguration(
     commandName: "move",
     abstract: "Move a rack to another rack scheduler",
@@ -269,7 +269,7 @@ struct MoveRack: Verb {
   }
 }
 
-struct ListRacks: Verb {
+struct ListRacks: Command {
   static let configuration = CommandConfiguration(
     commandName: "list",
     abstract: "List racks and their free resources"

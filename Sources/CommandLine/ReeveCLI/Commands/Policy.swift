@@ -8,7 +8,7 @@ package import ReeveModel
 import ReeveOutput
 import SwiftProtobuf
 
-struct Policy: Verb {
+struct Policy: Command {
   static let configuration = CommandConfiguration(
     commandName: "policy",
     abstract: "Show or set the order in which tasks start",

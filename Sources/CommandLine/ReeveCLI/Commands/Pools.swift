@@ -22,7 +22,7 @@ struct Pools: ParsableCommand {
   )
 }
 
-struct ListPools: Verb {
+struct ListPools: Command {
   static let configuration = CommandConfiguration(
     commandName: "list",
     abstract: "List pools with their machines, hours and costs",
@@ -54,7 +54,7 @@ struct ListPools: Verb {
   }
 }
 
-struct RemovePool: Verb {
+struct RemovePool: Command {
   static let configuration = CommandConfiguration(
     commandName: "remove",
     abstract: "Remove a pool, and stop its machines when they are idle",
@@ -88,7 +88,7 @@ struct RemovePool: Verb {
   }
 }
 
-struct LimitPools: Verb {
+struct LimitPools: Command {
   static let configuration = CommandConfiguration(
     commandName: "limit",
     abstract: "Show or set the limits of all pools together",

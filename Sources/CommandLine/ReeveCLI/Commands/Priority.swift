@@ -2,7 +2,7 @@ import ArgumentParser
 import ReeveCommandClient
 import ReeveModel
 
-struct Priority: Verb {
+struct Priority: Command {
   static let configuration = CommandConfiguration(
     commandName: "priority",
     abstract: "Change the priority of jobs or tasks",
@@ -41,7 +41,7 @@ struct Priority: Verb {
 
   /// Separates the priority from the tasks.
   private func separated() throws(UsageError) -> (priority: Int32, tasks: [Selector]) {
-    let selectors = selection.what.unpacked
+    let selectors = selection.selectors.unpacked
     let usage = "use `reeve priority JOB 20`"
     guard set.count < 2 else {
       throw UsageError("more than one priority: \(set[0]) and \(set[1])", hint: usage)
@@ -60,11 +60,11 @@ struct Priority: Verb {
   @concurrent func perform() async throws -> Int32 {
     var selection = selection
     let priority: Int32
-    (priority, selection.what) = try separated()
+    (priority, selection.selectors) = try separated()
     // Both arguments can be numbers. The names show whether they were swapped.
     let names = selection.names
     let unchangedMessage = "nothing to change: all tasks of \(names) have ended"
-    return try await selection.order(.priority(priority), output, nothing: unchangedMessage) {
+    return try await selection.execute(.priority(priority), output, nothing: unchangedMessage) {
       "set priority \(priority) for \(names) (\($0))"
     }
   }

@@ -7,7 +7,7 @@ import ReeveOutput
 import SwiftProtobuf
 import Synchronization
 
-struct Ps: Verb {
+struct Ps: Command {
   static let configuration = CommandConfiguration(
     commandName: "ps",
     abstract: "List jobs, or the tasks of a job",
@@ -26,7 +26,7 @@ struct Ps: Verb {
   @Argument(
     help: Selector.help
   )
-  var what: Selector?
+  var selector: Selector?
 
   @Option(help: "Only jobs or tasks in this state")
   var state: ShownState?
@@ -53,14 +53,14 @@ struct Ps: Verb {
   @OptionGroup var connection: ConnectionOptions
 
   func validate() throws {
-    try what?.check()
+    try selector?.check()
     // The API takes an empty name for all.
     if user == "" { throw UsageError("--user is empty", hint: "name a user, or leave the option out") }
     guard limit > 0 else { throw UsageError.outOfRange("--limit", limit, use: "1 or more") }
     if queue, node != nil {
       throw UsageError.conflict("--queue", "--node", hint: "leave out --node: queued tasks have no node yet")
     }
-    if queue, what != nil {
+    if queue, selector != nil {
       throw UsageError.conflict(
         "--queue",
         "a job",
@@ -71,7 +71,7 @@ struct Ps: Verb {
 
   @concurrent func perform() async throws -> Int32 {
     try await connection.with { client in
-      if watch { try await Screen().keep(client) { _ in try await show(client) } }
+      if watch { try await Screen().refreshContinuously(client) { _ in try await show(client) } }
       try await show(client)
       return ExitStatus.done
     }
@@ -86,7 +86,7 @@ struct Ps: Verb {
       let tasks = try await client.call { try await $0.cluster.getQueue(request, options: $0.options).tasks }
       output.page(tasks.map { TaskRow($0) })
       output.end()
-    } else if what != nil || node != nil {
+    } else if selector != nil || node != nil {
       try await listTasks(client)
     } else {
       try await listJobs(client)
@@ -112,7 +112,7 @@ struct Ps: Verb {
 
   private func listTasks(_ client: ClusterClient) async throws {
     let selector =
-      try await what?.resolve(client, state: state, user: user)
+      try await selector?.resolve(client, state: state, user: user)
       ?? TaskSelector(job: "", state: state?.rawValue, user: user)
     let labels = LabelsByJob()
     let output = ListOutput<TaskRow>(list.format)
@@ -125,7 +125,7 @@ struct Ps: Verb {
     try await client.tasks(request) { page in
       let tasks = state == nil ? page : page.filter { $0.state.shown == state?.rawValue }
       if showsSettings { try await labels.look(up: Set(tasks.lazy.map(\.jobID)), client) }
-      let jobLabels = labels.known
+      let jobLabels = labels.cached
       output.page(tasks.map { TaskRow($0, labels: jobLabels[$0.jobID] ?? [:]) })
       pending.withLock { $0 = $0 ?? tasks.first { $0.state == .pending }?.fullName }
     }
@@ -147,10 +147,10 @@ struct Ps: Verb {
 /// The labels of jobs whose tasks are listed. Each job is queried only once.
 private final class LabelsByJob: Sendable {
   private let labels = Mutex<[String: [String: String]]>([:])
-  var known: [String: [String: String]] { labels.withLock { $0 } }
+  var cached: [String: [String: String]] { labels.withLock { $0 } }
 
   func look(up jobs: Set<String>, _ client: ClusterClient) async throws {
-    let jobLabels = try await client.jobs(withIDs: jobs.filter { known[$0] == nil })
+    let jobLabels = try await client.jobs(withIDs: jobs.filter { cached[$0] == nil })
     labels.withLock { labels in for job in jobLabels { labels[job.jobID] = job.labels } }
   }
 }

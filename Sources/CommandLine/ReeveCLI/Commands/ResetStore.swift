@@ -8,7 +8,7 @@ import ReeveModel
 import ReeveOutput
 import ReeveReplication
 
-struct ResetStore: Verb {
+struct ResetStore: Command {
   static let configuration = CommandConfiguration(
     commandName: "reset",
     abstract: "Make a new cluster if the journal of the old one is lost",
@@ -56,7 +56,7 @@ struct ResetStore: Verb {
     let reset = try await StoreReset(of: directory.path, store.url.map { EtcdStore($0) })
     try confirm(reset.loss)
     if keep {
-      let position = try await reset.keep()
+      let position = try await reset.keepRemainingState()
       output.report(
         [Field("kept", .flag(true)), Field("position", .integer(Int(clamping: position)))],
         line: "the cluster continues from position \(position) of its journal"

@@ -6,7 +6,7 @@ import ReeveModel
 import ReeveOutput
 import SwiftProtobuf
 
-struct Resize: Verb {
+struct Resize: Command {
   static let configuration = CommandConfiguration(
     commandName: "resize",
     abstract: "Change the resources of a running task",
@@ -20,16 +20,16 @@ struct Resize: Verb {
       """
   )
 
-  @Argument(help: Selector.taskHelp) var what: Selector
+  @Argument(help: Selector.taskHelp) var selector: Selector
   @OptionGroup var size: ResizeOptions
 
   @OptionGroup var connection: ConnectionOptions
 
-  func validate() throws { try what.check() }
+  func validate() throws { try selector.check() }
 
   @concurrent func perform() async throws -> Int32 {
     try await connection.with { client in
-      let selector = try await what.resolve(client)
+      let selector = try await selector.resolve(client)
       var task = try await client.task(selector, details: false)
       // The task may be about to start. A new master may also have to wait for reports from its nodes.
       let end = ContinuousClock.now + .seconds(3)

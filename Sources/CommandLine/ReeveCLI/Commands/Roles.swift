@@ -71,7 +71,7 @@ struct MetricsOption: ParsableArguments {
   var metrics: Address?
 
   /// Serves metrics while `body` runs.
-  @concurrent func tell(
+  @concurrent func serve(
     while body: @escaping @Sendable @concurrent () async throws -> Void
   ) async throws {
     guard let metrics else { return try await body() }
@@ -167,7 +167,7 @@ extension Refusal {
   }
 }
 
-struct MasterRole: Verb {
+struct MasterRole: Command {
   static let configuration = CommandConfiguration(
     commandName: "master",
     abstract: "Run a master",
@@ -242,7 +242,7 @@ func check(_ name: String, of noun: String, as option: String) throws {
   try TaskName.validate(name, of: noun, field: option)
 }
 
-struct RackRole: Verb {
+struct RackRole: Command {
   static let configuration = CommandConfiguration(
     commandName: "rack",
     abstract: "Run a rack scheduler",
@@ -294,7 +294,7 @@ struct RackRole: Verb {
       locality: locality.locality ?? .prefer,
       localityWait: locality.localityWait ?? LocalityOptions.defaultWait
     )
-    try await metrics.tell { try await runRack(options) }
+    try await metrics.serve { try await runRack(options) }
     return ExitStatus.done
   }
 }

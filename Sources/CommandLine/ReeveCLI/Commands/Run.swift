@@ -2,7 +2,7 @@ import ArgumentParser
 import ReeveClient
 import ReeveModel
 
-struct Run: Verb {
+struct Run: Command {
   static let configuration = CommandConfiguration(
     commandName: "run",
     abstract: "Run a command and show its output",
@@ -50,7 +50,7 @@ struct Run: Verb {
     LikelyMistake.engine(in: job)?.report()
     return try await connection.with { [job] client in
       try await upload?.send(client)
-      return try await RunSession(job, input, keeps: keep, client).perform()
+      return try await RunSession(job, input, keepsJob: keep, client).perform()
     }
   }
 }

@@ -56,7 +56,7 @@ struct RunSession: Sendable {
   private let job: JobSpec
   private let input: StandardInput.InputHead
   /// Whether the job continues after an interruption.
-  private let keeps: Bool
+  private let keepsJob: Bool
   private let client: ClusterClient
   private let events = Outbox<RunEvent>()
 
@@ -68,15 +68,15 @@ struct RunSession: Sendable {
   /// - Parameters:
   ///   - job: the job, with the kind of its standard input.
   ///   - input: the beginning of standard input.
-  ///   - keeps: whether the job continues after an interruption.
+  ///   - keepsJob: whether the job continues after an interruption.
   ///   - client: the connection to the cluster.
-  init(_ job: JobSpec, _ input: StandardInput.InputHead, keeps: Bool, _ client: ClusterClient) {
-    (self.job, self.input, self.keeps, self.client) = (job, input, keeps, client)
+  init(_ job: JobSpec, _ input: StandardInput.InputHead, keepsJob: Bool, _ client: ClusterClient) {
+    (self.job, self.input, self.keepsJob, self.client) = (job, input, keepsJob, client)
   }
 
   /// - Returns: the exit status.
   @concurrent func perform() async throws -> Int32 {
-    if !keeps { watchSignals() }
+    if !keepsJob { watchSignals() }
     start { .submitted(try await client.submit(job)) }
     var (id, interruption): (JobID?, RunInterruption?) = (nil, nil)
     while let events = await events.next() {
@@ -88,16 +88,16 @@ struct RunSession: Sendable {
             StandardError.write("reeve: \(earlierJob.line)\n")
           }
           if job.givesPriorities { await client.noticeIgnoredPriorities() }
-          if keeps {
+          if keepsJob {
             Interruption.explain("the job continues", hint: "follow it with `reeve logs -f \(submitted.id)`")
           }
           start { .ended(try await follow(submitted.id)) }
           if StandardError.isTerminal { noticeQueue(submitted.id) }
           // The stored job may expect its input from a client.
-          if !input.isWhole || submitted.known { pump(to: submitted.id) }
+          if !input.isWhole || submitted.isDuplicate { pump(to: submitted.id) }
           if interruption != nil { cancel(submitted.id) }
         case .interrupted(let reason):
-          guard !keeps, interruption == nil else { return leave(id, reason) }
+          guard !keepsJob, interruption == nil else { return leave(id, reason) }
           interruption = reason
           if let id { cancel(id) } else { limitSubmission() }
           if case .signal = reason {
@@ -191,7 +191,7 @@ struct RunSession: Sendable {
   /// Ends this process before its job.
   private func leave(_ id: JobID?, _ interruption: RunInterruption) -> Int32 {
     interruption.report()
-    if !keeps {
+    if !keepsJob {
       let name = id ?? job.id
       StandardError.notice(
         name.text.isEmpty ? "the job may have been submitted" : "job \(name) may still run",

@@ -7,7 +7,7 @@ import ReeveProcess
 import ReeveRuntime
 
 /// The processes of a cluster that schedule. Agents on this and other machines join it.
-struct ServerRole: Verb {
+struct ServerRole: Command {
   static let configuration = CommandConfiguration(
     commandName: "server",
     abstract: "Run a master and a rack scheduler for agents on any machine",

@@ -9,7 +9,7 @@ import ReeveOutput
 import ReeveRuntime
 import SwiftProtobuf
 
-struct SetPools: Verb {
+struct SetPools: Command {
   static let configuration = CommandConfiguration(
     commandName: "set",
     abstract: "Add or change a pool, or all pools of a file",

@@ -20,7 +20,7 @@ struct Frameworks: ParsableCommand {
   )
 }
 
-struct ListFrameworks: Verb {
+struct ListFrameworks: Command {
   static let configuration = CommandConfiguration(
     commandName: "list",
     abstract: "List frameworks and their shares",
@@ -43,7 +43,7 @@ struct ListFrameworks: Verb {
   }
 }
 
-struct RemoveFramework: Verb {
+struct RemoveFramework: Command {
   static let configuration = CommandConfiguration(
     commandName: "remove",
     abstract: "Remove a framework permanently, and cancel its tasks",
@@ -73,7 +73,7 @@ struct RemoveFramework: Verb {
   }
 }
 
-struct Offers: Verb {
+struct Offers: Command {
   static let configuration = CommandConfiguration(
     commandName: "offers",
     abstract: "List offers that frameworks haven't answered yet",
@@ -109,7 +109,7 @@ struct Roles: ParsableCommand {
   )
 }
 
-struct ListRoles: Verb {
+struct ListRoles: Command {
   static let configuration = CommandConfiguration(
     commandName: "list",
     abstract: "List roles and their shares",
@@ -146,7 +146,7 @@ struct ListRoles: Verb {
   }
 }
 
-struct SetRole: Verb {
+struct SetRole: Command {
   static let configuration = CommandConfiguration(
     commandName: "set",
     abstract: "Set the weight, guarantee or limit of a role",
@@ -216,7 +216,7 @@ struct SetRole: Verb {
   }
 }
 
-struct ForgetRole: Verb {
+struct ForgetRole: Command {
   static let configuration = CommandConfiguration(
     commandName: "forget",
     abstract: "Reset a role to weight 1, without guarantee and limit",

@@ -6,7 +6,7 @@ import ReeveModel
 import ReeveOutput
 import ReeveRuntime
 
-struct Show: Verb {
+struct Show: Command {
   static let configuration = CommandConfiguration(
     commandName: "show",
     abstract: "Show the state and the details of a job or a task",
@@ -27,7 +27,7 @@ struct Show: Verb {
       valueName: "job[/task]"
     )
   )
-  var what: Selector
+  var selector: Selector
 
   @Flag(help: "Show the time of each step of a task")
   var timeline = false
@@ -46,11 +46,11 @@ struct Show: Verb {
   private var isJSON: Bool { output.json || format == .json }
   private var isSummary: Bool { format == nil && !output.json }
 
-  func validate() throws { try what.check() }
+  func validate() throws { try selector.check() }
 
   @concurrent func perform() async throws -> Int32 {
     try await connection.with { client in
-      let selector = try await what.resolve(client)
+      let selector = try await selector.resolve(client)
       if timeline {
         let steps = Timeline(try await client.task(selector, details: true))
         StandardOutput.write(isJSON ? JSON.line(.object(steps.fields)) + "\n" : steps.text)

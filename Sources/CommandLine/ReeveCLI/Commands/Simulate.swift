@@ -58,7 +58,7 @@ package struct Simulate: ParsableCommand, Sendable {
   package func validate() throws {
     let racks = try racks()
     var sizes: [(String, Int?, Int)] = [
-      ("--nodes", nodes, VirtualOptions.most), ("--jobs", jobs, 100_000),
+      ("--nodes", nodes, VirtualOptions.nodesMax), ("--jobs", jobs, 100_000),
       ("--cores", workloads.cores, Int(Limits.cpuMillis / 1_000)), ("--max-jobs", workloads.maxJobs, .max),
       ("--blocks", workloads.blocks, 1_000_000), ("--replicas", workloads.replicas, 10),
     ]
@@ -78,7 +78,7 @@ package struct Simulate: ParsableCommand, Sendable {
   }
 
   private func rejectUnusedOptions(racks: [Int]) throws {
-    var usedOptions = workloads.uses
+    var usedOptions = workloads.optionUses
     usedOptions += [
       ("--seed", seed != nil, [.faults, .pods, .blocks, .shares]), ("--seeds", seeds != nil, [.faults]),
       ("--jobs", jobs != nil, [.faults]), ("--pools", hasPools, [.faults]), ("--trace", isTraced, [.faults]),

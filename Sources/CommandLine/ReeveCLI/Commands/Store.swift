@@ -18,7 +18,7 @@ struct Store: ParsableCommand {
   )
 }
 
-struct CheckStore: Verb {
+struct CheckStore: Command {
   static let configuration = CommandConfiguration(
     commandName: "check",
     abstract: "Check the journal and the snapshots of a cluster",

@@ -7,7 +7,7 @@ import ReeveModel
 import ReeveOutput
 import ReeveRuntime
 
-struct Submit: Verb {
+struct Submit: Command {
   static let configuration = CommandConfiguration(
     commandName: "submit",
     abstract: "Submit a command, a script or a job file",
@@ -43,12 +43,12 @@ struct Submit: Verb {
   var words: [String] = []
 
   private var task: TaskOptions { options.task }
-  private var many: ArrayOptions { options.many }
+  private var arrayOptions: ArrayOptions { options.arrayOptions }
   private var output: JSONOption { options.output }
 
   @concurrent func perform() async throws -> Int32 {
     var resolvedCommand = self
-    if options.opening.open, words.isEmpty, let option = options.files.given.first {
+    if options.opening.open, words.isEmpty, let option = options.files.givenOptions.first {
       throw Self.noCommand(for: option)
     }
     let upload = try options.files.read(for: &resolvedCommand.options.task)
@@ -73,7 +73,7 @@ struct Submit: Verb {
       try await inputs.send(client, isQuiet: options.quiet || output.json)
       let submitted = try await client.submit(job)
       report(submitted, job, try await client.earlierJob(submitted, job))
-      if !submitted.known { wrongPlaceholder?.report(submitted: submitted.id.text) }
+      if !submitted.isDuplicate { wrongPlaceholder?.report(submitted: submitted.id.text) }
       if !output.json, job.givesPriorities { await client.noticeIgnoredPriorities() }
       guard options.wait else { return ExitStatus.done }
       return try await JobWait(jobs: [submitted.id], quiet: options.quiet || output.json).perform(client)
@@ -81,7 +81,7 @@ struct Submit: Verb {
   }
 
   private var wrongPlaceholder: LikelyMistake? {
-    words.first == "--" && !output.json ? .placeholder(in: Array(words.dropFirst()), many) : nil
+    words.first == "--" && !output.json ? .placeholder(in: Array(words.dropFirst()), arrayOptions) : nil
   }
 
   /// Creates the job. If it depends on `last`, the master is asked for that job first.
@@ -119,14 +119,14 @@ struct Submit: Verb {
       }
       LikelyMistake.option(in: remainingWords)?.report()
     }
-    return try whole(job, addition)
+    return try completedJob(job, addition)
   }
 
   /// Creates the job of a command. It may be empty if the task has an image.
   private func job(fromCommand command: [String], _ addition: OpenOptions.Addition?) throws -> JobSpec {
     try options.checkStandardInput(script: "")
     var job = try task.job(command: command)
-    try many.apply(to: &job)
+    try arrayOptions.apply(to: &job)
     try options.readStandardInput(into: &job)
     if !output.json, let script = Self.scriptWithOptions(in: command) {
       StandardError.notice(
@@ -134,7 +134,7 @@ struct Submit: Verb {
         hint: "to use its #SBATCH or #REEVE lines, run `reeve submit \(script.shellWord)`"
       )
     }
-    return try whole(job, addition)
+    return try completedJob(job, addition)
   }
 
   /// The script that a command runs, if it has `#SBATCH` or `#REEVE` lines.
@@ -147,7 +147,7 @@ struct Submit: Verb {
     return lines.contains { $0.starts(with: "#SBATCH".utf8) || $0.starts(with: "#REEVE".utf8) } ? path : nil
   }
 
-  private func whole(_ job: JobSpec, _ addition: OpenOptions.Addition?) throws -> JobSpec {
+  private func completedJob(_ job: JobSpec, _ addition: OpenOptions.Addition?) throws -> JobSpec {
     var job = job
     job.isOpen = options.opening.open
     if let addition { job.add(to: addition, name: task.name) }
@@ -161,7 +161,7 @@ struct Submit: Verb {
 
   /// Creates an open job without tasks.
   private func emptyJob() throws -> JobSpec {
-    if let option = (task.taskOptionsGiven + many.given + options.inputGiven).first {
+    if let option = (task.taskOptionsGiven + arrayOptions.givenOptions + options.inputGiven).first {
       throw Self.noCommand(for: option)
     }
     var job = JobSpec(
@@ -169,12 +169,12 @@ struct Submit: Verb {
       name: task.name ?? "",
       labels: try task.jobLabels()
     )
-    try many.apply(to: &job)
-    return try whole(job, nil)
+    try arrayOptions.apply(to: &job)
+    return try completedJob(job, nil)
   }
 
   private func job(fromFile file: String, _ addition: OpenOptions.Addition?) throws -> JobSpec {
-    if let option = (task.optionsReplacedByKeys + many.given + options.inputGiven).first {
+    if let option = (task.optionsReplacedByKeys + arrayOptions.givenOptions + options.inputGiven).first {
       throw UsageError(
         "\(option) can't be combined with a job file",
         hint: "set it in the file, for a task or under `defaults`"
@@ -205,7 +205,7 @@ struct Submit: Verb {
     if task.hold { job.isHeld = true }
     if options.opening.open { job.isOpen = true }
     if task.allowPending { job.mayWaitForNodes = true }
-    if let failuresMax = many.maxFailures { job.failuresMax = failuresMax }
+    if let failuresMax = arrayOptions.maxFailures { job.failuresMax = failuresMax }
     if !task.labels.isEmpty { job.labels = try task.jobLabels() }
     try job.validate()
     return job
@@ -214,9 +214,9 @@ struct Submit: Verb {
   private func report(_ submitted: Submitted, _ job: JobSpec, _ earlierJob: EarlierJob?) {
     let fields = [
       Field("id", .text(submitted.id.text)), Field("tasks", .integer(submitted.tasks)),
-      Field("known", .flag(submitted.known)),
+      Field("known", .flag(submitted.isDuplicate)),
     ]
-    let duplicateNote = submitted.known ? " (already submitted)" : ""
+    let duplicateNote = submitted.isDuplicate ? " (already submitted)" : ""
     let actionText = !job.addition.isEmpty ? "added to" : job.isOpen ? "opened" : "submitted"
     let line = "\(actionText) job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))\(duplicateNote)"
     output.report(fields, line: options.quiet ? submitted.id.text : earlierJob?.line ?? line)
@@ -227,7 +227,7 @@ struct Submit: Verb {
 struct SubmitOptions: ParsableArguments {
   @OptionGroup var task: TaskOptions
   @OptionGroup var files: UploadOptions
-  @OptionGroup var many: ArrayOptions
+  @OptionGroup var arrayOptions: ArrayOptions
   @OptionGroup var opening: OpenOptions
 
   @Option(
@@ -269,8 +269,8 @@ struct SubmitOptions: ParsableArguments {
   /// Rejects options that all read standard input. The second one would find nothing.
   func checkStandardInput(script: String) throws(UsageError) {
     let inputReaders = [
-      ("the script", script == "-"), ("--stdin", stdin == "-"), ("--each-line", many.eachLine == "-"),
-      ("--from-json", many.fromJson == "-"),
+      ("the script", script == "-"), ("--stdin", stdin == "-"), ("--each-line", arrayOptions.eachLine == "-"),
+      ("--from-json", arrayOptions.fromJson == "-"),
     ]
     let readers = inputReaders.filter(\.1).map(\.0)
     guard readers.count < 2 else {

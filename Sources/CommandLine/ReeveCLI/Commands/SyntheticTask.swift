@@ -21,7 +21,7 @@ struct SyntheticTask: ParsableCommand {
 
   func run() throws {
     var work = Work(seconds: cpu, sleep: sleep, inputs: read)
-    work.outputs = write.enumerated().map { Work.Output(path: "output-\($0)", size: $1, isMade: false) }
+    work.outputs = write.enumerated().map { Work.Output(path: "output-\($0)", size: $1, dependsOnInputs: false) }
     for text in make {
       guard let output = Work.Output(parsing: text) else {
         throw UsageError("invalid value \(text) for --make", hint: "write FILE=BYTES")
@@ -50,7 +50,7 @@ struct SyntheticTask: ParsableCommand {
       case "--read": work.inputs.append(value)
       case "--write":
         guard let size = Int(value), size >= 0 else { return nil }
-        work.outputs.append(Work.Output(path: "output-\(written)", size: size, isMade: false))
+        work.outputs.append(Work.Output(path: "output-\(written)", size: size, dependsOnInputs: false))
         written += 1
       case "--make":
         guard let output = Work.Output(parsing: value) else { return nil }
@@ -73,17 +73,17 @@ private struct Work {
     var path: String
     var size: Int
     /// Whether the content depends on the inputs. Otherwise the file contains dots.
-    var isMade: Bool
+    var dependsOnInputs: Bool
 
-    init(path: String, size: Int, isMade: Bool) {
-      (self.path, self.size, self.isMade) = (path, size, isMade)
+    init(path: String, size: Int, dependsOnInputs: Bool) {
+      (self.path, self.size, self.dependsOnInputs) = (path, size, dependsOnInputs)
     }
 
     init?(parsing text: String) {
       guard let equals = text.lastIndex(of: "="), equals > text.startIndex,
         let size = Int(text[text.index(after: equals)...]), size >= 0
       else { return nil }
-      self.init(path: String(text[..<equals]), size: size, isMade: true)
+      self.init(path: String(text[..<equals]), size: size, dependsOnInputs: true)
     }
   }
 
@@ -141,7 +141,7 @@ private struct Work {
     var remainingBytes = output.size
     while remainingBytes > 0 {
       let count = min(remainingBytes, bytes.count)
-      if output.isMade {
+      if output.dependsOnInputs {
         for i in 0..<count {
           step(&state)
           bytes[i] = UInt8(truncatingIfNeeded: state)

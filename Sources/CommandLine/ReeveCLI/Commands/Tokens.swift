@@ -22,7 +22,7 @@ struct Tokens: ParsableCommand {
   )
 }
 
-struct PrintToken: Verb {
+struct PrintToken: Command {
   static let configuration = CommandConfiguration(
     commandName: "print",
     abstract: "Print your own token, for curl and other programs",
@@ -50,7 +50,7 @@ struct PrintToken: Verb {
   }
 }
 
-struct CreateToken: Verb {
+struct CreateToken: Command {
   static let configuration = CommandConfiguration(
     commandName: "create",
     abstract: "Print a login for a user on another machine",
@@ -117,7 +117,7 @@ func warnIfLocal(_ addresses: [Address]) {
   )
 }
 
-struct ListTokens: Verb {
+struct ListTokens: Command {
   static let configuration = CommandConfiguration(
     commandName: "list",
     abstract: "List the tokens and invitations that haven't expired"
@@ -135,7 +135,7 @@ struct ListTokens: Verb {
   }
 }
 
-struct RevokeToken: Verb {
+struct RevokeToken: Command {
   static let configuration = CommandConfiguration(
     commandName: "revoke",
     abstract: "Revoke a token or an invitation",

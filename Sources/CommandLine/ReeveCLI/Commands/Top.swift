@@ -6,7 +6,7 @@ import ReeveModel
 import ReeveOutput
 import SwiftProtobuf
 
-struct Top: Verb {
+struct Top: Command {
   static let configuration = CommandConfiguration(
     commandName: "top",
     abstract: "Watch the use of the cluster and its jobs",
@@ -30,7 +30,7 @@ struct Top: Verb {
   @concurrent func perform() async throws -> Int32 {
     try await connection.with { client in
       guard once else {
-        try await Screen().keep(client) { try await show($0, client) }
+        try await Screen().refreshContinuously(client) { try await show($0, client) }
         return ExitStatus.done
       }
       try await show(try await client.overview(), client)

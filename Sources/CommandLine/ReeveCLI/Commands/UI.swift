@@ -6,7 +6,7 @@ import ReeveModel
 import ReeveOutput
 import ReeveRuntime
 
-struct UI: Verb {
+struct UI: Command {
   static let configuration = CommandConfiguration(
     commandName: "ui",
     abstract: "Open the web page of the cluster, and print its link",

@@ -7,7 +7,7 @@ import ReeveOutput
 import ReeveProcess
 import ReeveRuntime
 
-struct Up: Verb {
+struct Up: Command {
   static let configuration = CommandConfiguration(
     commandName: "up",
     abstract: "Run a whole cluster on this machine, until Ctrl-C",
@@ -122,17 +122,17 @@ struct Up: Verb {
     guard nodes == nil || virtual.count == nil else {
       throw UsageError.conflict("--nodes", "--virtual")
     }
-    let ofRealNodes =
+    let realNodeArguments =
       health.names + limits.names + drivers.names + buckets.names + (stopTasks ? ["--stop-tasks"] : [])
-    if virtual.count != nil, let name = ofRealNodes.first {
+    if virtual.count != nil, let name = realNodeArguments.first {
       throw UsageError.conflict(name, "--virtual", hint: "leave out \(name): virtual nodes run no processes")
     }
-    if nodes == 0 { return try rejectOptionsOfNodes(besides: ofRealNodes) }
-    guard (racks...VirtualOptions.most).contains(nodeCount) else {
+    if nodes == 0 { return try rejectOptionsOfNodes(besides: realNodeArguments) }
+    guard (racks...VirtualOptions.nodesMax).contains(nodeCount) else {
       throw UsageError.outOfRange(
         virtual.count == nil ? "--nodes" : "--virtual",
         nodeCount,
-        use: "\(racks) to \(VirtualOptions.most), because each rack needs a node"
+        use: "\(racks) to \(VirtualOptions.nodesMax), because each rack needs a node"
       )
     }
   }

@@ -6,7 +6,7 @@ import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 
-struct Wait: Verb {
+struct Wait: Command {
   static let configuration = CommandConfiguration(
     commandName: "wait",
     abstract: "Wait until jobs have ended",
@@ -84,7 +84,7 @@ struct JobWait: Sendable {
     let display = ProgressDisplay(jobs: jobs.count, quiet: quiet)
     let endedJobs = try await withThrowingTaskGroup(of: [Reeve_Api_V1_Job]?.self) { group in
       group.addTask {
-        try await client.watch(jobs, outagePolicy: .announced(display.say), onProgress: display.note)
+        try await client.watch(jobs, outagePolicy: .announced(display.printMessage), onProgress: display.recordProgress)
       }
       if let timeout {
         group.addTask {

@@ -6,7 +6,7 @@ import ReeveModel
 import ReeveOutput
 import ReeveRuntime
 
-struct WorkflowVerb: ParsableCommand {
+struct WorkflowCommand: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "workflow",
     abstract: "Replay recorded workflows",
@@ -20,7 +20,7 @@ struct WorkflowVerb: ParsableCommand {
   )
 }
 
-struct WorkflowRun: Verb {
+struct WorkflowRun: Command {
   static let configuration = CommandConfiguration(
     commandName: "run",
     abstract: "Run a recorded workflow (WfFormat) as real processes",

@@ -24,7 +24,7 @@ struct HelpText {
 
   /// The output of `reeve help WORDS`.
   /// - Throws: `UsageError` if the words name neither a command nor a topic.
-  static func asked(_ words: [String], root: any ParsableCommand.Type) throws(UsageError) -> String {
+  static func requestedPage(_ words: [String], root: any ParsableCommand.Type) throws(UsageError) -> String {
     if let topic = HelpTopic.all.first(where: { $0.name == words.first }) { return topic.text }
     let words = CommandAliases.expanded(words)
     let path = CommandPath(root, words)

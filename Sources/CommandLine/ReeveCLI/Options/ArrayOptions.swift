@@ -42,7 +42,7 @@ struct ArrayOptions: ParsableArguments {
   var maxFailures: UInt32?
 
   /// The given options that only apply to a command on the command line.
-  var given: [String] {
+  var givenOptions: [String] {
     let givenOptions: [(String, Bool)] = [
       ("--array", array != nil), ("--each-line", eachLine != nil), ("--from-json", fromJson != nil),
     ]

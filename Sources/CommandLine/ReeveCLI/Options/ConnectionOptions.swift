@@ -44,7 +44,7 @@ struct ConnectionOptions: ParsableArguments {
 
   /// Runs `body` with a client, and closes its connection afterwards.
   @concurrent func with<R: Sendable>(_ body: @Sendable (ClusterClient) async throws -> R) async throws -> R {
-    guard let earlyConnection = await EarlyConnection.take() else {
+    guard let earlyConnection = await EarlyConnection.takeClient() else {
       return try await ClusterClient.with(try await cluster(), outagePolicy: try outagePolicy, body: body)
     }
     let client = ClusterClient(ReeveClient(continuing: earlyConnection, outagePolicy: try outagePolicy))

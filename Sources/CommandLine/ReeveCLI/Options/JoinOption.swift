@@ -15,7 +15,7 @@ struct JoinOption: ParsableArguments {
   private static let variable = "REEVE_JOIN"
 
   /// Returns the invitation, and removes it from the environment, so that child processes don't get it.
-  func take() throws -> Invitation? {
+  func takeInvitation() throws -> Invitation? {
     defer { unsetenv(Self.variable) }
     return try (join ?? ClusterAddress.variable(Self.variable)).map { try Invitation(parsing: $0) }
   }

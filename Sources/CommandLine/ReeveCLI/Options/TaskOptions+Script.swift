@@ -6,7 +6,7 @@ import ReeveModel
 /// The options that a `#REEVE` line may contain.
 private struct LineOptions: ParsableArguments {
   @OptionGroup var task: TaskOptions
-  @OptionGroup var many: ArrayOptions
+  @OptionGroup var arrayOptions: ArrayOptions
 }
 
 /// Scripts that contain their own options.
@@ -23,7 +23,7 @@ extension SubmitOptions {
     }
     guard Script.isScript(bytes) else {
       // The shell has expanded a pattern, and its second file looks like a script.
-      if many.eachLine != nil, arguments.contains("--") {
+      if arrayOptions.eachLine != nil, arguments.contains("--") {
         throw UsageError(
           "--each-line takes one file, but \(path.quoted) follows it",
           hint: ArrayOptions.filesHint
@@ -40,19 +40,20 @@ extension SubmitOptions {
     let script = try Script.read(bytes)
     let directives = script.directives
     let name = path == "-" ? "script" : TaskOptions.lastPart(of: path)
-    var (task, arrayOptions) = (task, many)
-    for line in directives.own.reversed() {
+    var (task, arrayOptions) = (task, arrayOptions)
+    for line in directives.reeveLines.reversed() {
       let directive = try Self.parse(line)
       task.fill(from: directive.task)
-      arrayOptions.fill(from: directive.many)
+      arrayOptions.fill(from: directive.arrayOptions)
     }
     let ownCPUs = task.cpus
     var allocation = directives.allocation
     allocation.gpuOverride = try task.requestedGPUCount()
     if directives.isForSlurm {
       task.fill(from: try TaskOptions.slurm(directives, allocation, besides: task))
-      if arrayOptions.given.isEmpty { arrayOptions.array = directives.array?.value }
-      task.fillOutputFiles(from: directives, jobName: task.name ?? name, isArray: !arrayOptions.given.isEmpty)
+      if arrayOptions.givenOptions.isEmpty { arrayOptions.array = directives.array?.value }
+      let isArray = !arrayOptions.givenOptions.isEmpty
+      task.fillOutputFiles(from: directives, jobName: task.name ?? name, isArray: isArray)
     }
     var notices = directives.notices.map { "line \($0.line): \($0.value)" }
     if let warning = directives.warning, task.warn == warning.value, task.time == nil {
@@ -153,14 +154,14 @@ extension ScriptDirectives {
   /// `--export`.
   fileprivate var variableChoice: VariableChoice {
     guard isForSlurm else { return .usual }
-    return exports?.value.all ?? true ? .allButSlurm : .none
+    return exports?.value.exportsAll ?? true ? .allButSlurm : .none
   }
 }
 
 extension ArrayOptions {
   /// Takes options that weren't given here from `other`.
   fileprivate mutating func fill(from other: ArrayOptions) {
-    if given.isEmpty { (array, eachLine, fromJson) = (other.array, other.eachLine, other.fromJson) }
+    if givenOptions.isEmpty { (array, eachLine, fromJson) = (other.array, other.eachLine, other.fromJson) }
     maxFailures = maxFailures ?? other.maxFailures
   }
 }

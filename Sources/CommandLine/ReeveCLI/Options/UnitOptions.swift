@@ -21,7 +21,7 @@ struct UnitOptions: ParsableArguments {
   private static let noGPUs = "gpu=0"
 
   /// The values about GPUs. Empty: a node offers those of its machine.
-  private var aboutGPUs: [String] { texts.filter { $0.hasPrefix("gpu=") } }
+  private var gpuValues: [String] { texts.filter { $0.hasPrefix("gpu=") } }
 
   /// The options for another process of this program.
   var arguments: [String] { texts.flatMap { ["--resource", $0] } }
@@ -37,9 +37,9 @@ struct UnitOptions: ParsableArguments {
     var values = try units().compactMap { unit in
       unit.name == "port" && !unit.ids.isEmpty ? part(of: unit) : unit.text
     }
-    if aboutGPUs == [Self.noGPUs] {
+    if gpuValues == [Self.noGPUs] {
       values.append(Self.noGPUs)
-    } else if aboutGPUs.isEmpty, nodes > 1, let discoveredGPUs = discoverGPUs() {
+    } else if gpuValues.isEmpty, nodes > 1, let discoveredGPUs = discoverGPUs() {
       values.append(part(of: discoveredGPUs) ?? Self.noGPUs)
     }
     return values.flatMap { ["--resource", $0] }
@@ -47,7 +47,7 @@ struct UnitOptions: ParsableArguments {
 
   /// The given custom resources, sorted by name.
   func units() throws -> [CustomResourceAmount] {
-    try Self.units(aboutGPUs == [Self.noGPUs] ? texts.filter { $0 != Self.noGPUs } : texts)
+    try Self.units(gpuValues == [Self.noGPUs] ? texts.filter { $0 != Self.noGPUs } : texts)
   }
 
   /// The custom resources of a node on this machine, sorted by name. It has the GPUs that are found, unless
@@ -58,7 +58,7 @@ struct UnitOptions: ParsableArguments {
       units.setGPUs(try numberGPUs(count: Int(gpus.count)))
       try units.validate(field: "--resource")
     }
-    guard aboutGPUs.isEmpty, let discoveredGPUs = discoverGPUs() else { return units }
+    guard gpuValues.isEmpty, let discoveredGPUs = discoverGPUs() else { return units }
     return (units + [discoveredGPUs]).inOrder
   }
 

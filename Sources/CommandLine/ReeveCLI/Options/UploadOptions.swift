@@ -16,7 +16,7 @@ struct UploadOptions: ParsableArguments {
   var upload: String? = nil
 
   /// `--upload`, if it is given.
-  var given: [String] { upload == nil ? [] : ["--upload"] }
+  var givenOptions: [String] { upload == nil ? [] : ["--upload"] }
 
   /// Reads the files, and lets tasks start in their sandboxes.
   /// - Returns: `nil` if the option isn't given.

@@ -47,13 +47,13 @@ struct VirtualOptions: ParsableArguments {
   @Option(help: ArgumentHelp("Seed for random run times and failures (default: 1)", valueName: "n"))
   var seed: UInt64?
 
-  static let most = 10_000
+  static let nodesMax = 10_000
   private static let leastUpTime = TimeSpan.seconds(1)
   private static let usualRepair = TimeSpan.seconds(5)
 
   func validate() throws {
-    if let count, !(1...Self.most).contains(count) {
-      throw UsageError.outOfRange("--virtual", count, use: "1 to \(Self.most)")
+    if let count, !(1...Self.nodesMax).contains(count) {
+      throw UsageError.outOfRange("--virtual", count, use: "1 to \(Self.nodesMax)")
     }
     if let fail, !(0...1).contains(fail) {
       throw UsageError.outOfRange("--fail", fail, use: "0 to 1, such as 0.01")

@@ -109,7 +109,7 @@ package struct WorkloadOptions: ParsableArguments, Sendable {
   }
 
   /// Each option, with the kinds of work that use it.
-  var uses: [(name: String, isGiven: Bool, kinds: [SimulationKind])] {
+  var optionUses: [(name: String, isGiven: Bool, kinds: [SimulationKind])] {
     let allWorkloads = SimulationKind.workloads
     return [
       ("--policy", policy != nil, allWorkloads), ("--criteria", criteria != nil, allWorkloads), ("--svg", svg != nil, allWorkloads),

@@ -30,7 +30,7 @@ extension ClusterClient {
   /// repeated its call, because the answer was lost.
   /// - Throws: `conflict` if the job has ended, because nothing runs then.
   @concurrent func earlierJob(_ submitted: Submitted, _ spec: JobSpec) async throws -> EarlierJob? {
-    guard submitted.known, spec.addition.isEmpty else { return nil }
+    guard submitted.isDuplicate, spec.addition.isEmpty else { return nil }
     let earlierJob = EarlierJob(job: try await job(submitted.id.text))
     if let refusal = earlierJob.refusal { throw refusal }
     return earlierJob

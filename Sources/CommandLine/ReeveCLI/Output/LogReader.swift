@@ -9,7 +9,7 @@ import Synchronization
 /// Prints the output of the selected tasks.
 struct LogReader: Sendable {
   let client: ClusterClient
-  let what: TaskSelector
+  let selector: TaskSelector
   var format: LogLines.LineFormat
   let outagePolicy: OutagePolicy
   var streams = LogStreams.both
@@ -33,9 +33,9 @@ struct LogReader: Sendable {
   /// Tasks per page.
   private static let page = 1_000
 
-  init(client: ClusterClient, what: TaskSelector, format: LogLines.LineFormat, outagePolicy: OutagePolicy) {
+  init(client: ClusterClient, selector: TaskSelector, format: LogLines.LineFormat, outagePolicy: OutagePolicy) {
     self.client = client
-    self.what = what
+    self.selector = selector
     self.format = format
     self.outagePolicy = outagePolicy
   }
@@ -43,7 +43,7 @@ struct LogReader: Sendable {
   /// - Returns: The exit status.
   /// - Throws: If there is no output to show, or some of it is missing.
   @concurrent func read() async throws -> Int32 {
-    let first = try await client.firstTasks(2, of: what)
+    let first = try await client.firstTasks(2, of: selector)
     let canGrow = follows ? try await isOpen : false
     let hasSeveral = first.count > 1 || canGrow
     if hasSeveral, case .id(let id) = attempt {
@@ -63,15 +63,15 @@ struct LogReader: Sendable {
       try await reader.readAll()
     }
     StandardOutput.flush()
-    let hasMatches = try summary.end(isOnlyFailed ? "failed task" : "task", of: what)
+    let hasMatches = try summary.end(isOnlyFailed ? "failed task" : "task", of: selector)
     return format.pattern == nil || hasMatches ? ExitStatus.done : ExitStatus.someFailed
   }
 
   /// Whether tasks can be added to the selection.
   private var isOpen: Bool {
     get async throws {
-      guard what.isWholeJob, TaskSelector.indexed(what.job) == nil else { return false }
-      return try await client.job(what.job).open
+      guard selector.isWholeJob, TaskSelector.indexed(selector.job) == nil else { return false }
+      return try await client.job(selector.job).open
     }
   }
 
@@ -85,7 +85,7 @@ struct LogReader: Sendable {
   private func readAll() async throws {
     // Otherwise each reader would announce an outage.
     let silentPolicy = OutagePolicy(limit: outagePolicy.limit)
-    var selected = what
+    var selected = selector
     if isOnlyFailed { selected.state = TaskState.failed.shown }
     try await withThrowingTaskGroup(of: Void.self) { group in
       var next: String? = ""
@@ -123,12 +123,12 @@ struct LogReader: Sendable {
         search.begin()
         var next: String? = search.firstPageToken
         while let token = next {
-          let page = try await list(what, from: token)
+          let page = try await list(selector, from: token)
           defer { search.endPage(nextToken: page.nextPageToken) }
           next = page.nextPageToken.isEmpty ? nil : page.nextPageToken
           for task in page.tasks {
             let hasRoom = followedCount.count < Self.followedMax
-            guard search.take(task, hasOutput: hasOutput(task), hasRoom: hasRoom) else { continue }
+            guard search.considerTask(task, hasOutput: hasOutput(task), hasRoom: hasRoom) else { continue }
             followedCount.add(1)
             group.addTask { [reader] in
               defer { followedCount.add(-1) }
@@ -161,7 +161,7 @@ struct LogReader: Sendable {
 
   private func read(_ task: Reeve_Api_V1_Task, into log: TaskLog, _ outagePolicy: OutagePolicy) async throws {
     // Otherwise the next task would wait forever after an error.
-    defer { log.isOver.give(()) }
+    defer { log.isOver.fulfill(()) }
     var logRequest = Reeve_Api_V1_StreamLogsRequest()
     (logRequest.jobID, logRequest.taskID, logRequest.follow) = (task.jobID, task.taskID, follows)
     if streams != .both { logRequest.stream = streams == .stderr ? .stderr : .stdout }

@@ -8,7 +8,7 @@ import Synchronization
 /// Collects the reasons why output isn't shown.
 final class LogSummary: Sendable {
   private struct LogSummaryState {
-    var shown = 0
+    var shownCount = 0
     /// Lines that matched a pattern.
     var matches = 0
     /// Why the first task without output has none.
@@ -24,7 +24,7 @@ final class LogSummary: Sendable {
 
   func add(_ end: LogsEnd, matches: Int) {
     state.withLock { state in
-      state.shown += 1
+      state.shownCount += 1
       state.matches += matches
       guard let reason = end.missing else { return }
       state.missing = (state.missing?.reason ?? reason, (state.missing?.count ?? 0) + 1)
@@ -68,7 +68,7 @@ final class LogSummary: Sendable {
       if count > 1 { reason.message += " (likewise for \(Amounts.count(count - 1, "other task")))" }
       throw reason
     }
-    guard state.shown == 0 else { return state.matches > 0 }
+    guard state.shownCount == 0 else { return state.matches > 0 }
     if let reason = state.skipped { throw reason }
     throw Refusal(
       .notFound,

@@ -30,11 +30,11 @@ final class ProgressDisplay: Sendable {
     state = Mutex(ProgressDisplayState(progress: Progress(at: now), pace: pace))
   }
 
-  func note(_ job: Reeve_Api_V1_Job) {
+  func recordProgress(_ job: Reeve_Api_V1_Job) {
     let now = BootClock.boot()
     let delay = state.withLock { state -> TimeSpan? in
-      state.progress.note(job)
-      if state.progress.known.count == jobs { state.progress.start() }
+      state.progress.recordProgress(job)
+      if state.progress.progressByJob.count == jobs { state.progress.start() }
       guard !isQuiet, let delay = state.pace.delay(ofChangeAt: now) else { return nil }
       if delay > .zero { return delay }
       show(&state, now)
@@ -52,7 +52,7 @@ final class ProgressDisplay: Sendable {
   }
 
   /// Prints a message between progress lines, for example that the master is away.
-  func say(_ line: String) {
+  func printMessage(_ line: String) {
     state.withLock { state in
       clear(&state)
       StandardError.write(line + "\n")

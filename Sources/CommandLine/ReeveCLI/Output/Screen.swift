@@ -15,7 +15,7 @@ struct Screen {
   /// Shows the display now and after each change in the cluster, at most once a second.
   ///
   /// This function runs until it is cancelled or fails.
-  @concurrent func keep(
+  @concurrent func refreshContinuously(
     _ client: ClusterClient,
     show: @escaping @Sendable (Reeve_Api_V1_Overview) async throws -> Void
   ) async throws {

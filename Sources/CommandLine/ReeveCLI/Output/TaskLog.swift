@@ -15,7 +15,7 @@ final class TaskLog: Sendable {
     var lines: [LogLines]
     var attempt = ""
     /// Output that waits for the turn of this task.
-    var held: [Part] = []
+    var bufferedParts: [Part] = []
     var heldBytes = 0
     var hasTurn: Bool
   }
@@ -29,7 +29,7 @@ final class TaskLog: Sendable {
   let isOver = Promise<Void>()
 
   /// Tasks that wait for their turn stop reading at this size.
-  private static let heldMax = 1 << 20
+  private static let bufferedBytesMax = 1 << 20
 
   /// A single stream goes to standard output. Without `previous`, the output is printed at once. Otherwise
   /// the task's turn comes when that is fulfilled.
@@ -55,10 +55,10 @@ final class TaskLog: Sendable {
       state.attempt = piece.attempt
       if let notice = piece.cutNotice(of: name) { write((true, Array(notice.utf8)), &state) }
       let stream = piece.isStderr ? 1 : 0
-      var outputBytes = state.lines[stream].take(piece.bytes)
+      var outputBytes = state.lines[stream].consume(piece.bytes)
       if follows, !piece.hasMore { outputBytes += state.lines[stream].release() }
       write((piece.isStderr && streams == .both, outputBytes), &state)
-      return state.heldBytes > Self.heldMax
+      return state.heldBytes > Self.bufferedBytesMax
     }
     if isFull { await takeTurn() }
   }
@@ -68,7 +68,7 @@ final class TaskLog: Sendable {
   func end() async -> Int {
     state.withLock { endLines(&$0) }
     await takeTurn()
-    isOver.give(())
+    isOver.fulfill(())
     return state.withLock { $0.lines[0].count + $0.lines[1].count }
   }
 
@@ -81,15 +81,15 @@ final class TaskLog: Sendable {
     await previous.value
     state.withLock { state in
       state.hasTurn = true
-      for part in state.held { write(part, &state) }
-      (state.held, state.heldBytes) = ([], 0)
+      for part in state.bufferedParts { write(part, &state) }
+      (state.bufferedParts, state.heldBytes) = ([], 0)
     }
   }
 
   private func write(_ part: Part, _ state: inout TaskLogState) {
     guard !part.bytes.isEmpty else { return }
     guard state.hasTurn else {
-      state.held.append(part)
+      state.bufferedParts.append(part)
       state.heldBytes += part.bytes.count
       return
     }

@@ -31,7 +31,7 @@ struct JobStep {
     limitVariables()
     // A command in a step can't wait for the CPUs that the step itself holds.
     if !options.overlaps, Self.variable("SLURM_STEP_ID") == nil {
-      StepSlots.take(options.processes * options.cpusPerProcess)
+      StepSlots.acquireCPUs(options.processes * options.cpusPerProcess)
     }
     if let directory = options.directory, chdir(directory) != 0 { throw SystemError("--chdir=\(directory)") }
     let program = try Self.find(options.command[0])

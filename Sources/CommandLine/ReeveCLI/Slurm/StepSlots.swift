@@ -13,7 +13,7 @@ enum StepSlots {
   ///
   /// Each CPU is a byte that is locked in a file. The file stays open, also in the command that replaces this
   /// process. The system then frees the CPUs when the step ends, however it ends.
-  static func take(_ count: Int) {
+  static func acquireCPUs(_ count: Int) {
     guard let total = getenv("SLURM_CPUS_ON_NODE").flatMap({ Int(String(cString: $0)) }), count <= total,
       let sandbox = getenv("REEVE_SANDBOX")
     else { return }

@@ -26,7 +26,7 @@ struct DataDirectory {
     for name in ["log", "checkpoints"] { try makeDirectory("\(path)/\(name)") }
     self.path = try wholePath(path)
     lock = open(Self.lock(in: path), O_RDWR | O_CREAT | O_CLOEXEC, 0o600)
-    guard lock >= 0, Self.take(lock) else {
+    guard lock >= 0, Self.acquireLock(lock) else {
       throw Refusal(
         .conflict,
         field: "data",
@@ -68,7 +68,7 @@ struct DataDirectory {
   static func lock(in path: String) -> String { "\(path)/up.lock" }
 
   /// Retries for 0.1 s, because `isHeld` takes the lock, too.
-  private static func take(_ lock: Int32) -> Bool {
+  private static func acquireLock(_ lock: Int32) -> Bool {
     for _ in 0..<10 {
       if flock(lock, LOCK_EX | LOCK_NB) == 0 { return true }
       usleep(10_000)

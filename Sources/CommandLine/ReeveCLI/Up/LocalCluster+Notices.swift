@@ -25,11 +25,11 @@ extension LocalCluster {
           let page =
             masterOptions.contains("--http-cert") ? nil : try? await client.masters().first?.httpAddress
           greet(nodesUp, page: page ?? "")
-          try tell(cluster)
+          try printVariables(cluster)
           if isDetached { try BackgroundStart.finish(loggingTo: "\(directory.logs)/up.log") }
           return Readiness.report()
         }
-        notice.tell("\(nodes - seenNodes.count) of \(Amounts.count(nodes, "node"))\(reason(besides: seenNodes))")
+        notice.announce("\(nodes - seenNodes.count) of \(Amounts.count(nodes, "node"))\(reason(besides: seenNodes))")
         try await Task.sleep(for: .milliseconds(20))
       }
     }
@@ -68,7 +68,7 @@ extension LocalCluster {
 
   /// Prints the variables of the cluster.
   /// - Throws: `LostOutput` if that fails, because a script would wait for the text forever.
-  private func tell(_ cluster: ClusterAddress) throws {
+  private func printVariables(_ cluster: ClusterAddress) throws {
     // The first line is a comment, so that a shell can read the whole text.
     let text = """
       # Set these variables if a command doesn't find the cluster:

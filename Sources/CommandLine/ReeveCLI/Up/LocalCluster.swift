@@ -53,7 +53,7 @@ struct LocalCluster: Sendable {
     do {
       let masters = try await startMasters(roles)
       directory.remember(masters)
-      startRest(roles, masters)
+      startRacksAndAgents(roles, masters)
       try await announce(ClusterAddress(addresses: masters, token: token), roles)
     } catch {
       // If the start fails, running tasks wait for the next one.
@@ -97,13 +97,13 @@ struct LocalCluster: Sendable {
           "the master doesn't start; its log ends with:\n\(directory.tail(ofLog: name))"
         )
       }
-      notice.tell("the master. Its log ends with:\n\(directory.tail(ofLog: name))")
+      notice.announce("the master. Its log ends with:\n\(directory.tail(ofLog: name))")
       try await Task.sleep(for: .milliseconds(10))
     }
     throw Refusal(.unavailable, "stopped before the master was up")
   }
 
-  private func startRest(_ roles: RoleSupervisor, _ masters: [Address]) {
+  private func startRacksAndAgents(_ roles: RoleSupervisor, _ masters: [Address]) {
     let schedulers = min(racks, max(Self.schedulers, sysconf(Int32(_SC_NPROCESSORS_ONLN))))
     for scheduler in 0..<schedulers {
       let otherRacks = stride(from: scheduler + schedulers, to: racks, by: schedulers)

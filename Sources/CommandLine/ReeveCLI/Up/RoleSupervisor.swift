@@ -35,7 +35,7 @@ final class RoleSupervisor: Sendable {
   private let events: Int32
 
   /// Half of the time that roles may take to end after SIGTERM.
-  private static let patience = TimeSpan.seconds(5)
+  private static let stopTimeout = TimeSpan.seconds(5)
   /// A role that ran this long had started properly, so its back-off is reset.
   private static let settled = TimeSpan.seconds(10)
 
@@ -97,7 +97,7 @@ final class RoleSupervisor: Sendable {
       if isOver { break }
       for signal in SignalPipe.wait(events, until: next) where signal != SIGCHLD { interrupted() }
     }
-    ended.give(())
+    ended.fulfill(())
   }
 
   /// Stops the roles with SIGTERM after the first signal, and kills them after the second.
@@ -111,7 +111,7 @@ final class RoleSupervisor: Sendable {
   private func beginEnd(_ state: inout RoleSupervisorState) {
     guard !state.isEnding else { return }
     state.isEnding = true
-    state.deadline = BootClock.boot() + Self.patience
+    state.deadline = BootClock.boot() + Self.stopTimeout
     for i in state.roles.indices {
       state.roles[i].due = nil
       if state.roles[i].pid > 0 { kill(state.roles[i].pid, SIGTERM) }
@@ -124,7 +124,7 @@ final class RoleSupervisor: Sendable {
     guard state.killsAtDeadline || runningRoles.isEmpty else {
       let names = runningRoles.joined(separator: ", ")
       StandardError.notice("waiting for the end of \(names)", hint: "to kill them, press Ctrl-C again")
-      (state.deadline, state.killsAtDeadline) = (deadline + Self.patience, true)
+      (state.deadline, state.killsAtDeadline) = (deadline + Self.stopTimeout, true)
       return
     }
     state.deadline = nil

@@ -4,7 +4,7 @@ struct WaitNotice {
   private var next = ContinuousClock.now + .seconds(5)
 
   /// - Parameter reason: what the command waits for, such as `the master`.
-  mutating func tell(_ reason: @autoclosure () -> String) {
+  mutating func announce(_ reason: @autoclosure () -> String) {
     guard ContinuousClock.now >= next else { return }
     pause *= 2
     next = .now + pause

@@ -24,11 +24,11 @@ struct ChaosScenario: Scenario {
       let result = try await faultInjector.during {
         try await ClientLoad(cluster: cluster, tasks: setting.tasks).run()
       }
-      result.tell("chaos.mixed", tasks: setting.tasks, report)
+      result.reportFigures("chaos.mixed", tasks: setting.tasks, report)
       for fault in Trouble.ChaosFault.allCases {
         report(Figure("chaos.faults.\(fault)", Double(faultInjector.counts[fault] ?? 0), "times"))
       }
-      faultInjector.accounts.tell(name, tasks: 2 * setting.tasks, report)
+      faultInjector.accounts.reportFigures(name, tasks: 2 * setting.tasks, report)
     }
   }
 }
@@ -54,7 +54,7 @@ struct Trouble {
   private(set) var counts: [ChaosFault: Int] = [:]
   private let cluster: FragileCluster
   private let client: ClusterClient
-  private var chance = SeededRandom(1)
+  private var random = SeededRandom(1)
   private var turn = 0
 
   /// The range of delays, in milliseconds.
@@ -104,11 +104,11 @@ struct Trouble {
     // Masters are killed only if another one has read the whole journal. Otherwise the cluster would be down
     // for a while.
     case .leader: victim = successors.isEmpty ? nil : cluster.leader
-    case .standby: victim = successors.count < 2 ? nil : successors.randomElement(using: &chance)
-    case .rack: victim = cluster.racks.randomElement(using: &chance)
-    case .nodes: victim = cluster.agents.randomElement(using: &chance)
+    case .standby: victim = successors.count < 2 ? nil : successors.randomElement(using: &random)
+    case .rack: victim = cluster.racks.randomElement(using: &random)
+    case .nodes: victim = cluster.agents.randomElement(using: &random)
     case .delay:
-      for relay in cluster.relays { relay.hold(milliseconds: .random(in: Self.delays, using: &chance)) }
+      for relay in cluster.relays { relay.hold(milliseconds: .random(in: Self.delays, using: &random)) }
       counts[fault, default: 0] += 1
       return true
     }

@@ -55,7 +55,7 @@ private final class Pump: ChannelInboundHandler {
   private let target: any Channel
   private let line: Line
   /// Delayed data with the times at which it may leave, the oldest first.
-  private var held = CircularBuffer<(due: NIODeadline, bytes: ByteBuffer)>()
+  private var delayedChunks = CircularBuffer<(due: NIODeadline, bytes: ByteBuffer)>()
   private var hasEnded = false
 
   init(to target: any Channel, _ line: Line) { (self.target, self.line) = (target, line) }
@@ -65,8 +65,8 @@ private final class Pump: ChannelInboundHandler {
     line.bytes.add(bytes.readableBytes, ordering: .relaxed)
     let dueAt = NIODeadline.now() + .nanoseconds(Int64(line.delay.load(ordering: .relaxed)))
     // Data never overtakes earlier data, even if that has a longer delay.
-    held.append((max(dueAt, held.last?.due ?? dueAt), bytes))
-    if held.count == 1 { pass(on: context.eventLoop) }
+    delayedChunks.append((max(dueAt, delayedChunks.last?.due ?? dueAt), bytes))
+    if delayedChunks.count == 1 { pass(on: context.eventLoop) }
   }
 
   func channelInactive(context: ChannelHandlerContext) {
@@ -76,9 +76,9 @@ private final class Pump: ChannelInboundHandler {
 
   private func pass(on loop: any EventLoop) {
     let now = NIODeadline.now()
-    while let first = held.first, first.due <= now { target.write(held.removeFirst().bytes, promise: nil) }
+    while let first = delayedChunks.first, first.due <= now { target.write(delayedChunks.removeFirst().bytes, promise: nil) }
     target.flush()
-    if let next = held.first {
+    if let next = delayedChunks.first {
       loop.assumeIsolated().scheduleTask(deadline: next.due) { self.pass(on: loop) }
     } else if hasEnded {
       target.close(promise: nil)

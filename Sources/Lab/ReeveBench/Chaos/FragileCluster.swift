@@ -53,7 +53,7 @@ struct FragileCluster: Sendable {
         )
         return program.pid
       }
-      Task { try? await role.keep() }
+      Task { try? await role.keepRunning() }
       return role
     }
     let cluster = FragileCluster(

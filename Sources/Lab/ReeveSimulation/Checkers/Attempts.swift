@@ -6,7 +6,7 @@ import ReeveModel
 struct Attempts: Checker {
   static let invariant = "a task has one attempt at a time, and what is over never counts again"
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     guard case .durable(let entry) = event else { return [] }
     switch entry {
     case .termBegan(let term):

@@ -6,7 +6,7 @@ import ReeveModel
 struct Cancellation: Checker {
   static let invariant = "a task with a cancel on record ends cancelled"
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .durable(.ended(let ends)):
       ends.filter { ledger.task($0.task)?.isCancelOrdered == true && $0.reason.outcome != .cancelled }

@@ -5,7 +5,7 @@ import ReeveModel
 struct CapacityCheck: Checker {
   static let invariant = "what runs on a node fits in it"
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     guard case .spawned(let agent, let spawn, _, let usedResources, let total) = event, !usedResources.fits(in: total) else {
       return []
     }

@@ -12,7 +12,7 @@ struct Claims: Checker {
   /// The running attempts of each agent.
   private var running: [Int: [AttemptID: AgentEffect.Spawn]] = [:]
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .stated(let agent, let registration): nodes[agent] = registration.units
     case .exited(let agent, let end): running[agent]?[end.attempt] = nil
@@ -20,13 +20,13 @@ struct Claims: Checker {
     case .spawned(let agent, let spawn, _, _, _):
       running[agent, default: [:]][spawn.attempt] = spawn
       let runningSpawns = Array(running[agent, default: [:]].values)
-      return found(wrong: runningSpawns, on: agent, after: spawn)
+      return violations(wrong: runningSpawns, on: agent, after: spawn)
     default: break
     }
     return []
   }
 
-  private func found(wrong runningSpawns: [AgentEffect.Spawn], on agent: Int, after spawn: AgentEffect.Spawn)
+  private func violations(wrong runningSpawns: [AgentEffect.Spawn], on agent: Int, after spawn: AgentEffect.Spawn)
     -> [String]
   {
     var violations: [String] = []

@@ -7,7 +7,7 @@ import ReeveModel
 struct Dependencies: Checker {
   static let invariant = "a task waits for its dependencies"
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .durable(.assigned(_, _, let tasks)): tasks.compactMap { unmet($0, ledger) }
     case .spawned(_, let spawn, _, _, _): [unmet(spawn.task, ledger)].compactMap(\.self)
@@ -33,10 +33,10 @@ struct Dependencies: Checker {
     while let number = next.popLast() {
       for waiting in ledger.dependents(of: number) where endingTasks.contains(waiting) && !caused.contains(waiting) {
         let isLost = ledger.tasks[waiting - 1].edges.contains { edge in
-          guard edge.targets.contains(number) || edge.whole == ledger.tasks[number - 1].job else {
+          guard edge.targets.contains(number) || edge.wholeJob == ledger.tasks[number - 1].job else {
             return false
           }
-          return edge.condition == .succeeded && (edge.whole == nil || reason != .notNeeded)
+          return edge.condition == .succeeded && (edge.wholeJob == nil || reason != .notNeeded)
             || edge.condition == .failed && reason == .notNeeded && edge.targets == [number]
         }
         guard isLost else { continue }

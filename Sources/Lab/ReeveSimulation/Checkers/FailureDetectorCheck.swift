@@ -12,7 +12,7 @@ struct FailureDetectorCheck: Checker {
   private let settings = RackSettings()
   let nodeTimeout: TimeSpan
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     guard case .declaredLost(let node, let rack, let silence?, let stops) = event else { return [] }
     // Each stop can hide up to twice the delay from which a turn counts as late.
     let missed = TimeSpan(microseconds: 2 * settings.lateTurn.microseconds * Int64(stops))

@@ -9,7 +9,7 @@ struct Fences: Checker {
   static let invariant = "the older generation is never obeyed again"
   private var obeyed: [Int: Generation] = [:]
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .durable(.rackGranted(let grant)):
       return grant.generation > ledger.highestGeneration

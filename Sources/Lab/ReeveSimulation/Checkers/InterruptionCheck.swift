@@ -14,20 +14,20 @@ struct InterruptionCheck: Checker {
   /// The tasks that were requeued after an interruption.
   private var requeued: Set<TaskNumber> = []
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .spawned(let agent, let spawn, _, _, _): running[spawn.attempt] = agent
     case .exited(_, let end): running[end.attempt] = nil
     case .nodeDied(let agent, _): running = running.filter { $0.value != agent }
     case .declaredLost(let node, _, _, _): declaredLost.insert(ledger.nodeNames[node] ?? "")
-    case .durable(let entry): return see(entry, ledger)
+    case .durable(let entry): return observe(entry, ledger)
     case .decided(let master, _): return requeued.sorted().compactMap { costs(of: $0, in: master.state) }
     default: break
     }
     return []
   }
 
-  private mutating func see(_ entry: JournalEntry, _ ledger: ReferenceLedger) -> [String] {
+  private mutating func observe(_ entry: JournalEntry, _ ledger: ReferenceLedger) -> [String] {
     switch entry {
     case .started(let starts): for start in starts { nodes[start.attempt] = start.node }
     case .poolChanged(.machineSet(let machine)):
@@ -57,7 +57,7 @@ struct InterruptionCheck: Checker {
   /// Only the other attempts of a task can have used retries or counted as losses.
   private func costs(of task: TaskNumber, in state: ClusterState) -> String? {
     guard let retryState = state.retryStates[task] else { return nil }
-    let uninterruptedAttempts = Int(retryState.attempts) - retryState.past.count { $0.reason == .interrupted }
+    let uninterruptedAttempts = Int(retryState.attempts) - retryState.pastAttempts.count { $0.reason == .interrupted }
     guard Int(retryState.retries) + Int(retryState.losses) > uninterruptedAttempts else { return nil }
     return
       "task \(task) has \(retryState.retries) retries and \(retryState.losses) losses after \(uninterruptedAttempts) other attempts"

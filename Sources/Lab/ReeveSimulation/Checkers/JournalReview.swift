@@ -11,7 +11,7 @@ package func reviewJournal(_ entries: some Sequence<JournalEntry>) -> [String] {
   var ledger = ReferenceLedger()
   for (index, entry) in entries.enumerated() {
     for i in checkers.indices {
-      let violations = checkers[i].see(.durable(entry), ledger)
+      let violations = checkers[i].observe(.durable(entry), ledger)
       // Later findings could be consequences of this one.
       guard violations.isEmpty else {
         return violations.map { "fact \(index + 1), against \"\(type(of: checkers[i]).invariant)\": \($0)" }

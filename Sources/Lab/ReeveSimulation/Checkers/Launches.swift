@@ -7,7 +7,7 @@ struct Launches: Checker {
   private var running: [AttemptID: Int] = [:]
   private var ended: Set<AttemptID> = []
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .spawned(let agent, let spawn, _, _, _):
       defer { running[spawn.attempt] = agent }

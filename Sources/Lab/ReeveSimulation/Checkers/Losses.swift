@@ -10,7 +10,7 @@ struct Losses: Checker {
   private var declaredAt: [String: Int] = [:]
   private var declarations = 0
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .durable(.assigned(_, let first, let tasks)):
       for offset in tasks.indices { assignedAt[first.advanced(by: offset)] = declarations }

@@ -9,7 +9,7 @@ struct LostFiles: Checker {
   /// The results of tasks in their current rounds, by their numbers.
   private var results: [Int: TaskEnd] = [:]
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .filesLost(let agent, let attempts): for attempt in attempts { losers[attempt] = agent }
     // A node without its disk can't report a power cut, and a forgotten one returns as a new node.
@@ -27,7 +27,7 @@ struct LostFiles: Checker {
     guard let task = ledger.task(spawn.task), ledger.isCurrent(spawn.attempt), !task.isCancelOrdered else {
       return []
     }
-    return task.edges.flatMap { edge in edge.whole.flatMap { ledger.jobs[$0]?.tasks } ?? edge.targets }
+    return task.edges.flatMap { edge in edge.wholeJob.flatMap { ledger.jobs[$0]?.tasks } ?? edge.targets }
       .filter { number in
         guard let end = results[number], losers[end.attempt] == agent else { return false }
         let usesOutputs = task.readsData && !ledger.tasks[number - 1].template.outputs.isEmpty

@@ -9,15 +9,15 @@ struct Matching: Checker {
   /// to it.
   private var nodes: [Int: NodeAttributes] = [:]
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .stated(let agent, let registration):
-      nodes[agent] = NodeAttributes(node: registration.name, rack: "", own: registration.attributes)
+      nodes[agent] = NodeAttributes(node: registration.name, rack: "", reported: registration.attributes)
     case .spawned(let agent, let spawn, _, _, _):
       guard let constraints = ledger.task(spawn.task)?.template.nodeConstraints, let node = nodes[agent],
         !constraints.areMet(by: node)
       else { break }
-      return ["\(spawn.attempt) with \(constraints.map(\.text)) on \(node.node), which has \(node.own)"]
+      return ["\(spawn.attempt) with \(constraints.map(\.text)) on \(node.node), which has \(node.reported)"]
     default: break
     }
     return []

@@ -7,7 +7,7 @@ struct OrderedEnds: Checker {
   static let invariant = "an end after a signal carries the reason of the order"
   private var reasons: [AttemptID: FailureReason] = [:]
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     if case .signalled(let attempt, let reason) = event { reasons[attempt] = reasons[attempt] ?? reason }
     guard case .durable(.ended(let ends)) = event else { return [] }
     return ends.compactMap { end in

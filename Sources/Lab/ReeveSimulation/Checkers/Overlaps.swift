@@ -6,7 +6,7 @@ struct Overlaps: Checker {
   static let invariant = "attempts of a task that waits for its node never overlap"
   private var running: [AttemptID: (agent: Int, task: TaskNumber)] = [:]
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .spawned(let agent, let spawn, _, _, _):
       guard spawn.template.onNodeLoss == .wait else { return [] }

@@ -10,7 +10,7 @@ struct PolicyOrder: Checker {
   /// Passed tasks with inputs, by index. They may follow at once, because such tasks are journaled by rack.
   private var passed: [(index: Int, sentence: String)] = []
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     guard case .durable(let entry) = event else { return [] }
     guard case .assigned(_, _, let tasks) = entry else {
       defer { passed = [] }

@@ -17,7 +17,7 @@ struct RacksApart: Checker {
     var node: NodeNumber?
   }
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     guard case .durable(let entry) = event else { return [] }
     switch entry {
     case .nodePlaced(let node, let rack): rackOf[node.number] = rack

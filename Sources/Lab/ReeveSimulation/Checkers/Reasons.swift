@@ -9,29 +9,29 @@ struct Reasons: Checker {
   private static let tasks = 3
   /// The time and the number of checks for which a task may be about to start.
   private static let timeout = TimeSpan.seconds(2)
-  private static let looksMax = 4
+  private static let examinedMax = 4
 
   private struct ImminentStart {
     var since: Instant
-    var looks = 0
+    var checkCount = 0
   }
 
   private var turns = 0
   private var claims: [TaskNumber: ImminentStart] = [:]
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .crashed: claims = [:]
     case .decided(let core, let now):
       turns += 1
       guard turns % Self.interval == 0 else { return [] }
-      return look(at: core, now)
+      return checkExplanations(at: core, now)
     default: break
     }
     return []
   }
 
-  private mutating func look(at core: MasterCore, _ now: Now) -> [String] {
+  private mutating func checkExplanations(at core: MasterCore, _ now: Now) -> [String] {
     var next: [TaskNumber: ImminentStart] = [:]
     var violations: [String] = []
     guard case .tasks(let waiting, _)? = core.ask(.queue(limit: Self.tasks), at: now) else { return [] }
@@ -41,9 +41,9 @@ struct Reasons: Checker {
         continue
       }
       var claim = claims[task.number] ?? ImminentStart(since: now.boot)
-      claim.looks += 1
+      claim.checkCount += 1
       next[task.number] = claim
-      if claim.looks > Self.looksMax, claim.since + Self.timeout < now.boot {
+      if claim.checkCount > Self.examinedMax, claim.since + Self.timeout < now.boot {
         violations.append("task \(task.number) is queued since \(claim.since.seconds) s: \(explanation.sentence)")
       }
     }

@@ -39,11 +39,11 @@ package struct RecordAudit: Sendable {
   package var taskCount: Int { tasks.count }
 
   /// Checks the next entry of the journal. The first call needs the first entry.
-  package mutating func take(_ entry: JournalEntry) {
+  package mutating func checkEntry(_ entry: JournalEntry) {
     switch entry {
     case .jobSubmitted(let job): add(job)
     case .assigned(_, let first, let numbers):
-      if first <= highest { find("attempt \(first) is given after \(highest)") }
+      if first <= highest { reportViolation("attempt \(first) is given after \(highest)") }
       for (offset, number) in numbers.enumerated() { assign(first.advanced(by: offset), to: number) }
       highest = max(highest, first.advanced(by: numbers.count - 1))
     case .started(let starts): for start in starts { move(start.attempt, of: start.task, to: .running) }
@@ -64,21 +64,21 @@ package struct RecordAudit: Sendable {
   ///   - shown: the last progress that was shown of these jobs.
   package mutating func close(acknowledged: [JobID: Int], shown: [(id: JobID, counts: TaskCounts)]) {
     for i in tasks.indices where !tasks[i].state.isTerminal {
-      find("\(name(of: i)) has not ended: it is \(tasks[i].state), and had attempt \(tasks[i].attempt)")
+      reportViolation("\(name(of: i)) has not ended: it is \(tasks[i].state), and had attempt \(tasks[i].attempt)")
     }
     for (id, count) in acknowledged {
       let earlierTaskCount = (partsOf[id] ?? []).reduce(0) { $0 + parts[$1].layout.count }
-      if earlierTaskCount != count { find("of job \(id) \(count) tasks were acknowledged, and \(earlierTaskCount) are on record") }
+      if earlierTaskCount != count { reportViolation("of job \(id) \(count) tasks were acknowledged, and \(earlierTaskCount) are on record") }
     }
     let shownIDs = Set(shown.map(\.id))
     for id in acknowledged.keys where !shownIDs.contains(id) {
-      find("job \(id) was acknowledged, and is not shown")
+      reportViolation("job \(id) was acknowledged, and is not shown")
     }
     for job in shown {
       var counts = TaskCounts()
       for part in partsOf[job.id] ?? [] { counts += parts[part].ended }
       if counts != job.counts {
-        find("job \(job.id) is shown with \(Self.text(job.counts)); on record are \(Self.text(counts))")
+        reportViolation("job \(job.id) is shown with \(Self.text(job.counts)); on record are \(Self.text(counts))")
       }
     }
   }
@@ -92,7 +92,7 @@ package struct RecordAudit: Sendable {
 
   private mutating func add(_ job: SubmittedJob) {
     if job.firstTask.index != tasks.count + 1 {
-      find("job \(job.spec.id) begins with task \(job.firstTask), after \(tasks.count)")
+      reportViolation("job \(job.spec.id) begins with task \(job.firstTask), after \(tasks.count)")
     }
     partsOf[job.spec.id, default: []].append(parts.count)
     parts.append(AuditedPart(spec: job.spec, layout: TaskLayout(of: job.spec), first: tasks.count))
@@ -102,10 +102,10 @@ package struct RecordAudit: Sendable {
   private mutating func assign(_ attempt: AttemptID, to number: TaskNumber) {
     guard let i = index(of: number) else { return }
     if tasks[i].state != .queued {
-      find("\(name(of: i)) gets attempt \(attempt) while it is \(tasks[i].state) with \(tasks[i].attempt)")
+      reportViolation("\(name(of: i)) gets attempt \(attempt) while it is \(tasks[i].state) with \(tasks[i].attempt)")
     }
     if let openDependency = firstOpenDependency(of: i) {
-      find("\(name(of: i)) gets attempt \(attempt) before \(name(of: openDependency)) has ended")
+      reportViolation("\(name(of: i)) gets attempt \(attempt) before \(name(of: openDependency)) has ended")
     }
     (tasks[i].attempt, tasks[i].state) = (attempt, .assigned)
   }
@@ -131,7 +131,7 @@ package struct RecordAudit: Sendable {
     guard let i = index(of: number) else { return }
     let task = tasks[i]
     guard task.attempt == attempt, task.state.hasAttempt, task.state != state else {
-      return find(
+      return reportViolation(
         "attempt \(attempt) of \(name(of: i)) becomes \(state); the task was \(task.state) with \(task.attempt)"
       )
     }
@@ -144,7 +144,7 @@ package struct RecordAudit: Sendable {
   private mutating func resume(_ attempt: AttemptID, of number: TaskNumber) {
     guard let i = index(of: number) else { return }
     guard tasks[i].state == .queued, attempt <= tasks[i].attempt else {
-      return find(
+      return reportViolation(
         "attempt \(attempt) of \(name(of: i)) is resumed; the task was \(tasks[i].state) with \(tasks[i].attempt)"
       )
     }
@@ -155,7 +155,7 @@ package struct RecordAudit: Sendable {
     for number in run.first.rawValue..<run.end.rawValue {
       guard let i = index(of: TaskNumber(number)) else { return }
       if tasks[i].state != .queued {
-        find("\(name(of: i)) is called off while it is \(tasks[i].state) with \(tasks[i].attempt)")
+        reportViolation("\(name(of: i)) is called off while it is \(tasks[i].state) with \(tasks[i].attempt)")
       }
       tasks[i].end(as: state)
       parts[part(of: i)].ended[state] += 1
@@ -174,7 +174,7 @@ package struct RecordAudit: Sendable {
 
   private mutating func index(of number: TaskNumber) -> Int? {
     if tasks.indices.contains(number.index - 1) { return number.index - 1 }
-    find("task \(number) is spoken of, and was never submitted")
+    reportViolation("task \(number) is spoken of, and was never submitted")
     return nil
   }
 
@@ -185,7 +185,7 @@ package struct RecordAudit: Sendable {
     return "\(part.spec.id)/\(part.spec.taskName(at: taskIndex - part.first, part.layout))"
   }
 
-  private mutating func find(_ violation: String) {
+  private mutating func reportViolation(_ violation: String) {
     if findings.count < Self.findingsMax { findings.append(violation) }
   }
 }

@@ -46,7 +46,7 @@ extension ReferenceLedger {
   }
 
   /// The resources of a user's attempts.
-  func use(of user: String) -> ResourceSet {
+  func usage(of user: String) -> ResourceSet {
     tasks.indices.reduce(into: .zero) { sum, index in
       guard tasks[index].state.hasAttempt, tasks[index].user == user else { return }
       sum += tasks[index].template.shape.amounts

@@ -27,7 +27,7 @@ struct ReferenceLedger: Sendable {
   /// A dependency on some tasks or on a whole job, with the condition that all of them must meet.
   struct LedgerDependency: Sendable {
     var targets: [Int]
-    var whole: JobID?
+    var wholeJob: JobID?
     var condition: DependencyKind.Condition
   }
 
@@ -134,18 +134,18 @@ struct ReferenceLedger: Sendable {
   }
 
   /// The states of a dependency's targets, and whether all of them have ended.
-  private func states(of edge: LedgerDependency) -> (states: [TaskState], areOver: Bool) {
-    let job = edge.whole.flatMap { jobs[$0] }
+  private func states(of edge: LedgerDependency) -> (states: [TaskState], haveAllEnded: Bool) {
+    let job = edge.wholeJob.flatMap { jobs[$0] }
     var states = (job?.tasks ?? edge.targets).map { tasks[$0 - 1].state }
     if job?.isStopped == true { states.append(.cancelled) }
     return (states, states.allSatisfy(\.isTerminal) && job?.isOpen != true)
   }
 
   func isMet(_ edge: LedgerDependency) -> Bool {
-    let (states, areOver) = states(of: edge)
-    guard areOver else { return false }
+    let (states, haveAllEnded) = states(of: edge)
+    guard haveAllEnded else { return false }
     return switch edge.condition {
-    case .succeeded where edge.whole != nil && states.contains(.succeeded):
+    case .succeeded where edge.wholeJob != nil && states.contains(.succeeded):
       states.allSatisfy { $0 == .succeeded || $0 == .skipped }
     case .succeeded: states.allSatisfy { $0 == .succeeded }
     case .failed: states.contains(.failed)
@@ -154,10 +154,10 @@ struct ReferenceLedger: Sendable {
   }
 
   func isUnmeetable(_ edge: LedgerDependency) -> Bool {
-    let (states, areOver) = states(of: edge)
-    if areOver { return !isMet(edge) }
+    let (states, haveAllEnded) = states(of: edge)
+    if haveAllEnded { return !isMet(edge) }
     return edge.condition == .succeeded
-      && states.contains { $0 == .failed || $0 == .cancelled || $0 == .skipped && edge.whole == nil }
+      && states.contains { $0 == .failed || $0 == .cancelled || $0 == .skipped && edge.wholeJob == nil }
   }
 
   /// The tasks that depend on a task or on its whole job.
@@ -170,7 +170,7 @@ struct ReferenceLedger: Sendable {
     var blockedTasks = tasks.indices.filter { tasks[$0].state == .blocked }
     while let i = blockedTasks.popLast() {
       for edge in tasks[i].edges {
-        let targets = edge.whole.flatMap { jobs[$0]?.tasks } ?? edge.targets
+        let targets = edge.wholeJob.flatMap { jobs[$0]?.tasks } ?? edge.targets
         for target in targets.map({ $0 - 1 }) where urgencies[target] < urgencies[i] {
           guard !tasks[target].state.isTerminal else { continue }
           urgencies[target] = urgencies[i]
@@ -249,7 +249,7 @@ struct ReferenceLedger: Sendable {
     case .nodePlaced(let node, _):
       nodes = max(nodes, node.number.index)
       nodeNames[node.number] = node.name
-      highestGeneration = max(highestGeneration, node.since)
+      highestGeneration = max(highestGeneration, node.lowestGeneration)
     case .frameworkSubscribed(let framework):
       guard frameworkJobs.insert(framework.info.id).inserted else { return }
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
@@ -307,7 +307,7 @@ struct ReferenceLedger: Sendable {
     for i in part.tasks {
       for edge in tasks[i - 1].edges {
         for target in edge.targets { tasks[target - 1].dependents.append(i) }
-        if let targetJob = edge.whole { jobs[targetJob]?.dependents.append(i) }
+        if let targetJob = edge.wholeJob { jobs[targetJob]?.dependents.append(i) }
       }
     }
     for i in part.tasks { queueIfReady(i) }
@@ -336,7 +336,7 @@ struct ReferenceLedger: Sendable {
       let firstTargetTask = parts[target.job]?.firstTask ?? 1
       let element = target.indices.lowerBound + index - layout.indices(ofEntry: entry).lowerBound
       if target.isWhole {
-        edge.whole = external.job
+        edge.wholeJob = external.job
       } else if external.kind.isEach {
         edge.targets = [firstTargetTask + element]
       } else {

@@ -12,7 +12,7 @@ struct References: Checker {
     (try? TaskOutputs([TaskTemplate.Variable(name: key, value: spawn.name)])) ?? TaskOutputs()
   }
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .spawned(_, let spawn, _, _, _):
       return spawn.arguments.filter { $0.hasPrefix("%{") && !isKnown($0, to: spawn) }.map {

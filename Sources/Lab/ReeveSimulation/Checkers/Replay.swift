@@ -14,7 +14,7 @@ struct Replay: Checker {
 
   init(interval: Int) { self.interval = interval }
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .recorded(let entry): leading.apply(entry)
     case .durable(let entry): durable.apply(entry)

@@ -9,9 +9,9 @@ struct MachineOrders: Checker {
   private var counts: [String: Int] = [:]
   private var stopping: Set<String> = []
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
-    case .durable(.poolChanged(let change)): return see(change)
+    case .durable(.poolChanged(let change)): return observe(change)
     case .left(.provider(let call)):
       switch call.operation {
       case .list: return []
@@ -25,7 +25,7 @@ struct MachineOrders: Checker {
     }
   }
 
-  private mutating func see(_ change: PoolChange) -> [String] {
+  private mutating func observe(_ change: PoolChange) -> [String] {
     if case .machineSet(let machine) = change, machine.phase == .stopping { stopping.insert(machine.id) }
     guard case .orderSet(let machineOrder) = change, table.order(machineOrder.key) == nil else {
       table.apply(change)
@@ -50,7 +50,7 @@ struct Shrinking: Checker {
   /// Agents whose outputs Reeve can't keep, because their machine is taken away.
   private var interrupted: Set<Int> = []
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .spawned(let agent, let spawn, _, _, _):
       attempts[spawn.attempt] = (agent, spawn.job, !spawn.template.outputs.isEmpty)

@@ -9,7 +9,7 @@ struct Shown: Checker {
   private var mostEnded: [JobID: Int] = [:]
   private var shownTasks: [TaskNumber: TaskState] = [:]
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     guard case .left(let effect) = event else { return [] }
     switch effect {
     case .record: return ["a record left the master"]
@@ -17,16 +17,16 @@ struct Shown: Checker {
       let parts = ledger.jobs[submission.id]?.parts ?? []
       return parts.contains { $0.layout.count == submission.tasks }
         ? [] : ["job \(submission.id) is acknowledged: \(submission)"]
-    case .progress(_, let progress): return see(progress, ledger)
-    case .answered(_, .jobs(let jobs, _)): return jobs.flatMap { see($0, ledger) }
-    case .answered(_, .tasks(let views, _)): return views.flatMap { see($0, ledger) }
-    case .followed(_, let view, _): return see(view, ledger)
-    case .assign(_, let assignment): return see(assignment, ledger)
-    case .order(_, let commands): return see(commands, ledger)
+    case .progress(_, let progress): return observe(progress, ledger)
+    case .answered(_, .jobs(let jobs, _)): return jobs.flatMap { observe($0, ledger) }
+    case .answered(_, .tasks(let views, _)): return views.flatMap { observe($0, ledger) }
+    case .followed(_, let view, _): return observe(view, ledger)
+    case .assign(_, let assignment): return observe(assignment, ledger)
+    case .order(_, let commands): return observe(commands, ledger)
     case .located(_, .success(let location)):
       return location.node.index <= ledger.nodes && location.generation <= ledger.highestGeneration
         ? [] : ["a node is placed: \(location)"]
-    case .answered(_, .explained(let explanation)): return see(explanation.task, ledger)
+    case .answered(_, .explained(let explanation)): return observe(explanation.task, ledger)
     case .located, .holdersFound, .submitted, .obeyed, .forgotten, .answered, .watchEnded, .followRefused,
       .refuseRack, .copied, .welcomed, .offered, .rescinded, .updated, .replied, .refuseFramework,
       .accessAnswered, .provider, .saveFiles:
@@ -34,7 +34,7 @@ struct Shown: Checker {
     }
   }
 
-  private mutating func see(_ progress: JobProgress, _ ledger: ReferenceLedger) -> [String] {
+  private mutating func observe(_ progress: JobProgress, _ ledger: ReferenceLedger) -> [String] {
     guard let job = ledger.jobs[progress.id] else { return ["job \(progress.id) is shown"] }
     // Answers from before a new round may leave after it.
     guard job.rounds == 0 else { return [] }
@@ -61,7 +61,7 @@ struct Shown: Checker {
     return violations
   }
 
-  private mutating func see(_ view: TaskView, _ ledger: ReferenceLedger) -> [String] {
+  private mutating func observe(_ view: TaskView, _ ledger: ReferenceLedger) -> [String] {
     guard let task = ledger.task(view.number) else { return ["task \(view.number) is shown"] }
     guard task.round == 0 else { return [] }
     if let previousState = shownTasks[view.number], previousState != view.state {
@@ -77,14 +77,14 @@ struct Shown: Checker {
       ]
   }
 
-  private func see(_ assignment: RackAssignment, _ ledger: ReferenceLedger) -> [String] {
+  private func observe(_ assignment: RackAssignment, _ ledger: ReferenceLedger) -> [String] {
     let isDurable =
       assignment.generation <= ledger.highestGeneration && assignment.term <= ledger.highestTerm
       && assignment.rack.index <= ledger.racks
     return isDurable ? [] : ["rack \(assignment.rack) is assigned under \(assignment.generation)"]
   }
 
-  private func see(_ commands: RackCommands, _ ledger: ReferenceLedger) -> [String] {
+  private func observe(_ commands: RackCommands, _ ledger: ReferenceLedger) -> [String] {
     var violations: [String] = []
     for launch in commands.launches.launches where ledger.task(of: launch.attempt) != launch.task {
       violations.append("\(launch.attempt) of task \(launch.task) is sent")

@@ -48,10 +48,10 @@ indirect enum SimulationEvent: Sendable {
 /// A violation of an invariant.
 struct Finding: Sendable, CustomStringConvertible {
   var invariant: String
-  var what: String
-  var at: Instant
+  var violation: String
+  var time: Instant
 
-  var description: String { "at \(at.seconds) s, against \"\(invariant)\": \(what)" }
+  var description: String { "at \(time.seconds) s, against \"\(invariant)\": \(violation)" }
 }
 
 /// Checks an invariant.
@@ -60,7 +60,7 @@ protocol Checker: Sendable {
   static var invariant: String { get }
 
   /// Returns a sentence for each violation. `ledger` contains the durable entries before this event.
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String]
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String]
 }
 
 /// All checkers, with the ledger that they use.
@@ -91,10 +91,10 @@ struct InvariantChecks: Sendable {
     checkers.append(LostFiles())
   }
 
-  mutating func see(_ event: SimulationEvent, at time: Instant) {
+  mutating func observe(_ event: SimulationEvent, at time: Instant) {
     for i in checkers.indices {
-      for violation in checkers[i].see(event, ledger) {
-        findings.append(Finding(invariant: type(of: checkers[i]).invariant, what: violation, at: time))
+      for violation in checkers[i].observe(event, ledger) {
+        findings.append(Finding(invariant: type(of: checkers[i]).invariant, violation: violation, time: time))
       }
       // Later checkers may rely on the invariant that was just violated.
       guard findings.isEmpty else { return }

@@ -4,7 +4,7 @@ import ReeveModel
 struct SingleEndCheck: Checker {
   static let invariant = "a task ends once"
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     if case .durable(.calledOff(let runs, _, _)) = event {
       return ledger.tasks(in: runs).filter { ledger.task($0)?.state.isTerminal ?? false }
         .map { "task \($0) has ended, and is called off" }

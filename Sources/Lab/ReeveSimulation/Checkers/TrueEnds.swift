@@ -7,7 +7,7 @@ struct TrueEnds: Checker {
   private var ends: [AttemptID: TaskEnd] = [:]
   private var spawned: Set<AttemptID> = []
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     if case .exited(_, let end) = event { ends[end.attempt] = end }
     if case .spawned(_, let spawn, _, _, _) = event { spawned.insert(spawn.attempt) }
     guard case .durable(.ended(let recorded)) = event else { return [] }

@@ -11,7 +11,7 @@ struct UserOrder: Checker {
   /// The user of the last entry, if that was an assignment. A user's turn can take several entries.
   private var servedUser: String?
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .assignedWithoutReservations(let first): unreserved.insert(first)
     case .crashed: unreserved = []
@@ -40,7 +40,7 @@ struct UserOrder: Checker {
       // A task that could preempt others stays out of the backlogs.
       guard otherRank == rank else { return otherRank < rank && !ledger.policy.preempts }
       return compared.insert(ledger.tasks[other].user).inserted
-        && isSmaller(ledger.use(of: ledger.tasks[other].user), than: ledger.use(of: task.user))
+        && isSmaller(ledger.usage(of: ledger.tasks[other].user), than: ledger.usage(of: task.user))
     }
   }
 

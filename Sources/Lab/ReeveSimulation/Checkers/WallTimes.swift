@@ -4,7 +4,7 @@ import ReeveModel
 struct WallTimes: Checker {
   static let invariant = "wall time never runs backwards in the journal"
 
-  mutating func see(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .durable(.jobSubmitted(let job)) where job.submitted < ledger.lastWall:
       ["job \(job.spec.id) was submitted at \(job.submitted), after \(ledger.lastWall)"]

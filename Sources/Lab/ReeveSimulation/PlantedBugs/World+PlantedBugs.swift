@@ -3,22 +3,22 @@ import ReeveModel
 
 // The effects of planted bugs. They change messages between cores, but never a core itself.
 extension World {
-  func plants(_ bug: PlantedBug) -> Bool { options.bug == bug }
+  func isPlanted(_ bug: PlantedBug) -> Bool { options.bug == bug }
 
   /// Whether the bug occurs now. This is rare, so that the simulation continues until the consequences show.
-  mutating func strikes(_ bug: PlantedBug) -> Bool { plants(bug) && chance.chance(0.1) }
+  mutating func triggersBug(_ bug: PlantedBug) -> Bool { isPlanted(bug) && random.chance(0.1) }
 
   mutating func planted(_ entry: JournalEntry) -> [JournalEntry] {
     switch entry {
-    case .ended where strikes(.recordsEndTwice): [entry, entry]
-    case .started where strikes(.losesRecord), .ended where strikes(.losesRecord): []
+    case .ended where triggersBug(.recordsEndTwice): [entry, entry]
+    case .started where triggersBug(.losesRecord), .ended where triggersBug(.losesRecord): []
     default: [entry]
     }
   }
 
   /// Plants bugs in a submission.
   func planted(_ spec: JobSpec) -> JobSpec {
-    guard plants(.losesKeys) else { return spec }
+    guard isPlanted(.losesKeys) else { return spec }
     var spec = spec
     spec.key = ""
     return spec
@@ -28,27 +28,27 @@ extension World {
   mutating func planted(_ report: RackReport) -> RackReport {
     var report = report
     if !report.ends.isEmpty {
-      if strikes(.dropsEnd) { report.ends.removeLast() }
-      if strikes(.embellishesEnd) { report.ends.mutateEach { $0.reason = .none } }
-      if plants(.acceptsOldEnd) {
-        let ledger = promises.ledger
+      if triggersBug(.dropsEnd) { report.ends.removeLast() }
+      if triggersBug(.embellishesEnd) { report.ends.mutateEach { $0.reason = .none } }
+      if isPlanted(.acceptsOldEnd) {
+        let ledger = invariants.ledger
         report.ends.mutateEach { end in
           if let task = ledger.task(end.task), task.state.hasAttempt { end.attempt = task.attempt }
         }
       }
     }
-    if !report.returned.isEmpty, strikes(.forgetsReturned) { report.returned.removeAll() }
-    if plants(.dropsGrants), frameworks.isEmpty, faults.isHealed { report.held = [] }
+    if !report.returned.isEmpty, triggersBug(.forgetsReturned) { report.returned.removeAll() }
+    if isPlanted(.dropsGrants), frameworks.isEmpty, faults.isHealed { report.grantedReservations = [] }
     if options.bug != nil { report.offer = report.offer.map(planted) }
     return report
   }
 
   private func planted(_ offer: RackOffer) -> RackOffer {
     var offer = offer
-    if plants(.hidesVictims) { offer.lowestPriorities.removeAll { $0.priority.isMultiple(of: 2) } }
+    if isPlanted(.hidesVictims) { offer.lowestPriorities.removeAll { $0.priority.isMultiple(of: 2) } }
     offer.nodes.mutateEach { node in
-      if plants(.hidesFreeCPUs), node.occupants > 0 { node.free.cpuMillis = 0 }
-      if plants(.preventsReservations), node.availability == .open { node.availability = .onTrial }
+      if isPlanted(.hidesFreeCPUs), node.occupants > 0 { node.free.cpuMillis = 0 }
+      if isPlanted(.preventsReservations), node.availability == .open { node.availability = .onTrial }
     }
     return offer
   }
@@ -56,7 +56,7 @@ extension World {
   /// Plants bugs in an effect that leaves the master.
   mutating func planted(_ effect: MasterEffect) -> MasterEffect {
     switch effect {
-    case .progress(let request, var progress) where strikes(.showsTooMuch):
+    case .progress(let request, var progress) where triggersBug(.showsTooMuch):
       progress.counts[.succeeded] += 1
       return .progress(request, progress)
     case .order(let session, let commands): return .order(session, planted(commands))
@@ -68,22 +68,22 @@ extension World {
   private func planted(_ commands: RackCommands) -> RackCommands {
     guard options.bug != nil else { return commands }
     var commands = commands
-    if plants(.dropsMootAcknowledgement) {
-      commands.acknowledged = commands.acknowledged.filter(promises.ledger.hasEnded)
+    if isPlanted(.dropsMootAcknowledgement) {
+      commands.acknowledged = commands.acknowledged.filter(invariants.ledger.hasEnded)
     }
-    if plants(.repeatsAttemptIDs) {
+    if isPlanted(.repeatsAttemptIDs) {
       commands.launches.launches.mutateEach {
         $0.attempt = AttemptID(term: Term(1), number: $0.attempt.number)
       }
     }
-    if plants(.dropsReleases) { commands.releases = [] }
-    if plants(.ignoresConstraints) {
+    if isPlanted(.dropsReleases) { commands.releases = [] }
+    if isPlanted(.ignoresConstraints) {
       for var template in commands.launches.takeTemplates() {
         template.template.constraints = []
         commands.launches.carry(template)
       }
     }
-    if plants(.requeueLosesDependants) { dropDependants(from: &commands.launches) }
+    if isPlanted(.requeueLosesDependants) { dropDependants(from: &commands.launches) }
     return commands
   }
 
@@ -91,8 +91,8 @@ extension World {
     var keptLaunches = LaunchBatch()
     for template in launches.newTemplates { keptLaunches.carry(template) }
     for (i, launch) in launches.launches.enumerated() {
-      let waitedFor = promises.ledger.task(launch.task)?.edges.flatMap(\.targets) ?? []
-      if waitedFor.contains(where: { promises.ledger.tasks[$0 - 1].wasRequeued }) { continue }
+      let waitedFor = invariants.ledger.task(launch.task)?.edges.flatMap(\.targets) ?? []
+      if waitedFor.contains(where: { invariants.ledger.tasks[$0 - 1].wasRequeued }) { continue }
       keptLaunches.append(i, of: &launches)
     }
     launches = keptLaunches
@@ -101,7 +101,7 @@ extension World {
   /// Answers repeated submissions without waiting for the journal.
   mutating func answerDuplicates(in effects: [MasterEffect]) {
     for effect in effects {
-      if case .submitted(_, .success(let submission)) = effect, submission.known { perform(effect) }
+      if case .submitted(_, .success(let submission)) = effect, submission.isDuplicate { perform(effect) }
     }
   }
 
@@ -116,40 +116,40 @@ extension World {
   /// Plants bugs in a rack's commands for a node.
   mutating func planted(_ commands: NodeCommands) -> NodeCommands {
     var commands = commands
-    if plants(.dropsAcknowledgement) { commands.acknowledged.removeAll() }
-    if plants(.dropsKill) { commands.kills.removeAll() }
+    if isPlanted(.dropsAcknowledgement) { commands.acknowledged.removeAll() }
+    if isPlanted(.dropsKill) { commands.kills.removeAll() }
     return commands
   }
 
   /// Plants bugs in the list of nodes that a rack gets.
   func planted(_ assignment: RackAssignment) -> RackAssignment {
     var assignment = assignment
-    if plants(.ignoresRoster) { assignment.nodes = [] }
+    if isPlanted(.ignoresRoster) { assignment.nodes = [] }
     return assignment
   }
 
   /// The settings of rack schedulers. With a planted bug, they don't detect that they were suspended.
   var plantedRackSettings: RackSettings {
     var settings = RackSettings()
-    if plants(.timersBeforeMailbox) { settings.lateTurn = .seconds(1_000_000) }
+    if isPlanted(.timersBeforeMailbox) { settings.lateTurn = .seconds(1_000_000) }
     return settings
   }
 
   /// Plants bugs in the reason that a supervisor records.
   func planted(_ reason: FailureReason, _ status: Int32) -> FailureReason {
-    plants(.takesTermForSuccess) && status == 0 ? .none : reason
+    isPlanted(.takesTermForSuccess) && status == 0 ? .none : reason
   }
 
   /// The total resources of a node that a restarted agent assumes.
   func plantedTotal(of agentIndex: Int) -> Resources {
-    guard plants(.returnsCapacityTwice) else { return agents[agentIndex].total }
+    guard isPlanted(.returnsCapacityTwice) else { return agents[agentIndex].total }
     return agents[agentIndex].machine.ends.reduce(agents[agentIndex].total) { sum, end in
-      sum + (promises.ledger.task(end.task)?.template.resources ?? .zero)
+      sum + (invariants.ledger.task(end.task)?.template.resources ?? .zero)
     }
   }
 
   mutating func planted(_ spawns: [AgentEffect.Spawn]) -> [AgentEffect.Spawn] {
-    strikes(.launchesTwice) ? spawns + spawns.prefix(1) : spawns
+    triggersBug(.launchesTwice) ? spawns + spawns.prefix(1) : spawns
   }
 }
 

@@ -10,7 +10,7 @@ struct PassingCheck: Sendable {
   /// Backlogs have to empty first, and a reservation may move several times.
   private static let turnoversMax = 6
   /// The age up to which the master may wait for an endless process. It is twice the longest other run time.
-  private static let patience = TimeSpan.seconds(82)
+  private static let waitLimit = TimeSpan.seconds(82)
 
   private struct PassedTask: Sendable {
     let index: Int
@@ -60,7 +60,7 @@ struct PassingCheck: Sendable {
         endlessProcesses(blocking: $0, in: cluster)
       } : []
     task.isBesideEndless = task.isBesideEndless || !endless.isEmpty
-    if task.wasPassed, endless.allSatisfy({ $0.startedAt + Self.patience < cluster.now }) {
+    if task.wasPassed, endless.allSatisfy({ $0.startedAt + Self.waitLimit < cluster.now }) {
       (task.turnovers, task.wasPassed) = (task.turnovers + 1, false)
     }
     task.remaining = Set(processes.filter { !$0.isEndless }.map(\.spawn.attempt))
@@ -76,7 +76,7 @@ struct PassingCheck: Sendable {
       return ledger.precedes(a, b)
     }
     guard let first = ledger.rank(at: a), let second = ledger.rank(at: b) else { return false }
-    return first == second ? ledger.use(of: ledger.tasks[a].user) == .zero : first < second
+    return first == second ? ledger.usage(of: ledger.tasks[a].user) == .zero : first < second
   }
 
   private func canStartInTheEnd(_ index: Int, in cluster: SettledCluster) -> Bool {

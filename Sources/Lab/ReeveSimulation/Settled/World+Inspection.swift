@@ -21,25 +21,25 @@ extension World {
       return noteCommand()
     }
     let (core, time) = (master.core, clock(of: .master))
-    let idle = scheduling.idleNodes.inspect(cluster, &promises.tally) {
+    let idle = scheduling.idleNodes.inspect(cluster, &invariants.tally) {
       cluster.ledger.selector(at: $0).flatMap { core.explanation(of: $0, at: time) }
     }
-    if let idle { find(IdleNodeCheck.invariant, idle) }
-    if let violations = scheduling.preemptions.inspect(cluster, &promises.tally) {
-      find(violations.invariant, violations.sentence)
+    if let idle { reportViolation(IdleNodeCheck.invariant, idle) }
+    if let violations = scheduling.preemptions.inspect(cluster, &invariants.tally) {
+      reportViolation(violations.invariant, violations.sentence)
     }
-    if let passingViolation = scheduling.passing.inspect(cluster) { find(PassingCheck.invariant, passingViolation) }
+    if let passingViolation = scheduling.passing.inspect(cluster) { reportViolation(PassingCheck.invariant, passingViolation) }
   }
 
   /// `nil`: faults may still have effects.
   private var settledCluster: SettledCluster? {
-    guard faults.settlesAt <= now, master.life.isUp, master.ledSince + FaultPlan.settlingTime <= now,
+    guard faults.settlesAt <= now, master.lifecycle.isUp, master.ledSince + FaultPlan.settlingTime <= now,
       areRacksRegistered
     else { return nil }
     return SettledCluster(
       now: now,
       nodes: agents.indices.compactMap(settledNode),
-      ledger: promises.ledger,
+      ledger: invariants.ledger,
       registry: master.core.state.registry,
       running: Set(agents.flatMap { $0.machine.running.map { $0.spawn.attempt } }),
       queueRole: master.core.state.frameworks.role(named: Role.batchName),
@@ -51,7 +51,7 @@ extension World {
     let registry = master.core.state.registry
     return registry.rackList.filter { registry[$0].isInUse }.allSatisfy { rack in
       racks.contains {
-        $0.life.isUp && $0.rack == rack && $0.masterSession != nil && $0.registeredSession == $0.masterSession
+        $0.lifecycle.isUp && $0.rack == rack && $0.masterSession != nil && $0.registeredSession == $0.masterSession
       }
     }
   }
@@ -62,7 +62,7 @@ extension World {
       let session = racks[rack].master.flatMap({ connections[$0.index].server.session }),
       racks[rack].core.distrustedNodes == 0,
       racks[rack].nodes.contains(where: { $0.connection == agents[agentIndex].rack }),
-      let health = agents[agentIndex].core?.health, health.isWell, health.interruption == nil,
+      let health = agents[agentIndex].core?.health, health.isHealthy, health.interruption == nil,
       master.core.state.registry.has(location.node),
       master.core.state.registry[location.node].rack == location.rack,
       master.core.state.registry.drains[location.node] == nil
@@ -70,13 +70,13 @@ extension World {
     return SettledNode(
       number: location.node,
       rack: location.rack,
-      attributes: NodeAttributes(node: agents[agentIndex].name, rack: "", own: agents[agentIndex].attributes),
+      attributes: NodeAttributes(node: agents[agentIndex].name, rack: "", reported: agents[agentIndex].attributes),
       total: agents[agentIndex].total,
       units: agents[agentIndex].units,
       processes: agents[agentIndex].machine.running,
       startCount: agents[agentIndex].machine.nextSerial,
       changedAt: agents[agentIndex].machine.changedAt,
-      hasLaunches: agents[agentIndex].launchedOn.keys.contains { promises.ledger.isUnstarted($0) },
+      hasLaunches: agents[agentIndex].launchedOn.keys.contains { invariants.ledger.isUnstarted($0) },
       isReserved: scheduling.reservedNodes[session]?.contains(location.node) ?? false
     )
   }
@@ -87,7 +87,7 @@ extension World {
     for case .order(let session, let commands) in effects {
       for defined in commands.shapes { scheduling.shapes[defined.number] = defined.shape }
       if let nodes = commands.reservedNodes { scheduling.reservedNodes[session] = nodes }
-      if commands.reservedNodes != nil || !commands.uses.isEmpty { hasReservations = true }
+      if commands.reservedNodes != nil || !commands.reservationClaims.isEmpty { hasReservations = true }
       for request in commands.reservations where faults.settlesAt <= now {
         guard let shape = scheduling.shapes[request.shape] else { continue }
         scheduling.preemptions.noteRequest(request, for: shape, at: now)
@@ -95,7 +95,7 @@ extension World {
     }
     for case .record(let entry) in effects {
       switch entry {
-      case .assigned(_, let first, _) where !hasReservations: see(.assignedWithoutReservations(first: first))
+      case .assigned(_, let first, _) where !hasReservations: observe(.assignedWithoutReservations(first: first))
       case .calledOff, .endOrdered, .held, .prioritySet, .policySet, .roleSet, .nodeDrained, .nodeResumed,
         .nodePlaced, .rackGranted:
         noteCommand()
@@ -113,13 +113,13 @@ extension World {
   mutating func noteVictims(in report: RackReport) {
     if !report.unheld.isEmpty { scheduling.preemptions.noteRefusal(at: now) }
     guard !report.preempted.isEmpty, let cluster = settledCluster else { return }
-    scheduling.preemptions.noteVictims(report.preempted, in: cluster, &promises.tally)
+    scheduling.preemptions.noteVictims(report.preempted, in: cluster, &invariants.tally)
   }
 
   mutating func noteStart(of task: TaskNumber) {
-    guard faults.settlesAt <= now, promises.findings.isEmpty else { return }
-    let ledger = promises.ledger
+    guard faults.settlesAt <= now, invariants.findings.isEmpty else { return }
+    let ledger = invariants.ledger
     scheduling.preemptions.noteStart(of: task.index - 1, ledger, at: now)
-    scheduling.passing.noteStart(of: task.index - 1, ledger, &promises.tally)
+    scheduling.passing.noteStart(of: task.index - 1, ledger, &invariants.tally)
   }
 }

@@ -76,7 +76,7 @@ package final class VirtualCluster {
     for i in nodes.indices {
       sendToMaster(.nodeLocated(nextRequest(), node: "node-\(i)", rack: "rack-\(nodes[i].rack)"))
     }
-    if let policy { order(.policy(policy)) }
+    if let policy { execute(.policy(policy)) }
     run(until: .zero)
   }
 
@@ -99,7 +99,7 @@ package final class VirtualCluster {
     masters.send(.submitted(nextRequest(), job), to: 0, at: Self.origin + time)
   }
 
-  package func order(_ command: OperatorCommand, _ tasks: [TaskSelector] = []) {
+  package func execute(_ command: OperatorCommand, _ tasks: [TaskSelector] = []) {
     sendToMaster(.ordered(nextRequest(), command, tasks))
   }
 

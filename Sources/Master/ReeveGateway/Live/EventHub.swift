@@ -64,7 +64,7 @@ package final class EventHub: Sendable {
     state.withLock { state in
       for topic in topics {
         state.sources[topic, default: TopicSource()].listeners[ObjectIdentifier(listener)] = listener
-        if let event = state.sources[topic]?.last { listener.tell(topic, event) }
+        if let event = state.sources[topic]?.last { listener.notify(topic, event) }
         guard state.sources[topic]?.task == nil else { continue }
         state.sources[topic]?.task = Task { @concurrent [self] in
           await sources.run(topic) { [self] in publish($0, about: topic) }
@@ -109,7 +109,7 @@ package final class EventHub: Sendable {
       state.serial += 1
       let event = makeEvent(content, about: topic, serial: state.serial, at: time)
       state.sources[topic]?.last = event
-      for listener in source.listeners.values { listener.tell(topic, event) }
+      for listener in source.listeners.values { listener.notify(topic, event) }
     }
   }
 }
@@ -162,7 +162,7 @@ package final class EventSubscriber: Sendable {
 
   init(_ topics: Set<EventHub.Topic>) { self.topics = topics }
 
-  fileprivate func tell(_ topic: EventHub.Topic, _ event: EventHub.TopicEvent) {
+  fileprivate func notify(_ topic: EventHub.Topic, _ event: EventHub.TopicEvent) {
     state.withLock { state in
       state.waiting[topic] = event
       return state.sleeper.take()

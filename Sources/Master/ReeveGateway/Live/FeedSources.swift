@@ -7,9 +7,9 @@ struct FeedSources: Sendable {
   /// At most five events per second.
   private static let interval = Duration.milliseconds(200)
   /// The topic is checked again after this time, because an ended job may be retried.
-  private static let rest = Duration.seconds(3)
+  private static let recheckInterval = Duration.seconds(3)
   /// How often the resource usage of a running task is measured.
-  private static let lookEvery = Duration.seconds(2)
+  private static let pollInterval = Duration.seconds(2)
 
   /// Reports the states of a topic until the task is cancelled.
   @concurrent func run(_ topic: EventHub.Topic, tell: @escaping @Sendable (EventHub.TopicContent) -> Void)
@@ -37,7 +37,7 @@ struct FeedSources: Sendable {
         try? await Task.sleep(for: Self.interval)
       }
     } catch { publish(.problem(error)) }
-    try? await Task.sleep(for: Self.rest)
+    try? await Task.sleep(for: Self.recheckInterval)
   }
 
   @concurrent private func run(
@@ -53,12 +53,12 @@ struct FeedSources: Sendable {
         do throws(Refusal) { try await cluster.follow(task) { _ in changeContinuation.yield() } } catch {
           publish(.problem(error))
         }
-        try? await Task.sleep(for: Self.rest)
+        try? await Task.sleep(for: Self.recheckInterval)
       }
-      group.addTask { while (try? await Task.sleep(for: Self.lookEvery)) != nil { changeContinuation.yield() } }
+      group.addTask { while (try? await Task.sleep(for: Self.pollInterval)) != nil { changeContinuation.yield() } }
       group.addTask {
         for await _ in changes {
-          await look(at: task, publish)
+          await publishUsage(at: task, publish)
           try? await Task.sleep(for: Self.interval)
         }
       }
@@ -68,10 +68,10 @@ struct FeedSources: Sendable {
   }
 
   /// Reports a task with its current resource usage.
-  @concurrent private func look(at task: TaskSelector, _ publish: @Sendable (EventHub.TopicContent) -> Void)
+  @concurrent private func publishUsage(at task: TaskSelector, _ publish: @Sendable (EventHub.TopicContent) -> Void)
     async
   {
-    let filter = Query.TaskFilter(what: task, limit: 1, details: true)
+    let filter = Query.TaskFilter(selector: task, limit: 1, details: true)
     guard case .tasks(let tasks, _) = await cluster.answer(.tasks(filter)), let view = tasks.first,
       !Task.isCancelled
     else { return }

@@ -44,7 +44,7 @@ extension APISchema {
   /// Doesn't count below `depthMax`, where the decoder fails.
   private func nestedCount(in bytes: ArraySlice<UInt8>, of type: MessageSchema, depth: Int = 0) -> Int {
     guard depth <= Self.depthMax else { return 0 }
-    return WireFields(rest: bytes).reduce(0) { count, wireField in
+    return WireFields(unread: bytes).reduce(0) { count, wireField in
       guard let field = type.fields.first(where: { $0.number == wireField.number }), field.hasFields, !field.isMap
       else { return count }
       return count + 1 + nestedCount(in: wireField.payload, of: message(field.typeName), depth: depth + 1)
@@ -54,7 +54,7 @@ extension APISchema {
   /// The library has decoded the bytes before, so they are complete and their depth is limited.
   private func check(_ bytes: ArraySlice<UInt8>, as type: MessageSchema) throws(Refusal) {
     var oneofs: [Int: Int] = [:]
-    var reader = WireFields(rest: bytes)
+    var reader = WireFields(unread: bytes)
     while let wireField = reader.next() {
       guard let index = type.fields.firstIndex(where: { $0.number == wireField.number }) else {
         throw Refusal(
@@ -91,7 +91,7 @@ extension APISchema {
       )
     }
     if field.type == .enum, let type = enums[field.typeName] {
-      var reader = WireFields(rest: wireField.payload)
+      var reader = WireFields(unread: wireField.payload)
       while let number = reader.varint().map({ Int32(truncatingIfNeeded: $0) }) {
         guard type.values.contains(where: { $0.number == number }) else {
           throw Refusal(.invalid, "unknown enum value \(number)", hint: type.hint)
@@ -124,11 +124,11 @@ extension APISchema {
   /// Names a field in a path, with the index of a repeated message or the key of a map's entry.
   private func step(to wireField: WireField, as field: FieldSchema, in bytes: ArraySlice<UInt8>) -> String {
     if field.isMap {
-      let key = WireFields(rest: wireField.payload).first { $0.number == 1 }?.payload ?? []
+      let key = WireFields(unread: wireField.payload).first { $0.number == 1 }?.payload ?? []
       return "\(field.name)[\(String(decoding: key, as: UTF8.self).quoted)]"
     }
     guard field.isRepeated, field.type == .message else { return field.name }
-    let index = WireFields(rest: bytes).count {
+    let index = WireFields(unread: bytes).count {
       $0.number == wireField.number && $0.payload.startIndex < wireField.payload.startIndex
     }
     return "\(field.name)[\(index)]"
@@ -165,26 +165,26 @@ private struct WireField {
 
 /// The fields of an encoded message.
 private struct WireFields: Sequence, IteratorProtocol {
-  var rest: ArraySlice<UInt8>
+  var unread: ArraySlice<UInt8>
 
   mutating func next() -> WireField? {
     guard let tag = varint() else { return nil }
     let length: Int
     switch tag & 7 {
-    case WireField.varint: length = rest.prefix { $0 >= 0x80 }.count + 1
+    case WireField.varint: length = unread.prefix { $0 >= 0x80 }.count + 1
     case WireField.fixed64: length = 8
     case WireField.fixed32: length = 4
     case WireField.delimited: length = Int(clamping: varint() ?? 0)
     // The API has no groups, so the caller rejects this field.
     default: length = 0
     }
-    defer { rest = rest.dropFirst(length) }
-    return WireField(number: Int(clamping: tag >> 3), wireType: tag & 7, payload: rest.prefix(length))
+    defer { unread = unread.dropFirst(length) }
+    return WireField(number: Int(clamping: tag >> 3), wireType: tag & 7, payload: unread.prefix(length))
   }
 
   mutating func varint() -> UInt64? {
     var (value, shift) = (UInt64(0), 0)
-    while let byte = rest.popFirst() {
+    while let byte = unread.popFirst() {
       value |= UInt64(byte & 0x7f) << shift
       if byte < 0x80 { return value }
       shift += 7

@@ -28,7 +28,7 @@ final class ResponseStream: Sendable {
   private enum StreamPart: Sendable {
     case messages([PublicResponse])
     /// Time has passed. The login is checked again, and proxies see that the connection is in use.
-    case pulse
+    case heartbeat
     case end(APIFailure?)
   }
 
@@ -40,7 +40,7 @@ final class ResponseStream: Sendable {
     deinit { task.cancel() }
   }
 
-  private static let pulseInterval = Duration.seconds(5)
+  private static let heartbeatInterval = Duration.seconds(5)
 
   private let request: Request
   private let admission: Admission
@@ -99,7 +99,7 @@ final class ResponseStream: Sendable {
   {
     await withTaskGroup(of: Void.self) { [parts] group in
       group.addTask {
-        while (try? await Task.sleep(for: Self.pulseInterval)) != nil { await parts.send(.pulse) }
+        while (try? await Task.sleep(for: Self.heartbeatInterval)) != nil { await parts.send(.heartbeat) }
       }
       do {
         try await handler { messages in
@@ -128,7 +128,7 @@ final class ResponseStream: Sendable {
         buffer.writeBytes(PlainOutput.remark(failure.refusal.text))
       case .messages(let responses):
         for response in responses { add(try response.json, as: "result", to: &buffer, &count) }
-      case .pulse: buffer.writeString(framing == .events ? ":\n\n" : framing == .list ? "\n" : "")
+      case .heartbeat: buffer.writeString(framing == .events ? ":\n\n" : framing == .list ? "\n" : "")
       case .end(let failure):
         if let failure { add(failure.json, as: "error", to: &buffer, &count) }
         // Without a last event, browsers can't tell the end from a lost connection.

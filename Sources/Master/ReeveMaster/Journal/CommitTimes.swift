@@ -14,7 +14,7 @@ final class CommitTimes: Sendable {
   private let state = Mutex(CommitTimesState())
   private static let count = 10_000
 
-  func note(_ entry: JournalEntry) {
+  func recordEntry(_ entry: JournalEntry) {
     switch entry {
     case .jobSubmitted(let job):
       let first = job.firstTask.rawValue

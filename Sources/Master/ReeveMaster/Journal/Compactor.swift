@@ -25,7 +25,7 @@ final class Compactor: Sendable {
   }
 
   private let account: Mutex<JournalGrowth>
-  private let due = MonotonicSemaphore()
+  private let wakeUp = MonotonicSemaphore()
   private let compaction: Compaction
   private let minimum: Int
   private let log: Logger
@@ -52,7 +52,7 @@ final class Compactor: Sendable {
       // On Linux, this lowers the priority of this thread only.
       setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 10)
       while true {
-        due.wait()
+        wakeUp.wait()
         compact()
       }
     }
@@ -73,16 +73,16 @@ final class Compactor: Sendable {
       account.isDue = true
       return true
     }
-    if isDue { due.signal() }
+    if isDue { wakeUp.signal() }
   }
 
   /// Requests a snapshot so that the journal can be trimmed, because the disk is nearly full.
   func makeRoom() {
-    let isNews = account.withLock { account in
+    let isWorthReporting = account.withLock { account in
       defer { account.isDue = true }
       return !account.isDue
     }
-    if isNews { due.signal() }
+    if isWorthReporting { wakeUp.signal() }
   }
 
   private func compact() {
@@ -174,7 +174,7 @@ struct Compaction: Sendable {
     if base < position {
       try snapshots.removeOlder(than: base)
       try journal.trim(through: base)
-      try replica?.keep(newSnapshot, of: snapshots, needless: base, digest: Self.ends)
+      try replica?.storeSnapshot(newSnapshot, of: snapshots, needless: base, digest: Self.ends)
     }
     return newSnapshot
   }

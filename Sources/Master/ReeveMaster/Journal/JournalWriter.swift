@@ -21,20 +21,20 @@ final class JournalWriter: Sendable {
   private let perform: @Sendable (MasterEffect) -> Void
   private let fail: @Sendable (any Error) -> Never
   private let compactor: Compactor
-  private let tellDisk: @Sendable (JournalError?) -> Void
+  private let onDiskChange: @Sendable (JournalError?) -> Void
   private let times = Metric.journal.timer
   private let bytes = Metric.journalBytes.counter
   /// The interval of disk checks while the disk is nearly full.
-  private static let lookEvery = TimeSpan.seconds(1)
+  private static let pollInterval = TimeSpan.seconds(1)
   /// The interval of disk checks while the next segment is being allocated. The result shows whether there is
   /// enough space.
-  private static let lookWhilePreparing = TimeSpan.milliseconds(20)
+  private static let preparingPollInterval = TimeSpan.milliseconds(20)
 
   /// - Parameters:
   ///   - lease: The lease of the leader. Without it, no effect is performed.
   ///   - clock: The clock for the times of the entries.
   ///   - compactor: Counts the durable entries.
-  ///   - tellDisk: Called with the reason when there is no space for another segment, and with `nil` when
+  ///   - onDiskChange: Called with the reason when there is no space for another segment, and with `nil` when
   ///     there is again.
   ///   - perform: Performs one effect. Calls come from one thread at a time, in the order of the effects
   ///     except for early ones.
@@ -43,14 +43,14 @@ final class JournalWriter: Sendable {
     under lease: any Lease,
     clock: BootClock,
     compactor: Compactor,
-    tellDisk: @escaping @Sendable (JournalError?) -> Void,
+    onDiskChange: @escaping @Sendable (JournalError?) -> Void,
     perform: @escaping @Sendable (MasterEffect) -> Void,
     fail: @escaping @Sendable (any Error) -> Never
   ) {
     self.lease = lease
     self.clock = clock
     self.compactor = compactor
-    self.tellDisk = tellDisk
+    self.onDiskChange = onDiskChange
     self.perform = perform
     self.fail = fail
   }
@@ -61,10 +61,10 @@ final class JournalWriter: Sendable {
     let thread = Thread { [self] in
       guard let files = handover.withLock({ $0.take() }) else { return }
       // The last segment may be nearly full at the start.
-      var isLow = lookAtDisk(of: files, wasLow: false)
+      var isLow = checkDiskSpace(of: files, wasLow: false)
       while true {
         if waitForWork(files.journal, isLow: isLow) { writeNext(to: files) }
-        isLow = lookAtDisk(of: files, wasLow: isLow)
+        isLow = checkDiskSpace(of: files, wasLow: isLow)
       }
     }
     thread.name = "journal"
@@ -79,12 +79,12 @@ final class JournalWriter: Sendable {
     isFree.wait()
     if effects.contains(where: \.isRecord) {
       var effects = effects
-      tell(effects.takeEarly())
+      performIfLeading(effects.takeEarly())
       slot.withLock { $0 = effects }
       isFull.signal()
     } else {
       // No write is under way, so all earlier decisions are durable.
-      tell(effects)
+      performIfLeading(effects)
       isFree.signal()
     }
   }
@@ -92,7 +92,7 @@ final class JournalWriter: Sendable {
   /// Waits for entries to write.
   /// - Returns: `false` if a disk check is due first.
   private func waitForWork(_ journal: FileJournal, isLow: Bool) -> Bool {
-    let span = isLow ? Self.lookEvery : journal.isPreparing ? Self.lookWhilePreparing : nil
+    let span = isLow ? Self.pollInterval : journal.isPreparing ? Self.preparingPollInterval : nil
     guard let span else {
       isFull.wait()
       return true
@@ -103,10 +103,10 @@ final class JournalWriter: Sendable {
   /// Checks the free space, and reports a change. The disk counts as full when half a segment is left,
   /// because results still need that space.
   /// - Returns: Whether the disk is nearly full.
-  private func lookAtDisk(of files: MasterFiles, wasLow: Bool) -> Bool {
+  private func checkDiskSpace(of files: MasterFiles, wasLow: Bool) -> Bool {
     let shortage = files.shortage
     let isLow = shortage != nil
-    if isLow != wasLow { tellDisk(shortage) }
+    if isLow != wasLow { onDiskChange(shortage) }
     if isLow, !wasLow { compactor.makeRoom() }
     return isLow
   }
@@ -131,12 +131,12 @@ final class JournalWriter: Sendable {
     } catch {
       fail(error)
     }
-    tell(effects)
+    performIfLeading(effects)
     isFree.signal()
   }
 
   /// Performs effects if this master still leads. Otherwise its decisions may be void, and the process ends.
-  private func tell(_ effects: [MasterEffect]) {
+  private func performIfLeading(_ effects: [MasterEffect]) {
     guard lease.isHeld else { fail(JournalError(.locked, "the leader lease expired")) }
     for effect in effects { perform(effect) }
   }

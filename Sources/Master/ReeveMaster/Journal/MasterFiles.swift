@@ -46,12 +46,12 @@ package struct MasterFiles {
       expecting: JournalExpectation(
         cluster: cluster.value,
         after: restored.position,
-        reaches: restored.unreadable,
-        known: isCopy ? nil : terms.record
+        lastPositionMin: restored.unreadable,
+        termRecord: isCopy ? nil : terms.record
       )
     )
     history = try FileHistory(directory: directory)
-    history.note(restored.state.registry)
+    history.remember(restored.state.registry)
     history.complete(restored.unwrittenEnds)
     // An earlier leader may have died before it had added the last results to the history.
     history.complete(restored.lastEnds)
@@ -107,7 +107,7 @@ package struct MasterFiles {
     }
     try write(through: entries.count)
     try noteTerms(in: entries)
-    history.note(entries)
+    history.remember(entries)
     return written
   }
 
@@ -140,16 +140,16 @@ package struct MasterFiles {
   package func replay(
     _ body: (_ position: UInt64, _ entries: [JournalEntry], _ wall: WallTime, _ bytes: Int) throws -> Void
   ) throws {
-    func take(_ turn: RecordedTurn) throws {
-      history.note(turn.entries, isReplay: true)
+    func applyTurn(_ turn: RecordedTurn) throws {
+      history.remember(turn.entries, isReplay: true)
       try body(turn.position, turn.entries, turn.wall, turn.bytes)
     }
     var decodingQueue = OrderedParallelMap<RecordedTurn>()
     do {
       try journal.replay { position, payload in
-        try decodingQueue.add(bytes: payload.count, { try RecordedTurn(position, payload) }, take: take)
+        try decodingQueue.add(bytes: payload.count, { try RecordedTurn(position, payload) }, take: applyTurn)
       }
-      try decodingQueue.finish(take: take)
+      try decodingQueue.finish(take: applyTurn)
     } catch let entry as UnreadableEntry {
       throw JournalFiles(directory: compaction.directory).unreadable(entry.position, because: entry.reason)
     }
@@ -176,8 +176,8 @@ package struct MasterFiles {
 
 extension FileHistory {
   /// Adds the names of all nodes and racks. Entries contain only their numbers.
-  func note(_ registry: NodeRegistry) {
-    note(
+  func remember(_ registry: NodeRegistry) {
+    remember(
       nodes: registry.nodes.enumerated().map { i, node in
         (RegisteredNode(number: NodeNumber(UInt32(i) + 1), name: node.name), node.rack)
       },
@@ -218,7 +218,7 @@ extension TermFile {
   private static let lost = Record(highest: 1, term: 1, position: 1)
 
   /// The record that a master would find at its start. Nothing is changed.
-  static func known(in directory: String, of cluster: ClusterID) throws -> Record? {
+  static func storedRecord(in directory: String, of cluster: ClusterID) throws -> Record? {
     if let record = try read(in: directory, of: cluster.value) { return record }
     return FileLease.holder(of: directory).flatMap { $0.address.isEmpty ? nil : lost }
   }

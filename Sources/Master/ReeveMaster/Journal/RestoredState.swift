@@ -34,7 +34,7 @@ package struct RestoredState: Sendable {
   /// - Throws: The reason why the parts can't be decoded.
   init(from parts: [[UInt8]], at position: UInt64) throws {
     var restoration = Restoration()
-    for part in parts { try restoration.take(decodeSnapshotPart(part)) }
+    for part in parts { try restoration.restore(decodeSnapshotPart(part)) }
     (state, wall) = try restoration.finish()
     (self.position, bytes) = (position, parts.reduce(0) { $0 + $1.count })
   }
@@ -47,7 +47,7 @@ package struct RestoredState: Sendable {
   init(from snapshots: any Snapshots, isUrgent: Bool, warn: (String) -> Void) throws {
     let list = try snapshots.list(warn: warn)
     unreadable = list.unreadable
-    for manifest in list.found {
+    for manifest in list.complete {
       do {
         (state, wall) = try Self.read(manifest, of: snapshots, isUrgent: isUrgent)
         (position, bytes) = (manifest.position, manifest.unpackedBytes)
@@ -83,12 +83,12 @@ package struct RestoredState: Sendable {
         try decodingQueue.add(bytes: part.count) {
           try decodeSnapshotPart(part)
         } take: {
-          try restoration.take($0)
+          try restoration.restore($0)
         }
       }
-      try decodingQueue.finish { try restoration.take($0) }
+      try decodingQueue.finish { try restoration.restore($0) }
     } else {
-      try snapshots.read(manifest) { try restoration.take(decodeSnapshotPart($0)) }
+      try snapshots.read(manifest) { try restoration.restore(decodeSnapshotPart($0)) }
     }
     return try restoration.finish()
   }

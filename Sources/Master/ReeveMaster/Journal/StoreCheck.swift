@@ -25,8 +25,8 @@ package struct StoreCheck: Sendable {
   /// - Returns: The findings.
   /// - Throws: `JournalError` if a master wouldn't start, `Refusal` if there is no cluster.
   package static func run(on data: String) throws -> StoreCheck {
-    let isAtWork = FileLease.holder(of: data + "/master")?.process.isAlive ?? false
-    if isAtWork, let check = try? StoreCheck(data), check.warnings.isEmpty { return check }
+    let isMasterRunning = FileLease.holder(of: data + "/master")?.process.isAlive ?? false
+    if isMasterRunning, let check = try? StoreCheck(data), check.warnings.isEmpty { return check }
     return try StoreCheck(data)
   }
 
@@ -88,11 +88,11 @@ package struct StoreCheck: Sendable {
     }
     self.cluster = cluster
     // The terms are read before the journal, because a running master may append to it.
-    let termRecord = try TermFile.known(in: directory, of: cluster)
+    let termRecord = try TermFile.storedRecord(in: directory, of: cluster)
     let files = try FileSnapshots(of: cluster, in: directory)
     let journal = JournalFiles(directory: directory)
     var state: RestoredState?
-    for manifest in try files.list(warn: warn).found.reversed() {
+    for manifest in try files.list(warn: warn).complete.reversed() {
       do {
         let snapshot = try RestoredState(manifest, of: files)
         snapshots.insert(manifest.position, at: 0)
@@ -113,7 +113,7 @@ package struct StoreCheck: Sendable {
       }
     }
     var newest = state ?? RestoredState()
-    let expected = JournalExpectation(cluster: cluster.value, after: newest.position, known: termRecord)
+    let expected = JournalExpectation(cluster: cluster.value, after: newest.position, termRecord: termRecord)
     position = try journal.check(expecting: expected, warn: warn)
     try newest.advance(through: position, of: journal)
     jobs = newest.state.jobs.jobs.count

@@ -23,9 +23,9 @@ package struct StoreReset: Sendable {
   package let loss: Loss
 
   /// Contains the files of replaced clusters, each under its ID.
-  private static let aside = "replaced"
+  private static let backupDirectory = "replaced"
 
-  /// The number of terms that `keep` skips.
+  /// The number of terms that `keepRemainingState` skips.
   ///
   /// A backup doesn't know the leaders after it, but nodes do, and they reject lower terms.
   private static let skippedTerms: UInt32 = 10_000
@@ -38,7 +38,7 @@ package struct StoreReset: Sendable {
     (self.data, self.store) = (data, store)
     let directories = Self.directories(in: data, isShared: store == nil)
     leases = try directories.map { directory in
-      guard let lease = try FileLease.take(directory) else { throw Self.isInUse(directory) }
+      guard let lease = try FileLease.acquire(directory) else { throw Self.isInUse(directory) }
       return lease
     }
     // The term file replaces the lock as the sign that a master has led.
@@ -78,7 +78,7 @@ package struct StoreReset: Sendable {
   package func replace() async throws -> String {
     try confirmLeases()
     if let store, try await !store.clear() { throw Self.isInUse("the store") }
-    let backupPath = try makeAside(loss.cluster?.description ?? "nodes")
+    let backupPath = try makeBackupDirectory(loss.cluster?.description ?? "nodes")
     // The masters' files come last. Without them the next master creates a new cluster, which nodes with old
     // files can't join. Only leased directories are moved, because a master may use the others.
     for name in ["agent", "checkpoints", store == nil ? "master" : "masters"] {
@@ -100,8 +100,8 @@ package struct StoreReset: Sendable {
     }
   }
 
-  private func makeAside(_ name: String) throws -> String {
-    let path = "\(data)/\(Self.aside)/\(name)"
+  private func makeBackupDirectory(_ name: String) throws -> String {
+    let path = "\(data)/\(Self.backupDirectory)/\(name)"
     try FileManager.default.createDirectory(
       atPath: path,
       withIntermediateDirectories: true,
@@ -122,7 +122,7 @@ package struct StoreReset: Sendable {
   /// Lets the next master continue with the remaining state, in a higher term than all earlier ones.
   /// - Returns: The last position of that state.
   /// - Throws: `JournalError` with a solution if the state is damaged, or `Refusal` if there is none.
-  package func keep() async throws -> UInt64 {
+  package func keepRemainingState() async throws -> UInt64 {
     guard let cluster = loss.cluster else { throw Self.nothingLeft(data) }
     try confirmLeases()
     guard let store else { return try keepFiles(of: cluster) }
@@ -133,7 +133,7 @@ package struct StoreReset: Sendable {
     try await store.passOver(max(highest, try await store.highestTerm()) + Self.skippedTerms)
     // The copies get a unique name. They may have the only copy of the latest entries, so a later reset must
     // not replace them.
-    let backupPath = try makeAside("\(cluster)/kept-\(UUID().uuidString)")
+    let backupPath = try makeBackupDirectory("\(cluster)/kept-\(UUID().uuidString)")
     for lease in leases {
       try Self.move(lease.directory, to: "\(backupPath)/\(URL(filePath: lease.directory).lastPathComponent)")
     }
@@ -148,7 +148,7 @@ package struct StoreReset: Sendable {
     let expected = JournalExpectation(
       cluster: cluster.value,
       after: state.position,
-      reaches: state.unreadable
+      lastPositionMin: state.unreadable
     )
     let end = try journal.check(expecting: expected) { _ in }
     guard end > 0 else { throw Self.nothingLeft(directory) }
@@ -176,7 +176,7 @@ package struct StoreReset: Sendable {
     let limit = ContinuousClock.now + .seconds(6)
     while true {
       let masters = try await store.masters()
-      guard let anyMaster = masters.leader ?? masters.others.first else { return }
+      guard let anyMaster = masters.leader ?? masters.standbys.first else { return }
       guard ContinuousClock.now < limit else { throw isInUse("the store", anyMaster) }
       try await Task.sleep(for: .milliseconds(200))
     }

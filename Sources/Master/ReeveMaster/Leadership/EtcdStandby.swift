@@ -22,14 +22,14 @@ final class EtcdStandby: Sendable {
   /// Whether the process must end.
   let isEnding: LatestValue<Bool>
 
-  private let told = Mutex<(code: JournalError.JournalCode, at: ContinuousClock.Instant)?>(nil)
+  private let lastLoggedError = Mutex<(code: JournalError.JournalCode, at: ContinuousClock.Instant)?>(nil)
 
   private static let reminder = Duration.seconds(30)
   private static let pause = Duration.milliseconds(50)
   private static let keepAliveEvery = Duration.milliseconds(700)
   /// The time for which a chosen successor comes first. After that, any standby can lead, because the
   /// successor may have failed.
-  private static let deference = Duration.seconds(5)
+  private static let successorHeadStart = Duration.seconds(5)
   /// The pause between two tries while etcd doesn't answer or has no space.
   private static let outagePause = Duration.milliseconds(500)
 
@@ -52,7 +52,7 @@ final class EtcdStandby: Sendable {
     // Each master has its own directory, and the lease in etcd decides.
     let files = try FileLease(taking: "\(options.data)/masters/\(ownAddress)", on: nil)
     // A new master starts with the snapshot in etcd, because the whole journal may be long.
-    var beginsAnew = try ClusterID.read(in: files.directory) == nil
+    var hasNoClusterID = try ClusterID.read(in: files.directory) == nil
     let cluster = try await cluster(of: files.directory)
     log.info("running as standby", metadata: ["address": "\(ownAddress)", "cluster": "\(cluster)"])
     let journal = EtcdLog(store, cluster: cluster.value) { [log] in
@@ -62,7 +62,7 @@ final class EtcdStandby: Sendable {
     var (keptAlive, leaderSeen) = (ContinuousClock.now, ContinuousClock.now)
     while isEnding.value != true {
       do {
-        if lastLease?.isHeld != true { lastLease = try await stand(proxies, files) }
+        if lastLease?.isHeld != true { lastLease = try await registerStandby(proxies, files) }
         guard let lease = lastLease else { continue }
         if ContinuousClock.now - keptAlive > Self.keepAliveEvery {
           try await lease.keepAlive()
@@ -70,33 +70,33 @@ final class EtcdStandby: Sendable {
         }
         let masters = try await store.masters()
         leader.value = masters.leader.flatMap { $0.address == ownAddress ? nil : $0 }
-        if let first = leader.value { tellClients(proxies.address, first) }
+        if let first = leader.value { writeClientAddresses(proxies.address, first) }
         if masters.leader != nil { leaderSeen = .now }
         if copy == nil {
-          if beginsAnew { try await JournalCopy.replace(files, with: journal, of: cluster) }
-          beginsAnew = false
+          if hasNoClusterID { try await JournalCopy.replace(files, with: journal, of: cluster) }
+          hasNoClusterID = false
           copy = try await JournalCopy(files, options, log, of: journal)
         }
         // Only a master with the complete journal tries to lead.
-        if try await copy?.keepUp(with: journal) ?? true { continue }
+        if try await copy?.catchUp(with: journal) ?? true { continue }
         // The lease may have expired while a snapshot was read or written.
         guard lease.isHeld else { continue }
-        if masters.mayLead(ownAddress, isLate: .now - leaderSeen > Self.deference), try await lease.lead() {
+        if masters.mayLead(ownAddress, isLate: .now - leaderSeen > Self.successorHeadStart), try await lease.lead() {
           // No other master writes now. Few entries can be left.
-          while try await copy?.keepUp(with: journal) ?? false {}
+          while try await copy?.catchUp(with: journal) ?? false {}
           try await lease.keepAlive()
           let term = Term(try await store.highestTerm())
           guard lease.isHeld, let state = copy.take()?.handOver() else { continue }
           return succession(lease, files, state, journal, proxies, after: term)
         }
-        try await lease.has(copy?.restored.position ?? 0)
+        try await lease.publishPosition(copy?.restored.position ?? 0)
         try await Task.sleep(for: Self.pause)
       } catch let error as JournalError where [.segmentMissing, .damaged].contains(error.code) {
         log.notice("restoring snapshot from etcd", metadata: ["reason": "\(error)"])
-        (copy, beginsAnew) = (nil, true)
+        (copy, hasNoClusterID) = (nil, true)
         try await Task.sleep(for: Self.outagePause)
       } catch let error as JournalError where [.unreachable, .diskFull, .unusable].contains(error.code) {
-        tell(error)
+        logError(error)
         leader.value = nil
         // The file couldn't be written, so it is opened again.
         if error.code == .unusable { copy = nil }
@@ -117,10 +117,10 @@ final class EtcdStandby: Sendable {
     )
   }
 
-  private func stand(_ proxies: LeaderProxies, _ files: FileLease) async throws -> EtcdLease {
+  private func registerStandby(_ proxies: LeaderProxies, _ files: FileLease) async throws -> EtcdLease {
     try await endFormerLease(files)
-    return try await EtcdLease.stand(at: "\(proxies.address)", http: "\(proxies.http)", in: store) {
-      note(lease: $0, in: files)
+    return try await EtcdLease.registerStandby(at: "\(proxies.address)", http: "\(proxies.http)", in: store) {
+      persist(lease: $0, in: files)
     }
   }
 
@@ -145,13 +145,13 @@ final class EtcdStandby: Sendable {
 
   /// Logs an error when it first occurs, and repeats the line every 30 s while it persists. Only the codes are
   /// compared, because the texts name another member of etcd each time.
-  private func tell(_ error: JournalError) {
-    let isNews = told.withLock { lastReported in
+  private func logError(_ error: JournalError) {
+    let isWorthReporting = lastLoggedError.withLock { lastReported in
       if let lastReported, lastReported.code == error.code, .now - lastReported.at < Self.reminder { return false }
       lastReported = (error.code, .now)
       return true
     }
-    if isNews { log.error("standby failed, retrying", metadata: ["reason": "\(error)"]) }
+    if isWorthReporting { log.error("standby failed, retrying", metadata: ["reason": "\(error)"]) }
   }
 
   /// Ends the last etcd lease that was noted in these files. This process holds the lock on them, so the lease
@@ -170,7 +170,7 @@ final class EtcdStandby: Sendable {
   }
 
   /// Stores the ID of the lease for the next start. If that fails, the lease expires by itself.
-  private func note(lease id: Int64, in files: FileLease) {
+  private func persist(lease id: Int64, in files: FileLease) {
     try? "\(id)".write(toFile: leasePath(files), atomically: true, encoding: .utf8)
   }
 
@@ -178,7 +178,7 @@ final class EtcdStandby: Sendable {
 
   /// Writes the masters' addresses for clients on this machine if there is no such file yet. The leader may
   /// run on another machine.
-  private func tellClients(_ ownAddress: Address, _ leader: MasterRecord) {
+  private func writeClientAddresses(_ ownAddress: Address, _ leader: MasterRecord) {
     guard !FileManager.default.fileExists(atPath: options.data + "/address"),
       let leader = try? Address(parsing: leader.address)
     else { return }
@@ -211,7 +211,7 @@ final class EtcdStandby: Sendable {
       } catch let error as JournalError
         where [.unreachable, .diskFull].contains(error.code) && isEnding.value != true
       {
-        tell(error)
+        logError(error)
         try await Task.sleep(for: Self.outagePause)
       }
     }
@@ -271,8 +271,8 @@ private struct JournalCopy {
     _ lease: FileLease
   ) async throws {
     let history = try FileHistory(directory: lease.directory)
-    history.note(registry)
-    func note(_ payload: [UInt8]) throws {
+    history.remember(registry)
+    func recordPayload(_ payload: [UInt8]) throws {
       for case .ended(let ends) in try decodeGroup(payload).entries { history.complete(ends) }
     }
     var last = try await journal.firstPosition() - 1
@@ -280,7 +280,7 @@ private struct JournalCopy {
       do {
         let hasMore = try await journal.read(after: last) { next, payload in
           last = next
-          if next <= position { try note(payload) }
+          if next <= position { try recordPayload(payload) }
         }
         guard hasMore else { break }
       } catch let error as JournalError where error.code == .segmentMissing {
@@ -288,7 +288,7 @@ private struct JournalCopy {
       }
     }
     // The digests are read last, because the journal may have been trimmed meanwhile.
-    try await journal.readDigests(note)
+    try await journal.readDigests(recordPayload)
     try history.sync()
   }
 
@@ -315,11 +315,11 @@ private struct JournalCopy {
 
   /// Reads new entries from etcd.
   /// - Returns: Whether there may be more.
-  mutating func keepUp(with journal: EtcdLog) async throws -> Bool {
+  mutating func catchUp(with journal: EtcdLog) async throws -> Bool {
     let hasMore = try await journal.read(after: restored.position) { position, payload in
       _ = try files.journal.append(payload)
       let entries = try restored.apply(payload, at: position)
-      files.history.note(entries)
+      files.history.remember(entries)
       try files.noteTerms(in: entries)
     }
     if restored.journalBytes > Compactor.limit(snapshotBytes, snapshotBytes: restored.bytes) {

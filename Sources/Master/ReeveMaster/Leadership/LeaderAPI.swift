@@ -11,18 +11,18 @@ struct LeaderAPI: ClusterAPI {
 
   func answer(_ query: Query) async -> Answer { await runtime.answer(query) }
 
-  func copies(_ selection: JobCopy.Wanted) async -> [JobCopy] {
-    await runtime.look(runtime.copies) { .copiesWanted($0, selection) }.value
+  func copies(_ selection: JobCopy.Selection) async -> [JobCopy] {
+    await runtime.queryCore(runtime.copies) { .copiesWanted($0, selection) }.value
   }
 
   func jobs(_ numbers: [JobNumber]) async -> [JobProgress] {
-    let answer = await runtime.look(runtime.answers) { .jobsWanted($0, numbers) }.value
+    let answer = await runtime.queryCore(runtime.answers) { .jobsWanted($0, numbers) }.value
     guard case .jobs(let jobs, _) = answer else { return [] }
     return jobs
   }
 
   func views(of tasks: [TaskNumber]) async -> [TaskView] {
-    let answer = await runtime.look(runtime.answers) { .viewsWanted($0, tasks) }.value
+    let answer = await runtime.queryCore(runtime.answers) { .viewsWanted($0, tasks) }.value
     guard case .tasks(let views, _) = runtime.complete(answer) else { return [] }
     return views
   }
@@ -30,12 +30,12 @@ struct LeaderAPI: ClusterAPI {
   func masters() async -> [MasterView] { await masterGroup.masters }
 
   func owners(of jobs: [JobID]) async -> [JobID: String] {
-    let answer = await runtime.look(runtime.answers) { .ownersWanted($0, jobs) }.value
+    let answer = await runtime.queryCore(runtime.answers) { .ownersWanted($0, jobs) }.value
     guard case .jobs(let jobs, _) = answer else { return [:] }
     return Dictionary(jobs.map { ($0.id, $0.user) }) { first, _ in first }
   }
 
-  func order(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String) async throws(Refusal) -> Int
+  func execute(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String) async throws(Refusal) -> Int
   {
     try command.checkRecord()
     if case .pools(.set(let pools)) = command {
@@ -49,27 +49,27 @@ struct LeaderAPI: ClusterAPI {
     return count
   }
 
-  func watch(_ job: JobID, told: @Sendable (JobProgress) async -> Void) async throws(Refusal) {
+  func watch(_ job: JobID, onUpdate: @Sendable (JobProgress) async -> Void) async throws(Refusal) {
     let (number, outbox) = runtime.listen(runtime.watches) { .watchOpened($0, [job]) }
     defer { runtime.leave(runtime.watches, number) }
     while let messages = await outbox.next() {
       // Only the newest progress counts.
       let progress = messages.compactMap { if case .progress(let progress) = $0 { progress } else { nil } }
-      if let last = progress.last { await told(last) }
+      if let last = progress.last { await onUpdate(last) }
       guard case .ended(let refusal)? = messages.last else { continue }
       if let refusal { throw refusal }
       return
     }
   }
 
-  func follow(_ task: TaskSelector, told: @Sendable (TaskView) async -> Void) async throws(Refusal) {
+  func follow(_ task: TaskSelector, onUpdate: @Sendable (TaskView) async -> Void) async throws(Refusal) {
     let (number, outbox) = runtime.listen(runtime.follows) { .followOpened($0, task) }
     defer { runtime.leave(runtime.follows, number) }
     while let messages = await outbox.next() {
       switch messages.last {
       case .refused(let refusal): throw refusal
       case .changed(let view, _)?:
-        await told(runtime.complete(view))
+        await onUpdate(runtime.complete(view))
         if view.state.isTerminal { return }
       case nil: continue
       }

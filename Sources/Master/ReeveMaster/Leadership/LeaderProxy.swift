@@ -11,7 +11,7 @@ final class LeaderProxy: Sendable {
   let address: Address
   private let listener: any NIOCore.Channel
   private let connections: Connections
-  private let looks: RepeatedTask
+  private let leaderPolling: RepeatedTask
 
   /// The destination of new connections.
   enum Upstream: Sendable {
@@ -21,7 +21,7 @@ final class LeaderProxy: Sendable {
   }
 
   /// How often the proxy looks for the leader.
-  private static let lookEvery = TimeAmount.milliseconds(20)
+  private static let pollInterval = TimeAmount.milliseconds(20)
 
   /// - Parameters:
   ///   - address: The address to listen on. Port 0: any free port.
@@ -35,13 +35,13 @@ final class LeaderProxy: Sendable {
       // Reading starts once the connection to the leader is open.
       .childChannelOption(.autoRead, value: false)
       .childChannelInitializer { client in
-        connections.keep(client)
+        connections.register(client)
         ProxiedConnection(client: client, leader: leader, connections: connections).join()
         return client.eventLoop.makeSucceededVoidFuture()
       }
       .bind(host: address.host, port: address.port).get()
     let ownAddress = Address(host: address.host, port: listener.localAddress?.port ?? address.port)
-    looks = listener.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.lookEvery) { _ in
+    leaderPolling = listener.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.pollInterval) { _ in
       let currentLeader = findLeader()
       if case .leader(ownAddress)? = currentLeader { leader.value = nil } else { leader.value = currentLeader }
     }
@@ -50,7 +50,7 @@ final class LeaderProxy: Sendable {
 
   /// Ends all connections, and frees the port.
   func close() async {
-    looks.cancel()
+    leaderPolling.cancel()
     try? await listener.close()
     connections.close()
   }
@@ -123,7 +123,7 @@ private final class Connections: Sendable {
 
   /// Registers a connection, or closes it if `close` was called before. Otherwise its client would wait
   /// forever.
-  func keep(_ channel: any NIOCore.Channel) {
+  func register(_ channel: any NIOCore.Channel) {
     let name = ObjectIdentifier(channel)
     let isLate = state.withLock { state in
       if !state.isClosed { state.open[name] = channel }
@@ -149,7 +149,7 @@ private struct ProxiedConnection: Sendable {
   let connections: Connections
   private let end = NIODeadline.now() + Self.timeout
 
-  private static let lookEvery = TimeAmount.milliseconds(10)
+  private static let pollInterval = TimeAmount.milliseconds(10)
   /// The time after which the client should try another master.
   private static let timeout = TimeAmount.seconds(10)
 
@@ -172,7 +172,7 @@ private struct ProxiedConnection: Sendable {
     let head = "HTTP/1.1 503 Service Unavailable\r\nContent-Type: text/plain\r\nConnection: close\r\n"
     // The request is read and dropped. Closing with unread data would reset the connection.
     client.setOption(.autoRead, value: true).whenFailure { _ in }
-    client.eventLoop.scheduleTask(in: Self.lookEvery) {
+    client.eventLoop.scheduleTask(in: Self.pollInterval) {
       client.writeAndFlush(
         ByteBuffer(string: "\(head)Content-Length: \(text.utf8.count)\r\n\r\n\(text)"),
         promise: nil
@@ -195,11 +195,11 @@ private struct ProxiedConnection: Sendable {
 
   private func joinLater() {
     guard NIODeadline.now() < end else { return client.close(promise: nil) }
-    client.eventLoop.scheduleTask(in: Self.lookEvery) { join() }
+    client.eventLoop.scheduleTask(in: Self.pollInterval) { join() }
   }
 
   private func pass(to upstream: any NIOCore.Channel) {
-    connections.keep(upstream)
+    connections.register(upstream)
     do {
       // Both channels belong to this event loop.
       try client.pipeline.syncOperations.addHandler(Passage(to: upstream))
@@ -215,21 +215,21 @@ private struct ProxiedConnection: Sendable {
 /// Writes the bytes from one connection to another, at the speed of the slower one.
 private final class Passage: ChannelInboundHandler {
   typealias InboundIn = ByteBuffer
-  private let other: any NIOCore.Channel
+  private let peerChannel: any NIOCore.Channel
 
-  init(to other: any NIOCore.Channel) { self.other = other }
+  init(to other: any NIOCore.Channel) { self.peerChannel = other }
 
   func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-    other.write(unwrapInboundIn(data), promise: nil)
+    peerChannel.write(unwrapInboundIn(data), promise: nil)
   }
 
-  func channelReadComplete(context: ChannelHandlerContext) { other.flush() }
+  func channelReadComplete(context: ChannelHandlerContext) { peerChannel.flush() }
 
   /// Stops or continues reading from the other connection, depending on whether this one can be written to.
   func channelWritabilityChanged(context: ChannelHandlerContext) {
-    other.setOption(.autoRead, value: context.channel.isWritable).whenFailure { _ in }
+    peerChannel.setOption(.autoRead, value: context.channel.isWritable).whenFailure { _ in }
   }
 
-  func channelInactive(context: ChannelHandlerContext) { other.close(promise: nil) }
+  func channelInactive(context: ChannelHandlerContext) { peerChannel.close(promise: nil) }
   func errorCaught(context: ChannelHandlerContext, error: any Error) { context.close(promise: nil) }
 }

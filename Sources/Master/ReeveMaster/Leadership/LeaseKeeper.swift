@@ -13,14 +13,14 @@ final class LeaseKeeper: Sendable {
   private let data: String
   /// Returns the number of finished turns. `nil`: the core waits for the disk.
   private let countTurns = LatestValue<@Sendable () -> Int?>()
-  private let own = LatestValue<(address: Address, http: Address)>()
+  private let ownAddresses = LatestValue<(address: Address, http: Address)>()
   /// The addresses that were last written for clients.
-  private let told = Mutex<[Address]>([])
+  private let writtenAddresses = Mutex<[Address]>([])
   private let log: Logger
 
   /// Runs calls that may take longer than the lease lasts.
   private let queue = DispatchQueue(label: "reeve.lease")
-  private let tells = Atomic<Bool>(false)
+  private let isPublishing = Atomic<Bool>(false)
   private let isOver = LatestValue<Bool>()
 
   private static let interval = 0.2
@@ -42,10 +42,10 @@ final class LeaseKeeper: Sendable {
 
   /// Publishes the addresses on which this master now listens.
   func listens(at address: Address, http: Address) {
-    own.value = (address, http)
+    ownAddresses.value = (address, http)
     queue.async { [self] in
       lease.listens(at: "\(address)", http: "\(http)")
-      tell(address, http)
+      publishAddresses(address, http)
     }
   }
 
@@ -64,27 +64,27 @@ final class LeaseKeeper: Sendable {
         exit(1)
       }
       Thread.sleep(forTimeInterval: Self.interval)
-      if let ownAddress = own.value, !tells.exchange(true, ordering: .relaxed) {
+      if let ownAddress = ownAddresses.value, !isPublishing.exchange(true, ordering: .relaxed) {
         queue.async { [self] in
-          tell(ownAddress.address, ownAddress.http)
-          tells.store(false, ordering: .relaxed)
+          publishAddresses(ownAddress.address, ownAddress.http)
+          isPublishing.store(false, ordering: .relaxed)
         }
       }
     }
   }
 
-  private func tell(_ ownAddress: Address, _ http: Address) {
+  private func publishAddresses(_ ownAddress: Address, _ http: Address) {
     let masterRecords = lease.masters()
     // No answer came from the lease's store.
     guard !masterRecords.isEmpty else { return }
     // The leader's record may be missing or outdated. It is written again.
     if masterRecords[0].address != "\(ownAddress)" { lease.listens(at: "\(ownAddress)", http: "\(http)") }
     let otherAddresses = masterRecords.compactMap { try? Address(parsing: $0.address) }.filter { $0 != ownAddress }
-    let isNews = told.withLock { lastReported in
+    let isWorthReporting = writtenAddresses.withLock { lastReported in
       defer { lastReported = [ownAddress] + otherAddresses }
       return lastReported != [ownAddress] + otherAddresses
     }
-    guard isNews else { return }
+    guard isWorthReporting else { return }
     publish([ownAddress] + otherAddresses, in: data) {
       log.warning("address file not written", metadata: ["reason": "\($0)"])
     }

@@ -10,7 +10,7 @@ package struct MasterGroup: Sendable {
   /// The last position of the journal.
   private let position: @Sendable () -> UInt64
   /// The leader's record. `nil`: it doesn't listen on both ports yet.
-  private let own = LatestValue<MasterRecord>()
+  private let leaderRecord = LatestValue<MasterRecord>()
 
   private static let answerTime = DispatchTimeInterval.milliseconds(10)
 
@@ -22,14 +22,14 @@ package struct MasterGroup: Sendable {
   /// Sets the leader's addresses for gRPC and HTTP. All other methods wait for this call, because the first
   /// requests arrive before the HTTP port is open.
   package func listens(at address: String, http: String) {
-    own.value = MasterRecord(address: address, http: http)
+    leaderRecord.value = MasterRecord(address: address, http: http)
   }
 
   /// The leader, followed by the standbys. Empty: the lease's store doesn't answer, or the task is cancelled.
   private func records() async -> [MasterRecord] {
-    while own.value == nil, !Task.isCancelled { try? await Task.sleep(for: .milliseconds(5)) }
+    while leaderRecord.value == nil, !Task.isCancelled { try? await Task.sleep(for: .milliseconds(5)) }
     let storedMasters = await onThread(lease.masters)
-    guard let ownAddress = own.value, !storedMasters.isEmpty else { return [] }
+    guard let ownAddress = leaderRecord.value, !storedMasters.isEmpty else { return [] }
     // The store gets the leader's addresses later. Until then, its address there is empty.
     return [ownAddress] + storedMasters.filter { !$0.address.isEmpty && $0.address != ownAddress.address }
   }
@@ -80,7 +80,7 @@ package struct MasterGroup: Sendable {
     }
     // The master ends as if by SIGTERM, which keeps all decisions. The delay lets the answer leave first.
     DispatchQueue.global().asyncAfter(deadline: .now() + Self.answerTime) {
-      lease.leave(to: successor.address)
+      lease.handOver(to: successor.address)
       kill(getpid(), SIGTERM)
     }
     return successor.address

@@ -39,7 +39,7 @@ struct Standby: Sendable {
   /// The pause before the next try to load a snapshot, because snapshots are large.
   private static let restorePause = Duration.milliseconds(500)
   /// The time for which a chosen successor comes first, after the leader has ended.
-  private static let deference = Duration.seconds(1)
+  private static let successorHeadStart = Duration.seconds(1)
 
   /// Waits until this master leads.
   /// - Returns: `nil` if the process must end.
@@ -50,7 +50,7 @@ struct Standby: Sendable {
     }
     log.info("running as standby", metadata: ["address": "\(proxies.address)"])
     let succession = Promise<Result<Succession?, any Error>>()
-    let thread = Thread { succession.give(Result { try wait(with: proxies) }) }
+    let thread = Thread { succession.fulfill(Result { try wait(with: proxies) }) }
     thread.name = "standby"
     thread.stackSize = 8 << 20
     thread.start()
@@ -70,11 +70,11 @@ struct Standby: Sendable {
     while isEnding.value != true {
       let now = ContinuousClock.now
       let holder = FileLease.holder(of: directory)
-      if deferredFor < Self.deference, Self.isForAnother(holder, than: ownAddress, in: directory) {
+      if deferredFor < Self.successorHeadStart, Self.isForAnother(holder, than: ownAddress, in: directory) {
         deferredFor = holder?.process.isAlive == true ? .zero : deferredFor + (now - last)
-      } else if let lease = try FileLease.take(directory, on: nil) {
+      } else if let lease = try FileLease.acquire(directory, on: nil) {
         // Reads the last entries. If that fails, the new leader starts with a snapshot.
-        if (try? follower?.keepUp()) == nil { follower = nil }
+        if (try? follower?.catchUp()) == nil { follower = nil }
         return Succession(
           lease: lease,
           files: lease,
@@ -83,7 +83,7 @@ struct Standby: Sendable {
           proxies: proxies
         )
       }
-      if watch.look(holder, after: now - last), let holder {
+      if watch.check(holder, after: now - last), let holder {
         end(holder)
         watch = Self.newWatch
       }
@@ -91,8 +91,8 @@ struct Standby: Sendable {
       if now >= resumesAt {
         do {
           if follower == nil { follower = try Follower(directory) }
-          try follower?.keepUp()
-          record.has(follower?.restored.position ?? 0)
+          try follower?.catchUp()
+          record.publishPosition(follower?.restored.position ?? 0)
         } catch let error as JournalError where error.code == .segmentMissing {
           // The missing entries were trimmed. A newer snapshot contains them.
           (follower, resumesAt) = (nil, now + Self.restorePause)
@@ -103,7 +103,7 @@ struct Standby: Sendable {
     return nil
   }
 
-  private static var newWatch: LivenessCheck { LivenessCheck(lease: lease, longestLook: pause * 2) }
+  private static var newWatch: LivenessCheck { LivenessCheck(lease: lease, checkGapMax: pause * 2) }
 
   /// Whether the current or last leader chose another standby as its successor.
   static func isForAnother(_ holder: MasterRecord?, than ownAddress: String, in directory: String) -> Bool {
@@ -135,7 +135,7 @@ private struct Follower {
     tail = JournalTail(directory: directory, cluster: cluster.value, after: restored.position)
   }
 
-  mutating func keepUp() throws {
+  mutating func catchUp() throws {
     try tail.read { position, payload in try restored.apply(payload, at: position) }
   }
 }

@@ -73,7 +73,7 @@ extension MasterRuntime {
   /// Waits up to 30 s for the addresses of the masters. A new leader can order machines before it listens.
   private func publishedAddresses() async throws(Refusal) -> [Address] {
     for _ in 0..<300 {
-      if let masterAddresses = try? await entrance.value?.group.reachableAddresses() { return masterAddresses }
+      if let masterAddresses = try? await listeningGroup.value?.group.reachableAddresses() { return masterAddresses }
       await MonotonicTimer.shared.sleep(for: .milliseconds(100))
     }
     throw Refusal(.unavailable, "the master hasn't published its address yet")
@@ -83,7 +83,7 @@ extension MasterRuntime {
   func complete(_ view: PoolsView) -> PoolsView {
     var view = view
     for i in view.pools.indices where view.pools[i].neverJoined > 0 {
-      guard let address = entrance.value?.own.reachable else { break }
+      guard let address = listeningGroup.value?.own.reachable else { break }
       let advice =
         address.isLoopback
         ? "Read the output of their user data. The master listens only on \(address): if they run on other "

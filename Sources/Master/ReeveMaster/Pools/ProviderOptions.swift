@@ -50,7 +50,7 @@ struct ProviderOptions {
   /// `nil`: the key is missing.
   func flag(_ key: String) throws(Refusal) -> Bool? {
     guard let node = document.member(key, of: 0) else { return nil }
-    guard document.kind(node) == .bool else { throw wrong(node, of: key, use: "true or false") }
+    guard document.kind(node) == .bool else { throw invalidValue(node, of: key, use: "true or false") }
     return document.string(node) == "true"
   }
 
@@ -58,7 +58,7 @@ struct ProviderOptions {
   func pairs(_ key: String) throws(Refusal) -> [String: String] {
     guard let node = document.member(key, of: 0) else { return [:] }
     guard document.kind(node) == .object else {
-      throw wrong(node, of: key, use: "an object, such as {team: physics}")
+      throw invalidValue(node, of: key, use: "an object, such as {team: physics}")
     }
     var pairs: [String: String] = [:]
     for (name, value) in document.children(of: node) {
@@ -74,12 +74,12 @@ struct ProviderOptions {
 
   private func text(_ node: Int, of key: String) throws(Refusal) -> String {
     guard [.string, .number, .bool].contains(document.kind(node)) else {
-      throw wrong(node, of: key, use: "a single text or number")
+      throw invalidValue(node, of: key, use: "a single text or number")
     }
     return document.string(node)
   }
 
-  private func wrong(_ node: Int, of key: String, use validForm: String) -> Refusal {
+  private func invalidValue(_ node: Int, of key: String, use validForm: String) -> Refusal {
     invalid(key, "invalid value \(document.written(node).quoted) for the option \(key)", use: validForm)
   }
 }

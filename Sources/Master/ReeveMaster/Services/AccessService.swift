@@ -17,10 +17,10 @@ struct AccessService: Reeve_V1_Access.SimpleServiceProtocol {
     let key = Array(request.publicKey)
     let record: CredentialRecord
     do throws(Refusal) { record = try await enrol(request, key: key) } catch {
-      note(request, from: context.peer, result: error.code.rawValue)
+      auditJoin(request, from: context.peer, result: error.code.rawValue)
       throw error
     }
-    note(request, from: context.peer, result: AuditRecord.success)
+    auditJoin(request, from: context.peer, result: AuditRecord.success)
     runtime.log.notice(
       "node joined",
       metadata: ["name": "\(request.node)", "peer": "\(context.peer.address)"]
@@ -28,7 +28,7 @@ struct AccessService: Reeve_V1_Access.SimpleServiceProtocol {
     return try certify(request.node, key: key, id: record.id)
   }
 
-  private func note(_ request: Reeve_V1_JoinRequest, from peer: Peer, result: String) {
+  private func auditJoin(_ request: Reeve_V1_JoinRequest, from peer: Peer, result: String) {
     let object = "invitation=\(CredentialRecord.text(ofID: request.invitation)) node=\(request.node)"
     let actor = result == AuditRecord.success ? "node \(request.node)" : ""
     audit.record(

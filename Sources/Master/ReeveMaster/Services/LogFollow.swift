@@ -33,10 +33,10 @@ struct LogTail: Hashable, Sendable {
   var lines: UInt64 = 0
 }
 
-enum LogNews: Sendable {
+enum LogUpdate: Sendable {
   case output(isStderr: Bool, LogPiece)
   /// Nothing has changed. Writing this to the client detects closed connections.
-  case pulse
+  case heartbeat
   /// The last event: the ended task, and why some of its output is missing.
   case ended(TaskView, missing: Refusal?)
 }

@@ -11,10 +11,10 @@ import ReeveWire
 /// again from the last offset.
 struct LogRelay: Sendable {
   let runtime: MasterRuntime
-  let wanted: LogFollow
+  let logRequest: LogFollow
   /// Whether to wait for new output until the task ends.
   let follows: Bool
-  let told: @Sendable (LogNews) async throws -> Void
+  let onUpdate: @Sendable (LogUpdate) async throws -> Void
 
   private static let pause = Duration.milliseconds(200)
   /// The maximum number of tries to read the output of an ended task. After that, the client gets the last
@@ -26,8 +26,8 @@ struct LogRelay: Sendable {
     let files = [false, true].map {
       source.task.outputFile(isStderr: $0, of: source.attempt, on: source.node)
     }
-    let areOne = files[0] != nil && files[0] == files[1]
-    return [wanted.stdout, wanted.stderr && !(wanted.stdout && areOne)]
+    let isSameFile = files[0] != nil && files[0] == files[1]
+    return [logRequest.stdout, logRequest.stderr && !(logRequest.stdout && isSameFile)]
   }
 
   /// The progress of one attempt.
@@ -74,12 +74,12 @@ struct LogRelay: Sendable {
     var address: String
   }
 
-  /// - Throws: `Refusal` if the task or the attempt doesn't exist, or the error of `told`.
+  /// - Throws: `Refusal` if the task or the attempt doesn't exist, or the error of `onUpdate`.
   @concurrent func run() async throws {
-    try wanted.task.validateNamed()
-    let (number, outbox) = runtime.listen(runtime.follows) { .followOpened($0, wanted.task) }
+    try logRequest.task.validateNamed()
+    let (number, outbox) = runtime.listen(runtime.follows) { .followOpened($0, logRequest.task) }
     defer { runtime.leave(runtime.follows, number) }
-    var relayed = Relayed(tail: wanted.tail)
+    var relayed = Relayed(tail: logRequest.tail)
     while let messages = await outbox.next() {
       // Only the newest state of the task counts.
       guard let last = messages.last else { continue }
@@ -87,14 +87,14 @@ struct LogRelay: Sendable {
       case .refused(let refusal): throw refusal
       case .changed(let changedLeader, let address):
         let source = try await source(runtime.complete(changedLeader), address)
-        if try await bring(source, &relayed) { return }
+        if try await relayAvailable(source, &relayed) { return }
         guard source.hasStarted, !relayed.isWhole else { continue }
         // This also fails if the client has disconnected.
-        try await told(.pulse)
+        try await onUpdate(.heartbeat)
         try await Task.sleep(for: Self.pause)
         // The task is requested again, because the address of its node may have changed.
         runtime.post(.closed(number))
-        runtime.post(.followOpened(number, wanted.task))
+        runtime.post(.followOpened(number, logRequest.task))
       }
     }
   }
@@ -114,7 +114,7 @@ struct LogRelay: Sendable {
       (source.attempt, source.node, source.address) = (earlierAttempt.attempt, earlierAttempt.node, "")
       source.hasStarted = earlierAttempt.started != .none
       source.couldNotStart = earlierAttempt.reason.precedesStart
-      source.isOver = source.isOver || wanted.attempt != .none
+      source.isOver = source.isOver || logRequest.attempt != .none
     }
     if source.couldNotStart { source.hasStarted = false }
     if source.hasStarted, source.address.isEmpty {
@@ -126,7 +126,7 @@ struct LogRelay: Sendable {
   /// The earlier attempt to read. `nil`: the current one, or the last one of an ended task.
   private func pastAttempt(of task: TaskView) throws(Refusal) -> AttemptView? {
     let attempts = task.details?.attempts ?? []
-    guard wanted.attempt != .none else {
+    guard logRequest.attempt != .none else {
       // Until a retry starts, the output of the failed attempt is the latest. A follower doesn't wait for a
       // lost node, because the retry starts elsewhere.
       guard task.started == .none, let last = attempts.last(where: { $0.started != .none }) else {
@@ -134,19 +134,19 @@ struct LogRelay: Sendable {
       }
       return follows && last.reason == .nodeLost ? nil : last
     }
-    guard wanted.attempt != task.attempt else { return nil }
-    if let earlierAttempt = attempts.first(where: { $0.attempt == wanted.attempt }) { return earlierAttempt }
+    guard logRequest.attempt != task.attempt else { return nil }
+    if let earlierAttempt = attempts.first(where: { $0.attempt == logRequest.attempt }) { return earlierAttempt }
     throw Refusal(
       .notFound,
       field: "attempt",
-      "attempt \(wanted.attempt) of \(task.job)/\(task.name) not found",
+      "attempt \(logRequest.attempt) of \(task.job)/\(task.name) not found",
       hint: "list the latest attempts with `reeve show`"
     )
   }
 
   /// Sends the output that is available now, and the result if no more follows.
   /// - Returns: Whether the relay is finished.
-  @concurrent private func bring(_ source: SourceAttempt, _ relayed: inout Relayed) async throws -> Bool {
+  @concurrent private func relayAvailable(_ source: SourceAttempt, _ relayed: inout Relayed) async throws -> Bool {
     if source.attempt != relayed.attempt { relayed = Relayed(attempt: source.attempt, tail: relayed.tail) }
     if source.hasStarted, !relayed.isWhole { try await relay(source, &relayed) }
     guard source.isOver || !follows else { return false }
@@ -173,9 +173,9 @@ struct LogRelay: Sendable {
         hint: "if the master's disk was full, free some space and restart it"
       )
     }
-    if missing != nil, try await standIn(source, relayed) { missing = nil }
+    if missing != nil, try await sendStoredTail(source, relayed) { missing = nil }
     if source.couldNotStart { missing = reasonForNoOutput(of: source) }
-    try await told(.ended(source.task, missing: missing))
+    try await onUpdate(.ended(source.task, missing: missing))
     return true
   }
 
@@ -231,7 +231,7 @@ struct LogRelay: Sendable {
       if !read.file.isEmpty { read.user = await runtime.owner(ofJob: source.task.job) }
       (read.last, read.lastLines) = (tail.bytes, tail.lines)
       try await runtime.readLog(read, on: source.node, at: source.address) { chunk in
-        try await told(.output(isStderr: stream == 1, LogPiece(chunk, of: source.attempt)))
+        try await onUpdate(.output(isStderr: stream == 1, LogPiece(chunk, of: source.attempt)))
         reached.value = chunk.offset + UInt64(chunk.data.count)
       }
       return StreamResult(stream: stream, offset: reached.value ?? offset, isWhole: true)
@@ -261,7 +261,7 @@ struct LogRelay: Sendable {
 
   /// Sends the last lines that were stored with the result, for streams without any other output.
   /// - Returns: Whether these lines complete the output.
-  @concurrent private func standIn(_ source: SourceAttempt, _ relayed: Relayed) async throws -> Bool {
+  @concurrent private func sendStoredTail(_ source: SourceAttempt, _ relayed: Relayed) async throws -> Bool {
     guard source.attempt == source.task.attempt, let end = source.task.details?.end else { return false }
     let tails = [end.stdoutTail, end.stderrTail]
     // The tail of a chosen file is also empty if it couldn't be read.
@@ -278,7 +278,7 @@ struct LogRelay: Sendable {
         bytes: Array(tail[Int(offset)...]),
         size: UInt64(tail.count)
       )
-      try await told(.output(isStderr: stream == 1, piece))
+      try await onUpdate(.output(isStderr: stream == 1, piece))
     }
     return isComplete
   }

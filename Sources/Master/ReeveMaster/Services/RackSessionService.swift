@@ -158,7 +158,7 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
       return wire
     }
     if let keptFor = checkpointHolders.keptFor { answer.keepSeconds = UInt32(clamping: Int(keptFor.seconds)) }
-    answer.tried = checkpointHolders.mayHaveSome
+    answer.tried = checkpointHolders.mayHaveCopies
     return answer
   }
 

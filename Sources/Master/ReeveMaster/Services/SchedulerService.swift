@@ -30,7 +30,7 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     var staging = JobStaging()
     for try await chunk in request {
       do {
-        guard let spec = try staging.take(chunk) else { continue }
+        guard let spec = try staging.addChunk(chunk) else { continue }
         return Reeve_V1_SubmitReply(await call.submit(spec).value)
       } catch {
         return Reeve_V1_SubmitReply(.failure(Refusal(ofRequest: error)))
@@ -83,7 +83,7 @@ extension Reeve_V1_SubmitReply {
     case .success(let submission):
       id = submission.id.text
       tasks = UInt64(submission.tasks)
-      known = submission.known
+      known = submission.isDuplicate
     case .failure(let refusal): problem = Reeve_V1_Problem(refusal)
     }
   }

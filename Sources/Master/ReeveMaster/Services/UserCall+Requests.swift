@@ -7,18 +7,18 @@ import ReeveWire
 // Requests that need the runtime. Streams get promises, so that they can read further requests meanwhile.
 extension UserCall {
   func submit(_ wire: Reeve_V1_JobSpec) -> Promise<Result<Submission, Refusal>> {
-    do { return submit(try JobSpec(wire: wire)) } catch { return kept(.failure(Refusal(ofRequest: error))) }
+    do { return submit(try JobSpec(wire: wire)) } catch { return fulfilled(.failure(Refusal(ofRequest: error))) }
   }
 
   func submit(_ spec: JobSpec) -> Promise<Result<Submission, Refusal>> {
-    do { return runtime.submit(try permit.admit(spec), by: permit) } catch { return kept(.failure(error)) }
+    do { return runtime.submit(try permit.admit(spec), by: permit) } catch { return fulfilled(.failure(error)) }
   }
 
   func resize(_ request: Reeve_V1_ResizeRequest) async throws(Refusal) -> Reeve_V1_ResizeReply {
     let attempt = AttemptID(request.attempt)
     return try await permit.audited("resize", object: "attempt \(attempt)") { () async throws(Refusal) in
       if !caller.ownsAllJobs {
-        let answer = await runtime.look(runtime.answers) { .attemptOwnerWanted($0, attempt) }.value
+        let answer = await runtime.queryCore(runtime.answers) { .attemptOwnerWanted($0, attempt) }.value
         guard case .jobs(let jobs, _) = answer, let job = jobs.first else {
           throw Refusal(
             .conflict,
@@ -51,9 +51,9 @@ extension UserCall {
     }
   }
 
-  private func kept<Value>(_ value: Value) -> Promise<Value> {
+  private func fulfilled<Value>(_ value: Value) -> Promise<Value> {
     let promise = Promise<Value>()
-    promise.give(value)
+    promise.fulfill(value)
     return promise
   }
 }

@@ -15,7 +15,7 @@ extension MasterRuntime {
   /// The longest interval between two searches for expired files.
   private static let expiryInterval = TimeSpan.seconds(3_600)
   /// Uploads belong to no job. They stay for this time after they were stored, and while tasks need them.
-  private static let uploadStay = TimeSpan.seconds(30 * 86_400)
+  private static let uploadRetention = TimeSpan.seconds(30 * 86_400)
   /// The maximum number of jobs per question to the core.
   private static let jobsMax = 5_000
 
@@ -84,7 +84,7 @@ extension MasterRuntime {
       guard !jobs.isEmpty else { continue }
       if unknownJobs.contains(job) {
         guard let storedAt = try await storage.files.lastChange(of: job),
-          WallTime.machine.microseconds - storedAt.microseconds > Self.uploadStay.microseconds
+          WallTime.machine.microseconds - storedAt.microseconds > Self.uploadRetention.microseconds
         else { continue }
       }
       try await storage.delete(job)

@@ -94,8 +94,8 @@ struct StoredReply {
     var offset: Int64 = 0
     var reply = Reeve_V1_FilesReply()
     repeat {
-      let readsOn = request.files.paths.count > 1
-      let bytes = try await reader.read(content, from: offset, atMost: Self.chunkBytes, readsOn: readsOn)
+      let readsAhead = request.files.paths.count > 1
+      let bytes = try await reader.read(content, from: offset, atMost: Self.chunkBytes, readsAhead: readsAhead)
         .bytes
       offset += Int64(bytes.count)
       (reply.data, reply.ends) = (Data(bytes), bytes.isEmpty || offset >= content.size)

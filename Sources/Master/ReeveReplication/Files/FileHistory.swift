@@ -44,7 +44,7 @@ package final class FileHistory: Sendable {
   }
 
   /// Adds the results in durable journal entries. With `isReplay`, existing records aren't written again.
-  package func note(_ entries: [JournalEntry], isReplay: Bool = false) {
+  package func remember(_ entries: [JournalEntry], isReplay: Bool = false) {
     guard entries.contains(where: \.isForHistory) else { return }
     state.withLock { state in
       for entry in entries {
@@ -52,7 +52,7 @@ package final class FileHistory: Sendable {
         // Results without details are written without a check, because they take no additional space.
         case .ended(let taskEnds):
           let ends = Self.withoutLocality(taskEnds)
-          write(isReplay ? ends.filter { $0.detail == nil || !hasKept($0) } : ends, &state)
+          write(isReplay ? ends.filter { $0.detail == nil || !hasStored($0) } : ends, &state)
         case .nodePlaced(let node, let rack): state.place(node, rack)
         case .rackGranted(let grant): state.name(grant.rack, grant.name)
         default: break
@@ -65,7 +65,7 @@ package final class FileHistory: Sendable {
   package func complete(_ ends: [TaskEnd]) {
     guard !ends.isEmpty else { return }
     state.withLock { state in
-      write(Self.withoutLocality(ends).filter { state.pending[$0.task] == nil && !hasKept($0) }, &state)
+      write(Self.withoutLocality(ends).filter { state.pending[$0.task] == nil && !hasStored($0) }, &state)
     }
   }
 
@@ -75,7 +75,7 @@ package final class FileHistory: Sendable {
   }
 
   /// Adds the names of all nodes and racks from a snapshot.
-  package func note(nodes: [(RegisteredNode, RackNumber)], racks: [(RackNumber, String)]) {
+  package func remember(nodes: [(RegisteredNode, RackNumber)], racks: [(RackNumber, String)]) {
     state.withLock { state in
       for (rack, name) in racks { state.name(rack, name) }
       for (node, rack) in nodes { state.place(node, rack) }
@@ -205,7 +205,7 @@ package final class FileHistory: Sendable {
   }
 
   /// Whether the history has this result with its details, or a later one of the task.
-  private func hasKept(_ end: TaskEnd) -> Bool {
+  private func hasStored(_ end: TaskEnd) -> Bool {
     guard let (storedEnd, _) = try? readFiles(end.task, withDetail: end.detail != nil) else { return false }
     return storedEnd.attempt > end.attempt || storedEnd == end
   }
@@ -239,7 +239,7 @@ extension FileHistory.FileHistoryState {
     if view.details != nil {
       view.details?.attempts = attempts(end, rack)
       var detail = end.detail
-      detail?.past = []
+      detail?.pastAttempts = []
       detail?.image = nil
       view.details?.end = detail == TaskEnd.Detail() ? nil : detail
     }
@@ -249,7 +249,7 @@ extension FileHistory.FileHistoryState {
   /// All attempts of a task. The last one contains the result.
   private func attempts(_ end: TaskEnd, _ rack: RackNumber) -> [AttemptView] {
     let last = PastAttempt(end, on: rack)
-    return ((end.detail?.past ?? []) + [last]).map {
+    return ((end.detail?.pastAttempts ?? []) + [last]).map {
       AttemptView($0, node: name($0.node), rack: name($0.rack))
     }
   }

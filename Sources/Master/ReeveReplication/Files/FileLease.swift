@@ -38,7 +38,7 @@ package final class FileLease: Lease {
     let file = try Descriptor(opening: Self.path(directory), flags: O_RDWR | O_CREAT)
     guard flock(file.number, LOCK_EX | LOCK_NB) == 0 else {
       guard errno == EWOULDBLOCK else { throw .system(errno, "lock", file.path) }
-      guard let fileSystem else { throw Self.held(directory) }
+      guard let fileSystem else { throw Self.lockedError(directory) }
       throw .isShared(directory, on: fileSystem, by: Self.holder(of: directory))
     }
     let former = Self.holder(of: directory)
@@ -60,13 +60,13 @@ package final class FileLease: Lease {
 
   /// Takes the lock if it is free.
   /// - Returns: `nil` if another master on this machine holds it. The caller can become its standby.
-  package static func take(_ directory: String) throws(JournalError) -> FileLease? {
+  package static func acquire(_ directory: String) throws(JournalError) -> FileLease? {
     try Directory.make(directory)
-    return try take(directory, on: NetworkFileSystem.name(of: directory))
+    return try acquire(directory, on: NetworkFileSystem.name(of: directory))
   }
 
   /// Takes the lock on a known file system. Standbys call this many times a second.
-  package static func take(_ directory: String, on fileSystem: String?) throws(JournalError) -> FileLease? {
+  package static func acquire(_ directory: String, on fileSystem: String?) throws(JournalError) -> FileLease? {
     do throws(JournalError) {
       return try FileLease(taking: directory, on: fileSystem)
     } catch {
@@ -106,7 +106,7 @@ package final class FileLease: Lease {
   package func listens(at address: String, http: String) {
     change { ($0.address, $0.http) = (address, http) }
   }
-  package func leave(to successor: String) { change { $0.successor = successor } }
+  package func handOver(to successor: String) { change { $0.successor = successor } }
   /// The lock itself stays until the process ends, because its threads may still write. Masters on other
   /// machines needn't wait.
   package func release() {
@@ -130,7 +130,7 @@ package final class FileLease: Lease {
 
   private static func path(_ directory: String) -> String { directory + "/lock" }
 
-  private static func held(_ directory: String) -> JournalError {
+  private static func lockedError(_ directory: String) -> JournalError {
     let holder = holder(of: directory).map { "process \($0.process.pid)" } ?? "another process"
     return JournalError(
       .locked,
@@ -146,13 +146,13 @@ package final class FileLease: Lease {
 /// overloaded, the leader therefore isn't blamed.
 package struct LivenessCheck: Sendable {
   private let lease: Duration
-  private let longestLook: Duration
+  private let checkGapMax: Duration
   private var last: MasterRecord?
-  private var stillFor = Duration.zero
+  private var unchangedFor = Duration.zero
 
-  package init(lease: Duration, longestLook: Duration) {
+  package init(lease: Duration, checkGapMax: Duration) {
     self.lease = lease
-    self.longestLook = longestLook
+    self.checkGapMax = checkGapMax
   }
 
   /// Checks the leader's record.
@@ -160,12 +160,12 @@ package struct LivenessCheck: Sendable {
   ///   - record: The current record of the leader.
   ///   - elapsed: The time since the last check.
   /// - Returns: Whether the leader hangs.
-  package mutating func look(_ record: MasterRecord?, after elapsed: Duration) -> Bool {
+  package mutating func check(_ record: MasterRecord?, after elapsed: Duration) -> Bool {
     guard let record, record == last else {
-      (last, stillFor) = (record, .zero)
+      (last, unchangedFor) = (record, .zero)
       return false
     }
-    stillFor += min(elapsed, longestLook)
-    return stillFor >= lease
+    unchangedFor += min(elapsed, checkGapMax)
+    return unchangedFor >= lease
   }
 }

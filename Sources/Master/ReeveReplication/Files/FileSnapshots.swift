@@ -11,9 +11,9 @@ package struct FileSnapshots: Snapshots, Sendable {
   private let directory: String
   private let cluster: String
   private let content: UInt32
-  private static let aside = ".damaged"
+  private static let damagedSuffix = ".damaged"
   /// The maximum number of damaged snapshots to keep for inspection. More of them could fill the disk.
-  private static let asideMax = 2
+  private static let damagedMax = 2
 
   /// - Parameters:
   ///   - directory: The same directory as for `FileJournal`.
@@ -51,7 +51,7 @@ package struct FileSnapshots: Snapshots, Sendable {
       guard manifest.cluster == cluster else {
         throw JournalError.snapshotOfOther(path, found: manifest.cluster, expected: cluster)
       }
-      list.found.append(manifest)
+      list.complete.append(manifest)
     }
     return list
   }
@@ -119,14 +119,14 @@ package struct FileSnapshots: Snapshots, Sendable {
   /// kept.
   /// - Returns: Its new path.
   package func setAside(_ snapshot: SnapshotManifest) throws -> String {
-    let damagedPath = path(of: snapshot.position) + Self.aside
+    let damagedPath = path(of: snapshot.position) + Self.damagedSuffix
     try Directory.remove(damagedPath)
     guard rename(path(of: snapshot.position), damagedPath) == 0 else {
       throw JournalError.system(errno, "rename", path(of: snapshot.position))
     }
     try Directory.sync(directory)
-    let damagedNames = try Directory.names(in: directory).filter { $0.hasSuffix(Self.aside) }.sorted(by: >)
-    for name in damagedNames.dropFirst(Self.asideMax) { try Directory.remove("\(directory)/\(name)") }
+    let damagedNames = try Directory.names(in: directory).filter { $0.hasSuffix(Self.damagedSuffix) }.sorted(by: >)
+    for name in damagedNames.dropFirst(Self.damagedMax) { try Directory.remove("\(directory)/\(name)") }
     return damagedPath
   }
 

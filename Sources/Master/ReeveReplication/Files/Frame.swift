@@ -22,7 +22,7 @@ struct Frame: Equatable {
     static let packed = Flags(rawValue: 1)
     /// A mark without a payload. The journal continues in the segment that begins with this position.
     static let continued = Flags(rawValue: 2)
-    static let known: Flags = [.packed, .continued]
+    static let supported: Flags = [.packed, .continued]
   }
 
   let flags: Flags

@@ -27,7 +27,7 @@ enum HistoryDetail {
       append(UInt32(text.count) | (i == 0 ? marks : 0), to: &body)
       body += text
     }
-    for attempt in detail.past { append(attempt, to: &body) }
+    for attempt in detail.pastAttempts { append(attempt, to: &body) }
     var bytes: [UInt8] = []
     append(UInt32(body.count + 8), to: &bytes)
     append(body.withUnsafeBytes { CRC32C.checksum($0) }, to: &bytes)
@@ -60,7 +60,7 @@ enum HistoryDetail {
       message: String(decoding: texts[0], as: UTF8.self),
       stdoutTail: texts[1],
       stderrTail: texts[2],
-      past: attempts(bytes[offset...]),
+      pastAttempts: attempts(bytes[offset...]),
       outputs: hasValues ? outputs(texts[3]) : TaskOutputs()
     )
     if hasImages { addImages(texts[texts.count - 1], to: &detail) }
@@ -69,8 +69,8 @@ enum HistoryDetail {
 
   /// - Returns: `nil` if no attempt had a driver.
   private static func imageLines(of detail: TaskEnd.Detail) -> [UInt8]? {
-    guard detail.image != nil || detail.past.contains(where: { $0.image != nil }) else { return nil }
-    let lines = ([detail.image] + detail.past.map(\.image)).map {
+    guard detail.image != nil || detail.pastAttempts.contains(where: { $0.image != nil }) else { return nil }
+    let lines = ([detail.image] + detail.pastAttempts.map(\.image)).map {
       $0.map { "\($0.driver) \($0.digest)" } ?? ""
     }
     return Array(lines.joined(separator: "\n").utf8)
@@ -78,9 +78,9 @@ enum HistoryDetail {
 
   private static func addImages(_ text: [UInt8], to detail: inout TaskEnd.Detail) {
     let lines = String(decoding: text, as: UTF8.self).split(separator: "\n", omittingEmptySubsequences: false)
-    for (i, line) in lines.prefix(detail.past.count + 1).enumerated() where !line.isEmpty {
+    for (i, line) in lines.prefix(detail.pastAttempts.count + 1).enumerated() where !line.isEmpty {
       let imageUse = ImageUse(driver: String(line), digest: String(line.drop { $0 != " " }.dropFirst()))
-      if i == 0 { detail.image = imageUse } else { detail.past[i - 1].image = imageUse }
+      if i == 0 { detail.image = imageUse } else { detail.pastAttempts[i - 1].image = imageUse }
     }
   }
 

@@ -51,24 +51,24 @@ extension JournalError {
           + "loses their entries"
       )
     case .newer(let version):
-      newer(path, what: "format \(version)")
+      newer(path, noun: "format \(version)")
     case .older(let version):
-      older(path, what: "format \(version)")
+      older(path, noun: "format \(version)")
     }
   }
 
-  static func older(_ path: String, what: String) -> JournalError {
+  static func older(_ path: String, noun: String) -> JournalError {
     JournalError(
       .olderFormat,
-      "\(path) has \(what), which this version of Reeve no longer reads; nothing was changed",
+      "\(path) has \(noun), which this version of Reeve no longer reads; nothing was changed",
       hint: "finish its jobs with the version that wrote it, then use a new data directory"
     )
   }
 
-  static func newer(_ path: String, what: String) -> JournalError {
+  static func newer(_ path: String, noun: String) -> JournalError {
     JournalError(
       .newerFormat,
-      "\(path) has \(what), but this version of Reeve reads format \(SegmentHeader.version)",
+      "\(path) has \(noun), but this version of Reeve reads format \(SegmentHeader.version)",
       hint: "start the version that wrote it, or a later one"
     )
   }
@@ -124,9 +124,9 @@ extension JournalError {
     position: UInt64,
     _ expected: JournalExpectation
   ) -> JournalError {
-    let snapshot = "a snapshot at position \(expected.reaches) exists"
+    let snapshot = "a snapshot at position \(expected.lastPositionMin) exists"
     let (flaw, remedy) =
-      expected.reaches > expected.after
+      expected.lastPositionMin > expected.after
       ? (
         "\(snapshot) and can't be read at the moment",
         "make the snapshot readable, or restore it from a backup; otherwise move it away, which "

@@ -34,9 +34,9 @@ struct JournalRecovery {
     if !isDry { try Directory.sync(files.directory) }
     let segmentStarts = try files.firstPositions()
     guard let oldest = segmentStarts.first else {
-      guard after == expected.reaches else { throw endsEarly }
+      guard after == expected.lastPositionMin else { throw endsEarly }
       // The last segment is never deleted, even if a snapshot contains it.
-      if let termRecord = expected.known, termRecord.position > 0 {
+      if let termRecord = expected.termRecord, termRecord.position > 0 {
         throw JournalError.behind(after, termRecord, in: root, hasJournal: false)
       }
       if after > 0 { warn(Self.emptiness(files.directory, after: after)) }
@@ -136,8 +136,8 @@ struct JournalRecovery {
     // This check comes before the cut. If a snapshot contains the entry, its frame was durable and is
     // damaged, not incomplete.
     nextPosition = walk.position
-    guard walk.position > expected.reaches else { throw endsEarly }
-    if let termRecord = expected.known, walk.position <= termRecord.position {
+    guard walk.position > expected.lastPositionMin else { throw endsEarly }
+    if let termRecord = expected.termRecord, walk.position <= termRecord.position {
       throw JournalError.behind(walk.position - 1, termRecord, in: root)
     }
     keep(image, path, walk, warn: warn)
@@ -203,7 +203,7 @@ struct JournalRecovery {
         walk.holes.append((walk.end..<offset, walk.position..<frame.position))
         (walk.end, walk.position) = (offset, frame.position)
       }
-      guard frame.flags.isSubset(of: .known) else { throw JournalError.newer(path, what: "frame") }
+      guard frame.flags.isSubset(of: .supported) else { throw JournalError.newer(path, noun: "frame") }
       if frame.flags.contains(.continued) {
         walk.isContinued = true
         break

@@ -27,7 +27,7 @@ package final class JournalTail {
   }
 
   /// The number of bytes to read first. Usually there is nothing new.
-  private static let lookBytes = 8 << 10
+  private static let firstReadBytes = 8 << 10
   /// The number of bytes to read at a time if there are new frames.
   private static let windowBytes = 256 << 10
 
@@ -82,15 +82,15 @@ package final class JournalTail {
   private func isFollowed(_ segment: OpenSegment, reading body: (UInt64, [UInt8]) throws -> Void) throws
     -> Bool
   {
-    var byteCount = Self.lookBytes
+    var byteCount = Self.firstReadBytes
     while true {
       let window = try segment.file.read(byteCount, at: segment.offset)
       var offset = 0
       while let frame = window.withUnsafeBytes({
         Frame(in: $0, at: offset, positions: segment.next...segment.next, seed: segment.seed)
       }) {
-        guard frame.flags.isSubset(of: .known) else {
-          throw JournalError.newer(segment.file.path, what: "frame")
+        guard frame.flags.isSubset(of: .supported) else {
+          throw JournalError.newer(segment.file.path, noun: "frame")
         }
         if frame.flags.contains(.continued) { return true }
         if segment.next > position {

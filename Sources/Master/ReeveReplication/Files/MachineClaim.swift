@@ -15,7 +15,7 @@ package struct MachineWatch: Sendable {
   /// The time without a change after which a master on another machine counts as dead.
   private let silence: Duration
   private var last: MasterRecord?
-  private var stillFor = Duration.zero
+  private var unchangedFor = Duration.zero
 
   package init(silence: Duration) { self.silence = silence }
 
@@ -25,7 +25,7 @@ package struct MachineWatch: Sendable {
   ///   - ownAddress: The ID of this machine.
   ///   - elapsed: The time since the last check.
   /// - Returns: Whether this machine may use the directory.
-  package mutating func look(_ record: MasterRecord?, from ownAddress: String, after elapsed: Duration) -> Verdict {
+  package mutating func check(_ record: MasterRecord?, from ownAddress: String, after elapsed: Duration) -> Verdict {
     // On one machine the lock is sufficient. A master that ends removes its address and its machine from the
     // record.
     guard let record, record.machine != ownAddress, !record.machine.isEmpty || !record.address.isEmpty else {
@@ -36,8 +36,8 @@ package struct MachineWatch: Sendable {
       return .isUnclear
     }
     guard record == last else { return .isTaken }
-    stillFor += elapsed
-    return stillFor >= silence ? .isFree : .isUnclear
+    unchangedFor += elapsed
+    return unchangedFor >= silence ? .isFree : .isUnclear
   }
 }
 
@@ -76,7 +76,7 @@ package final class MachineClaim: Sendable {
     var watch = MachineWatch(silence: timing.silence)
     while true {
       let record = try FileLease.sign(in: directory)
-      switch watch.look(record, from: ThisMachine.id, after: timing.interval) {
+      switch watch.check(record, from: ThisMachine.id, after: timing.interval) {
       case .isFree: return state.withLock { $0.renewed = .now }
       case .isUnclear: settle()
       case .isTaken: throw .isShared(directory, on: fileSystem, by: record)

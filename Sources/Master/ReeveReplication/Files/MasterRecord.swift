@@ -7,7 +7,7 @@ import Glibc
 ///
 /// Unknown fields are `-`.
 package struct MasterRecord: Equatable, Sendable {
-  package var process = ProcessIdentity.own
+  package var process = ProcessIdentity.current
   /// For the leader, a counter that grows while it decides. For a standby, the last position of the journal
   /// that it has.
   package var count: UInt64 = 0

@@ -27,7 +27,7 @@ package struct ProcessIdentity: Hashable, Sendable {
   }
 
   /// This process.
-  package static let own = ProcessIdentity(of: getpid()) ?? ProcessIdentity(pid: getpid(), started: 0)
+  package static let current = ProcessIdentity(of: getpid()) ?? ProcessIdentity(pid: getpid(), started: 0)
 
   package var isAlive: Bool { ProcessIdentity(of: pid) == self }
 

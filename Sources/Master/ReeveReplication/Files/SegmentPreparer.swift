@@ -77,7 +77,7 @@ final class SegmentPreparer: Sendable {
     atLeast neededBytes: Int,
     otherwise capacity: Int
   ) throws(JournalError) -> Segment {
-    let capacity = try take(atLeast: neededBytes, otherwise: capacity)
+    let capacity = try takeSegment(atLeast: neededBytes, otherwise: capacity)
     let header = SegmentHeader(cluster: cluster, firstPosition: firstPosition, capacity: capacity)
     let (block, seed) = header.block()
     let file = try Descriptor(opening: path, flags: O_RDWR)
@@ -99,7 +99,7 @@ final class SegmentPreparer: Sendable {
   /// Deletes the prepared file, also that of an earlier process.
   func discard() { unlink(path) }
 
-  private func take(atLeast neededBytes: Int, otherwise capacity: Int) throws(JournalError) -> Int {
+  private func takeSegment(atLeast neededBytes: Int, otherwise capacity: Int) throws(JournalError) -> Int {
     // The queue is serial, so the current preparation has ended when this returns.
     queue.sync {}
     if let ready = takeReady(), ready >= neededBytes { return ready }

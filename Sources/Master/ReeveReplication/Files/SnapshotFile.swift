@@ -32,7 +32,7 @@ enum ManifestFile {
       throw JournalError.newerSnapshot(path, versions.format, versions.content, known: (format, content))
     }
     guard versions.content == content else {
-      throw JournalError.older(path, what: "content version \(versions.content)")
+      throw JournalError.older(path, noun: "content version \(versions.content)")
     }
     return try? JSONDecoder().decode(SnapshotManifest.self, from: Data(line))
   }

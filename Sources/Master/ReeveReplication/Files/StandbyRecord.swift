@@ -18,7 +18,7 @@ package final class StandbyRecord: Sendable {
   deinit { unlink(file.path) }
 
   /// Updates the last position of the journal that the standby has.
-  package func has(_ position: UInt64) {
+  package func publishPosition(_ position: UInt64) {
     record.withLock { record in
       guard record.count != position else { return }
       record.count = position

@@ -34,7 +34,7 @@ final class CheckpointCopies: Sendable {
   /// The time to wait for a node that doesn't answer. If it has failed, the master knows that by then.
   private static let timeout = Duration.seconds(30)
   /// The time during which a failed transfer of an existing checkpoint is repeated.
-  private static let transferPatience = Duration.seconds(300)
+  private static let transferRetryTime = Duration.seconds(300)
   private static let pause = Duration.seconds(1)
   private static let callMax = Duration.seconds(5)
 
@@ -142,12 +142,12 @@ final class CheckpointCopies: Sendable {
   /// possible holders.
   /// - Returns: The reason why there may be a newer one elsewhere. `nil`: there is none.
   /// - Throws: An error if the task is cancelled or the store of this node fails.
-  func bring(_ task: TaskNumber) async throws -> String? {
+  func fetchNewest(_ task: TaskNumber) async throws -> String? {
     let start = ContinuousClock.now
     while true {
-      let locatedCopies = try await look(for: task)
+      let locatedCopies = try await locateCopies(for: task)
       do {
-        return try await bring(task, locatedCopies, isLast: ContinuousClock.now - start > Self.transferPatience)
+        return try await fetchNewest(task, locatedCopies, isLast: ContinuousClock.now - start > Self.transferRetryTime)
       } catch is Interrupted { try await Task.sleep(for: Self.pause) }
     }
   }
@@ -156,11 +156,11 @@ final class CheckpointCopies: Sendable {
   private struct Interrupted: Error {}
 
   /// Tries once to fetch the newest checkpoint. In the last try, an older one is accepted.
-  private func bring(_ task: TaskNumber, _ locatedCopies: Found, isLast: Bool) async throws -> String? {
+  private func fetchNewest(_ task: TaskNumber, _ locatedCopies: Found, isLast: Bool) async throws -> String? {
     let localCheckpoints = try store.list("\(task)")
     var problem = locatedCopies.silent.isEmpty ? nil : "\(locatedCopies.silent.joined(separator: ", ")) didn't answer"
     for checkpoint in Set(localCheckpoints).union(locatedCopies.addresses.keys).sorted(by: >) {
-      var (failure, mayComeYet) = ("", false)
+      var (failure, mayStillArrive) = ("", false)
       if localCheckpoints.contains(checkpoint) {
         do throws(DataError) {
           try store.read(checkpoint, of: "\(task)") { path throws(DataError) in
@@ -171,14 +171,14 @@ final class CheckpointCopies: Sendable {
       }
       for address in locatedCopies.addresses[checkpoint] ?? [] {
         do {
-          try await take(checkpoint, of: task, from: address)
+          try await fetchCheckpoint(checkpoint, of: task, from: address)
           return problem
         } catch {
           failure = "\(address): \(Self.words(error))"
-          mayComeYet = mayComeYet || !Self.isOfNoUse(error)
+          mayStillArrive = mayStillArrive || !Self.isPermanentFailure(error)
         }
       }
-      if mayComeYet, !isLast {
+      if mayStillArrive, !isLast {
         log.info("checkpoint fetch failed, retrying", metadata: ["task": "\(task)", "reason": "\(failure)"])
         throw Interrupted()
       }
@@ -188,7 +188,7 @@ final class CheckpointCopies: Sendable {
   }
 
   /// Whether the checkpoint is missing or damaged, so that another try can't succeed.
-  private static func isOfNoUse(_ error: any Error) -> Bool {
+  private static func isPermanentFailure(_ error: any Error) -> Bool {
     if let error = error as? DataError { return error.kind != .system }
     return [.notFound, .dataLoss].contains((error as? RPCError)?.code)
   }
@@ -201,7 +201,7 @@ final class CheckpointCopies: Sendable {
   }
 
   /// Asks all possible holders, and repeats that until all have answered or the timeout is over.
-  private func look(for task: TaskNumber) async throws -> Found {
+  private func locateCopies(for task: TaskNumber) async throws -> Found {
     let start = ContinuousClock.now
     while true {
       do {
@@ -241,14 +241,14 @@ final class CheckpointCopies: Sendable {
   /// Keeps a copy for another agent, unless this machine will be taken away.
   func accept(_ checkpoint: Checkpoint, of task: TaskNumber, from address: String) async throws {
     if isInterrupted.value != true, try !store.list("\(task)").contains(checkpoint) {
-      try await take(checkpoint, of: task, from: address)
+      try await fetchCheckpoint(checkpoint, of: task, from: address)
     }
     // The notice may have come during the transfer.
     if isInterrupted.value == true { throw RPCError(code: .unavailable, message: "the node is interrupted") }
   }
 
   /// Fetches a checkpoint from another agent. The store gets the complete file or nothing.
-  private func take(_ checkpoint: Checkpoint, of task: TaskNumber, from address: String) async throws {
+  private func fetchCheckpoint(_ checkpoint: Checkpoint, of task: TaskNumber, from address: String) async throws {
     try FileManager.default.createDirectory(
       atPath: incoming,
       withIntermediateDirectories: true,

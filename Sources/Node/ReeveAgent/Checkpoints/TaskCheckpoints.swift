@@ -31,7 +31,7 @@ final class TaskCheckpoints: Sendable {
     /// The transfer of a copy to another node.
     var copying: Task<Void, Never>?
     /// The reason why there is no second copy. Empty: there is one, or none is needed.
-    var lack = ""
+    var missingCopyReason = ""
     /// The remaining tries to copy the last checkpoint after the end. `nil`: the master hasn't acknowledged
     /// the result yet.
     var triesLeft: Int?
@@ -39,7 +39,7 @@ final class TaskCheckpoints: Sendable {
 
   private let store: any CheckpointStore
   /// The copies on other nodes. `nil`: all nodes share one store.
-  private let others: CheckpointCopies?
+  private let remoteCopies: CheckpointCopies?
   /// The directory for copies of directories that tasks keep changing.
   private let stopped: String
   private let rows: Mutex<[AttemptID: CheckpointedAttempt]>
@@ -68,7 +68,7 @@ final class TaskCheckpoints: Sendable {
     log: Logger
   ) {
     self.store = store
-    self.others = others
+    self.remoteCopies = others
     self.signal = signal
     self.log = log
     let copies = Self.copies(in: directory)
@@ -98,7 +98,7 @@ final class TaskCheckpoints: Sendable {
   ) -> DispatchQueue {
     let queue = DispatchQueue(label: "reeve.checkpoint", target: threads)
     // Users can read the names in a shared directory. Agents ask each other for task numbers.
-    let key = others == nil ? name : "\(task)"
+    let key = remoteCopies == nil ? name : "\(task)"
     rows.withLock { $0[attempt] = CheckpointedAttempt(queue: queue, task: task, key: key) }
     return queue
   }
@@ -114,10 +114,10 @@ final class TaskCheckpoints: Sendable {
     _ body: @escaping @Sendable (Result<Void, any Error>) -> Void
   ) {
     let queue = add(attempt, task, called: name)
-    guard let others else { return queue.async { body(.success(())) } }
+    guard let remoteCopies else { return queue.async { body(.success(())) } }
     let search = Task(name: "checkpoint", executorPreference: FileThreads.shared) {
       do {
-        if let problem = try await others.bring(task) { self.note(attempt, problem) }
+        if let problem = try await remoteCopies.fetchNewest(task) { self.recordProblem(attempt, problem) }
         queue.async { body(.success(())) }
       } catch { queue.async { body(.failure(error)) } }
     }
@@ -146,7 +146,7 @@ final class TaskCheckpoints: Sendable {
         ? []
         : attempts.compactMap { attempt -> (AttemptID, CheckpointedAttempt)? in
           // The last checkpoint may not have a second copy yet.
-          if let row = rows[attempt], !row.hasSucceeded, row.uncopied != nil, others != nil {
+          if let row = rows[attempt], !row.hasSucceeded, row.uncopied != nil, remoteCopies != nil {
             rows[attempt]?.triesLeft = Self.lateTries
             return nil
           }
@@ -154,7 +154,7 @@ final class TaskCheckpoints: Sendable {
         }
     }
     for (attempt, row) in removedRows where row.hasSucceeded { drop(row, upTo: attempt) }
-    if others != nil { for attempt in attempts { copy(attempt) } }
+    if remoteCopies != nil { for attempt in attempts { copy(attempt) } }
   }
 
   /// The tasks whose last checkpoint is on its way to another node.
@@ -169,7 +169,7 @@ final class TaskCheckpoints: Sendable {
     rows.withLock { rows in
       guard let row = rows[attempt] else { return nil }
       var status = row.status
-      if status.problem.isEmpty { status.problem = row.lack }
+      if status.problem.isEmpty { status.problem = row.missingCopyReason }
       return status
     }
   }
@@ -198,7 +198,7 @@ final class TaskCheckpoints: Sendable {
         return
       } catch {
         guard error.kind == .damaged else { throw error }
-        note(attempt, "checkpoint \(checkpoint) is damaged, so the previous one is used: \(error)")
+        recordProblem(attempt, "checkpoint \(checkpoint) is damaged, so the previous one is used: \(error)")
         try archive.remove(directory)
         try archive.make(directory)
       }
@@ -237,7 +237,7 @@ final class TaskCheckpoints: Sendable {
       return ""
     } catch {
       let problem = "the last checkpoint couldn't be saved: \(error)"
-      note(attempt, problem)
+      recordProblem(attempt, problem)
       rows.withLock { $0[attempt]?.saveFailure = error }
       return problem
     }
@@ -245,11 +245,11 @@ final class TaskCheckpoints: Sendable {
 
   /// Asks another node to copy the last checkpoint, while the task continues.
   private func copy(_ attempt: AttemptID) {
-    guard let others else { return }
+    guard let remoteCopies else { return }
     rows.withLock { rows in
       guard let row = rows[attempt], row.copying == nil, let last = row.uncopied else { return }
       rows[attempt]?.copying = Task(name: "checkpoint copy") {
-        self.copied(last, of: attempt, problem: await others.send(last, of: row.task))
+        self.copied(last, of: attempt, problem: await remoteCopies.send(last, of: row.task))
       }
     }
   }
@@ -259,7 +259,7 @@ final class TaskCheckpoints: Sendable {
     let retryDelay = rows.withLock { rows -> Duration? in
       guard var row = rows[attempt] else { return nil }
       row.copying = nil
-      row.lack = problem.map { "the last checkpoint has no second copy: \($0)" } ?? ""
+      row.missingCopyReason = problem.map { "the last checkpoint has no second copy: \($0)" } ?? ""
       let isNewer = row.uncopied != checkpoint
       if !isNewer, problem == nil { row.uncopied = nil }
       let isOver = row.triesLeft.map { row.uncopied == nil || $0 == 0 } ?? false
@@ -332,19 +332,19 @@ final class TaskCheckpoints: Sendable {
   private static let pause: useconds_t = 5_000
 
   private func drop(_ row: CheckpointedAttempt, upTo attempt: AttemptID) {
-    Task(name: "checkpoints", executorPreference: FileThreads.shared) { [store, others, log] in
+    Task(name: "checkpoints", executorPreference: FileThreads.shared) { [store, remoteCopies, log] in
       // A transfer that is under way would restore the checkpoint.
       await row.copying?.value
       do {
         try store.drop(row.key, upTo: attempt)
-        try await others?.drop(row.task, upTo: attempt)
+        try await remoteCopies?.drop(row.task, upTo: attempt)
       } catch {
         log.warning("old checkpoints not removed", metadata: ["task": "\(row.key)", "reason": "\(error)"])
       }
     }
   }
 
-  private func note(_ attempt: AttemptID, _ problem: String) {
+  private func recordProblem(_ attempt: AttemptID, _ problem: String) {
     log.warning("checkpoint problem", metadata: ["attempt": "\(attempt)", "reason": "\(problem)"])
     rows.withLock { $0[attempt]?.status.problem = problem }
   }

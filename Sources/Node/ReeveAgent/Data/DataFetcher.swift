@@ -48,14 +48,14 @@ struct DataFetcher: Sendable {
   }
 
   /// Takes over the originals of another node, which is going to stop.
-  @concurrent func keep(_ items: [DataItem], from address: Address) async throws {
+  @concurrent func adoptOriginals(_ items: [DataItem], from address: Address) async throws {
     // A repeated request must not write to the same incomplete file.
     let pass = await activity.keeping.pass()
     defer { pass.release() }
     try await withChannel(to: address, .node, credentials: credentials) { channel in
       for item in items {
-        if try store.keep(item) == nil { try await receive(item, on: channel, isKept: true) }
-        post(.stored([try store.keep(item) ?? HeldData(item, isCopy: false)]))
+        if try store.keepAsOriginal(item) == nil { try await receive(item, on: channel, isKept: true) }
+        post(.stored([try store.keepAsOriginal(item) ?? HeldData(item, isCopy: false)]))
       }
     }
     try await withTaskExecutorPreference(FileThreads.shared) { try store.sync(items.map(\.name)) }
@@ -103,6 +103,6 @@ struct DataFetcher: Sendable {
 /// The transfers of a `DataFetcher` that are under way.
 final class FetchActivity: Sendable {
   /// The files that are being searched in the object storage.
-  let sought = Mutex<Set<DataName>>([])
+  let soughtNames = Mutex<Set<DataName>>([])
   let keeping = AsyncSemaphore(1)
 }

@@ -66,13 +66,13 @@ final class PathThreads: Sendable {
     let (result, number) = (Promise<Result<Value, any Error>>(), numbers.next())
     let directory = UserDirectory(user: user, path: path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
     let first = state.withLock { state in
-      state.waiting.append(Call(number: number, directory: directory) { result.give(Result(catching: body)) })
+      state.waiting.append(Call(number: number, directory: directory) { result.fulfill(Result(catching: body)) })
       return state.takeNext()
     }
     if let first { Thread.detachNewThread { [self] in work(from: first) } }
     let timer = Task {
       try await Task.sleep(for: deadline)
-      result.give(.failure(Timeout(path: path)))
+      result.fulfill(.failure(Timeout(path: path)))
     }
     defer {
       timer.cancel()
@@ -81,7 +81,7 @@ final class PathThreads: Sendable {
     return try await withTaskCancellationHandler {
       try await result.value.get()
     } onCancel: {
-      result.give(.failure(CancellationError()))
+      result.fulfill(.failure(CancellationError()))
     }
   }
 

@@ -35,7 +35,7 @@ struct SharedData: Sendable {
       var isComplete = true
       for i in directories.indices {
         let scan = directories[i].scan(into: store)
-        if !scan.gone.isEmpty { post(.dataLost(scan.gone)) }
+        if !scan.removed.isEmpty { post(.dataLost(scan.removed)) }
         if !scan.stored.isEmpty { post(.stored(scan.stored)) }
         isComplete = isComplete && scan.isComplete
       }

@@ -172,8 +172,8 @@ final class TaskData: Sendable {
             limit: limit(of: attempt)
           )
         )
-        reply.give(.success(()))
-      } catch { reply.give(.failure(Refusal(.invalid, field: "publish", "\(error)"))) }
+        reply.fulfill(.success(()))
+      } catch { reply.fulfill(.failure(Refusal(.invalid, field: "publish", "\(error)"))) }
     }
     try await reply.value.get()
   }

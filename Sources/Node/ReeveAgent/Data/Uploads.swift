@@ -6,7 +6,7 @@ import ReeveWire
 // Keeps files that users have sent for their tasks.
 extension NodeFilesService {
   /// Takes a part of an archive.
-  @concurrent func keep(_ request: Reeve_V1_WriteInputRequest) async -> Reeve_V1_WriteInputReply {
+  @concurrent func storeUploadPart(_ request: Reeve_V1_WriteInputRequest) async -> Reeve_V1_WriteInputReply {
     do {
       let archive = try UploadedArchive(wire: request.upload)
       let offset = Int64(clamping: request.offset)

@@ -7,7 +7,7 @@ import ReeveNode
 struct ContainerLaunch {
   let spawn: AgentEffect.Spawn
   let container: ContainerSpec
-  let use: ImageUse
+  let imageUse: ImageUse
   /// The absolute path of the attempt's sandbox.
   let sandbox: String
   /// The absolute path of the attempt's temporary directory.
@@ -25,15 +25,15 @@ struct ContainerLaunch {
   private static let agentUser = NSUserName()
 
   func apply(to request: inout SpawnRequest) throws {
-    guard let program = drivers.caller.program(use.driver) else {
-      preconditionFailure("unknown driver \(use.driver)")
+    guard let program = drivers.caller.program(imageUse.driver) else {
+      preconditionFailure("unknown driver \(imageUse.driver)")
     }
     let account = request.rights.account
     let directory = request.directory.isEmpty ? sandbox : request.directory
     let mounts = mounts(in: directory, for: account)
     var settings = try variables(from: request.environment, with: mounts)
     settings["ATTEMPT"] = drivers.caller.name(of: spawn.attempt)
-    settings["DIGEST"] = use.digest
+    settings["DIGEST"] = imageUse.digest
     settings["MOUNTS"] = try Self.lines(of: mounts)
     settings["TASK_MOUNTS"] = try Self.lines(of: container.mounts)
     settings["DIRECTORY"] = directory

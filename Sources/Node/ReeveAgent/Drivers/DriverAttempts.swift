@@ -25,7 +25,7 @@ final class DriverAttempts: Sendable {
   }
 
   /// The pause after a call of `size`, as a multiple of its duration. It bounds the load on the engine.
-  private static let sizeRest = 10
+  private static let sizePauseFactor = 10
 
   private let caller: DriverCaller
   private let rows: Mutex<[AttemptID: DriverAttempt]>
@@ -95,7 +95,7 @@ final class DriverAttempts: Sendable {
     do {
       let account = try caller.accounts.account(startedAs: user)
       // A layer with millions of files takes longer than other commands may.
-      let limit = DriverCall.Patience.total(.microseconds(caller.timeout.microseconds) * Self.sizeRest)
+      let limit = DriverCall.Timeout.total(.microseconds(caller.timeout.microseconds) * Self.sizePauseFactor)
       let reply = try caller.prepare(program, ["size", caller.name(of: attempt)], for: account, limit).run()
       if reply.isUnsupported { return }
       if reply.hasSucceeded { bytes = reply.output.split(separator: "\n").last.flatMap { Int64($0) } }
@@ -104,7 +104,7 @@ final class DriverAttempts: Sendable {
     }
     change(attempt) { row in
       if let bytes, Limits.amounts.contains(bytes) { row.scratchBytes = bytes }
-      row.nextSizeAt = .now + start.duration(to: .now) * Self.sizeRest
+      row.nextSizeAt = .now + start.duration(to: .now) * Self.sizePauseFactor
     }
   }
 

@@ -77,7 +77,7 @@ struct DriverCaller: Sendable {
     _ arguments: [String],
     for account: Account?,
     pull: PullPolicy = .missing,
-    _ timeout: DriverCall.Patience
+    _ timeout: DriverCall.Timeout
   ) throws(FileError) -> DriverCall {
     DriverCall(
       program.command + arguments,

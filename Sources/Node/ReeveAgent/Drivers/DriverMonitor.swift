@@ -103,7 +103,7 @@ final class DriverMonitor: Sendable {
       hasWorked = hasWorked || reply.hasSucceeded
       let isAbsent = program.isBuiltIn && !hasWorked
       if reply.hasSucceeded != wasHealthy {
-        note(reply, of: program, isQuiet: isAbsent, isFirst: wasHealthy == nil)
+        recordReply(reply, of: program, isQuiet: isAbsent, isFirst: wasHealthy == nil)
       }
       if reply.hasSucceeded {
         attempts.cleanEnded(of: program)
@@ -115,7 +115,7 @@ final class DriverMonitor: Sendable {
     }
   }
 
-  private func note(_ reply: DriverCall.DriverReply, of program: DriverProgram, isQuiet: Bool, isFirst: Bool)
+  private func recordReply(_ reply: DriverCall.DriverReply, of program: DriverProgram, isQuiet: Bool, isFirst: Bool)
   {
     if reply.hasSucceeded {
       let version = reply.output.prefix(100).prefix { !$0.isNewline }

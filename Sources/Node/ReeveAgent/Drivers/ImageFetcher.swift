@@ -50,7 +50,7 @@ final class ImageFetcher: Sendable {
     }
     do {
       let account = try caller.accounts.account(of: user)
-      let silenceTimeout = DriverCall.Patience.silence(.microseconds(timeout.microseconds))
+      let silenceTimeout = DriverCall.Timeout.silence(.microseconds(timeout.microseconds))
       let call = try caller.prepare(program, ["fetch", key.name], for: account, pull: pull, silenceTimeout)
       running.insert(call, for: key)
       Thread.detachNewThread { [self] in
@@ -84,7 +84,7 @@ final class ImageFetcher: Sendable {
     do {
       let account = program.usesEngine ? nil : try caller.accounts.account(of: key.owner)
       // Deleting the files of a large image takes as long as unpacking them.
-      let silenceTimeout = DriverCall.Patience.silence(.microseconds(timeout.microseconds))
+      let silenceTimeout = DriverCall.Timeout.silence(.microseconds(timeout.microseconds))
       let reply = try caller.prepare(program, ["remove", key.name], for: account, silenceTimeout).run()
       if reply.hasSucceeded { log.info("image removed", metadata: metadata) }
       if reply.hasSucceeded || reply.isUnsupported { return .removed(key) }

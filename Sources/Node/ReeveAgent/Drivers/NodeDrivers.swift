@@ -62,7 +62,7 @@ struct NodeDrivers: Sendable {
   /// The driver's part of the result of an ended attempt, before `clean`.
   func verdict(on attempt: AttemptID, _ imageUse: ImageUse, lastSample: TaskEnd.Usage?) -> DriverVerdict {
     DriverVerdict(
-      use: imageUse,
+      imageUse: imageUse,
       isBuiltIn: caller.program(imageUse.driver)?.isBuiltIn == true,
       report: attempts.report(of: attempt),
       usage: DriverUsage(of: attempt, in: caller.files),
@@ -73,7 +73,7 @@ struct NodeDrivers: Sendable {
 
 /// The facts that a driver adds to the result of an attempt.
 struct DriverVerdict: Sendable {
-  var use: ImageUse
+  var imageUse: ImageUse
   /// Built-in drivers report each failure of their own. Without a report, any exit code is the command's.
   var isBuiltIn: Bool
   /// The line `REASON message` in `REEVE_DRIVER_ERROR`. `nil`: none.
@@ -96,7 +96,7 @@ struct DriverVerdict: Sendable {
   /// Replaces the exit code of the driver's program by the reason that the driver has given.
   func explain(_ end: inout TaskEnd) {
     guard end.reason == .exitCode || end.reason == .signal else { return }
-    let driver = "The driver \(use.driver.quoted)"
+    let driver = "The driver \(imageUse.driver.quoted)"
     guard let report else {
       guard end.status == Self.ownFailure, !isBuiltIn else { return }
       end.reason = .driverFailed
@@ -118,11 +118,11 @@ struct DriverVerdict: Sendable {
   func complete(_ end: inout TaskEnd) {
     end.usage = usage.correct(end.usage).atLeast(lastSample)
     var detail = end.detail ?? TaskEnd.Detail()
-    detail.image = use
+    detail.image = imageUse
     end.detail = detail
     guard let cleaningProblem else { return }
     end.append(
-      sentence: "The driver \(use.driver.quoted) couldn't clean up: \(cleaningProblem). "
+      sentence: "The driver \(imageUse.driver.quoted) couldn't clean up: \(cleaningProblem). "
         + "The agent tries again after each health check."
     )
   }

@@ -79,11 +79,11 @@ final class InterruptionWatch: Sendable {
   /// Continues the interruption that an earlier agent has begun.
   func recover() {
     // Only a metadata service can withdraw a notice that leaves the agent running.
-    if let notice = InterruptionNotice(file: file), notice.endsAgent || service != nil { note(notice) }
+    if let notice = InterruptionNotice(file: file), notice.endsAgent || service != nil { recordNotice(notice) }
   }
 
   /// Starts the interruption, or moves its deadline forward.
-  func note(_ newNotice: InterruptionNotice) {
+  func recordNotice(_ newNotice: InterruptionNotice) {
     state.withLock { state in
       // A service repeats its notice, and each conversion of its time differs a little.
       let earlierNotice = state.notice.flatMap { $0.deadline < newNotice.deadline + 1 ? $0 : nil }
@@ -92,8 +92,8 @@ final class InterruptionWatch: Sendable {
       guard earlierNotice == nil || notice.endsAgent != earlierNotice?.endsAgent else { return }
       state.notice = notice
       if notice.endsAgent {
-        supervision.leave()
-        ending.give(())
+        supervision.expectDisconnect()
+        ending.fulfill(())
       }
       post(.interrupted(cause: notice.text, within: notice.timeLeft))
       copies?.isInterrupted.value = true
@@ -109,7 +109,7 @@ final class InterruptionWatch: Sendable {
   func noteTermination() {
     guard let shutdownGrace else { return }
     let deadline = Date(timeIntervalSinceNow: shutdownGrace.seconds)
-    note(InterruptionNotice(cause: "got SIGTERM, and will shut down", deadline: deadline, endsAgent: true))
+    recordNotice(InterruptionNotice(cause: "got SIGTERM, and will shut down", deadline: deadline, endsAgent: true))
   }
 
   private func withdraw() {
@@ -128,7 +128,7 @@ final class InterruptionWatch: Sendable {
     guard let service else { return }
     var problem: String?
     do {
-      if let notice = try await service.notice() { note(notice) } else { withdraw() }
+      if let notice = try await service.notice() { recordNotice(notice) } else { withdraw() }
     } catch { problem = "\(error)" }
     let wasFailing = state.withLock { exchange(&$0.isServiceFailing, with: problem != nil) }
     if let problem, !wasFailing, !Task.isCancelled {
@@ -145,11 +145,11 @@ final class InterruptionWatch: Sendable {
     guard let (drain, deadline) = plannedEnd else { return }
     let wait = Duration.microseconds(max(0, drain.microseconds - WallTime.machine.microseconds))
     do { try await Task.sleep(for: wait) } catch { return }
-    note(InterruptionNotice(cause: "its time ends", deadline: Date(deadline), endsAgent: true))
+    recordNotice(InterruptionNotice(cause: "its time ends", deadline: Date(deadline), endsAgent: true))
   }
 
   /// Watches the metadata service and hands files over, until cancelled.
-  @concurrent func keep() async {
+  @concurrent func runUntilCancelled() async {
     await withDiscardingTaskGroup { group in
       group.addTask {
         while self.service != nil, (try? await Task.sleep(for: Self.pollInterval)) != nil {
@@ -187,7 +187,7 @@ final class InterruptionWatch: Sendable {
   }
 
   /// Keeps an interrupted agent from exiting while it transfers its data to another node.
-  func stay(during transfer: () async throws -> Void) async rethrows {
+  func delayExit(during transfer: () async throws -> Void) async rethrows {
     transfers.withLock { $0 += 1 }
     defer { transfers.withLock { $0 -= 1 } }
     try await transfer()
@@ -205,14 +205,14 @@ final class InterruptionWatch: Sendable {
         await withTaskCancellationHandler {
           await self.ending.value
         } onCancel: {
-          self.ending.give(())
+          self.ending.fulfill(())
         }
       }
       await group.next()
       group.cancelAll()
     }
     guard !Task.isCancelled else { return }
-    supervision.leave()
+    supervision.expectDisconnect()
     noteTermination()
     // Google Cloud shuts a machine down at the moment of its notice.
     if state.withLock({ $0.notice == nil }) { await poll() }
@@ -220,7 +220,7 @@ final class InterruptionWatch: Sendable {
       return await supervision.stayForShutdown(of: running)
     }
     notice.endsAgent = true
-    note(notice)
+    recordNotice(notice)
     let isComplete = await awaitHandOver()
     log.log(level: isComplete ? .notice : .warning, isComplete ? "node handed over" : "hand-over incomplete")
     await supervision.endSupervisor()

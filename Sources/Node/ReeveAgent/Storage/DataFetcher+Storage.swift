@@ -14,7 +14,7 @@ extension DataFetcher {
 
   /// Searches the files for which no search is under way, and posts the result.
   func search(_ missingNames: [DataName]) {
-    let names = activity.sought.withLock { soughtNames in
+    let names = activity.soughtNames.withLock { soughtNames in
       let newNames = Array(Set(missingNames).subtracting(soughtNames).prefix(Self.namesMax))
       soughtNames.formUnion(newNames)
       return newNames
@@ -27,7 +27,7 @@ extension DataFetcher {
           post(.storageFailed(names, (error as? RPCError)?.message ?? "\(error)"))
         }
       }
-      activity.sought.withLock { $0.subtract(names) }
+      activity.soughtNames.withLock { $0.subtract(names) }
     }
   }
 

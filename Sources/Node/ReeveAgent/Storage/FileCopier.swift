@@ -60,7 +60,7 @@ struct FileCopier: Sendable {
   }
 
   /// Repeats a read that has found nothing. The archive renames a directory when it closes a group.
-  private func twice<Value>(_ read: () throws -> Value?) throws -> Value? { try (try? read()) ?? read() }
+  private func retryingOnce<Value>(_ read: () throws -> Value?) throws -> Value? { try (try? read()) ?? read() }
 
   private func copy(
     _ stream: OutputLog.Stream,
@@ -71,7 +71,7 @@ struct FileCopier: Sendable {
     let (output, location) = (
       sandboxes.output, OutputLog.Location.kept(task: attempt.task, attempt: attempt.id)
     )
-    let streamSize: UInt64? = try twice {
+    let streamSize: UInt64? = try retryingOnce {
       let size = output.size(of: stream, at: location)
       return size > 0 ? size : nil
     }
@@ -81,7 +81,7 @@ struct FileCopier: Sendable {
     while offset < size {
       let piece: OutputLog.Piece?
       do {
-        piece = try twice {
+        piece = try retryingOnce {
           let piece = try output.read(
             stream,
             at: location,
@@ -106,7 +106,7 @@ struct FileCopier: Sendable {
     let sandbox: SandboxReader?
     var listing: SandboxListing?
     do {
-      sandbox = try twice {
+      sandbox = try retryingOnce {
         try sandboxes.archive.workDirectory(task: attempt.task, attempt: attempt.id).flatMap(
           SandboxReader.init
         )

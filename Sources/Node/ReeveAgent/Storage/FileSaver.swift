@@ -90,7 +90,7 @@ final class FileSaver: Sendable {
   }
 
   /// Copies files until cancelled.
-  @concurrent func keep(from sandboxes: Sandboxes, _ store: DataStore) async {
+  @concurrent func runUntilCancelled(from sandboxes: Sandboxes, _ store: DataStore) async {
     let clock = Task {
       repeat { requests.post(true) } while (try? await Task.sleep(for: Self.interval)) != nil
     }

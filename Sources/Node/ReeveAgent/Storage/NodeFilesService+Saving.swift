@@ -19,7 +19,7 @@ extension NodeFilesService {
     var reply = Reeve_V1_SaveFilesReply()
     if request.storage.isEmpty {
       let keeper = try Address(parsing: request.keeper)
-      try await live.interruptions.stay { try await giveData(at: request.address, to: keeper) }
+      try await live.interruptions.delayExit { try await handOverData(at: request.address, to: keeper) }
     } else {
       reply.problem = try await save(to: S3Location(request.storage))
     }
@@ -44,7 +44,7 @@ extension NodeFilesService {
   }
 
   /// Lets another agent fetch all originals from this one, which it reaches at `address`.
-  private func giveData(at address: String, to keeper: Address) async throws {
+  private func handOverData(at address: String, to keeper: Address) async throws {
     let items = store.originals
     try await withChannel(to: keeper, .node, credentials: fetcher.credentials) { channel in
       for start in stride(from: 0, to: items.count, by: Self.itemsMax) {
@@ -66,7 +66,7 @@ extension NodeFilesService {
     do {
       // Writing whole files must not block the few threads that serve streams.
       try await withTaskExecutorPreference(FileThreads.shared) {
-        try await fetcher.keep(items, from: source)
+        try await fetcher.adoptOriginals(items, from: source)
       }
     } catch let error as DataError { throw RPCError(error) }
     return Reeve_V1_KeepDataReply()

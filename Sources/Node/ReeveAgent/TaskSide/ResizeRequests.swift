@@ -5,7 +5,7 @@ import ReeveRuntime
 
 /// Requests to change the resources of running attempts. The agent's core decides about them.
 struct ResizeRequests: Sendable {
-  let uses: UsageSampler
+  let usageSampler: UsageSampler
   let post: @Sendable (AgentEvent) -> Void
   private let tickets = SequenceGenerator()
   private let waiting = LockedDictionary<UInt64, Promise<Result<Resources, Refusal>>>()
@@ -19,7 +19,7 @@ struct ResizeRequests: Sendable {
     post(.resizeAsked(ResizeRequest(ticket: ticket, attempt: attempt, change: change, memoryUsed: usedBytes)))
     let resources = try await reply.value.get()
     // A task may use its new memory at once, so the supervisor must have raised the limit by then.
-    await uses.measureNow()
+    await usageSampler.measureNow()
     return resources
   }
 
@@ -28,12 +28,12 @@ struct ResizeRequests: Sendable {
     switch change.memory {
     case nil, .by(0...): break
     case .to, .by:
-      if let usage = await uses.measureNow()?.first(where: { $0.attempt == attempt.rawValue }) {
+      if let usage = await usageSampler.measureNow()?.first(where: { $0.attempt == attempt.rawValue }) {
         return Int64(clamping: usage.memoryBytes)
       }
     }
-    return uses[attempt]?.live.memory.last ?? 0
+    return usageSampler[attempt]?.live.memory.last ?? 0
   }
 
-  func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) { waiting.remove(ticket)?.give(result) }
+  func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) { waiting.remove(ticket)?.fulfill(result) }
 }

@@ -9,11 +9,11 @@ import ReeveRuntime
 /// The services of a node for its running tasks.
 struct RunningTasks: Sendable {
   let running: LockedDictionary<AttemptID, AttemptMetadata>
-  let uses: UsageSampler
+  let usageSampler: UsageSampler
   let checkpoints: TaskCheckpoints
   /// The copies on other nodes. `nil`: all nodes share one store for checkpoints.
   let copies: CheckpointCopies?
-  let desk: TaskRequestHandler
+  let requestHandler: TaskRequestHandler
   let resizing: ResizeRequests
   let supervision: SupervisorWatch
   let interruptions: InterruptionWatch
@@ -54,7 +54,7 @@ struct RunningTasks: Sendable {
     limiter = MemoryLimiter(options, byKernel: supervision.limitsMemory, supervisor, self.running, log: log)
     self.inputs = inputs
     let (tags, driverFiles) = (self.running, try DriverDirectory(in: options.data))
-    uses = UsageSampler(
+    usageSampler = UsageSampler(
       supervisor,
       directory: options.data,
       driverUsage: { tags[$0]?.image == nil ? nil : DriverUsage(of: $0, in: driverFiles) },
@@ -80,8 +80,8 @@ struct RunningTasks: Sendable {
       log: log,
       post: post
     )
-    resizing = ResizeRequests(uses: uses, post: post)
-    desk = TaskRequestHandler(
+    resizing = ResizeRequests(usageSampler: usageSampler, post: post)
+    requestHandler = TaskRequestHandler(
       running: self.running,
       resizing: resizing,
       data: data,
@@ -94,14 +94,14 @@ struct RunningTasks: Sendable {
   /// - Parameters:
   ///   - directories: The directories that get a socket for tasks.
   ///   - log: The agent's log.
-  func keep(in directories: [String], log: Logger) async {
+  func runUntilCancelled(in directories: [String], log: Logger) async {
     await withDiscardingTaskGroup { group in
-      group.addTask { await uses.keep { !running.isEmpty } }
-      group.addTask { await supervision.keep(running) }
-      group.addTask { await interruptions.keep() }
-      group.addTask(executorPreference: FileThreads.shared) { await limiter?.keep() }
+      group.addTask { await usageSampler.runUntilCancelled { !running.isEmpty } }
+      group.addTask { await supervision.runUntilCancelled(running) }
+      group.addTask { await interruptions.runUntilCancelled() }
+      group.addTask(executorPreference: FileThreads.shared) { await limiter?.runUntilCancelled() }
       for directory in directories {
-        group.addTask { await TaskSocket(directory: directory, desk: desk, log: log).serve() }
+        group.addTask { await TaskSocket(directory: directory, requestHandler: requestHandler, log: log).serve() }
       }
       group.addTask(executorPreference: FileThreads.shared) { await copies?.sweep() }
     }
@@ -109,14 +109,14 @@ struct RunningTasks: Sendable {
 
   /// The current usage of an attempt. `nil`: it hasn't been measured yet.
   subscript(attempt: AttemptID) -> AttemptUse? {
-    var usage = uses[attempt]
+    var usage = usageSampler[attempt]
     if let image = running[attempt]?.image {
       usage = usage ?? AttemptUse(attempt: attempt, total: TaskEnd.Usage(), live: LiveUse())
       usage?.image = image
     }
     usage?.live.checkpoint = checkpoints[attempt]
     usage?.resources = running[attempt]?.resources
-    usage?.live.progress = desk.progress(of: attempt)
+    usage?.live.progress = requestHandler.progress(of: attempt)
     return usage
   }
 }

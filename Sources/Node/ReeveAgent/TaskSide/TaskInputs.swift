@@ -8,7 +8,7 @@ struct TaskInputs: Sendable {
   private let supervisor: Supervisor
 
   /// The maximum time that a client waits for a task that doesn't read.
-  private static let patience = Duration.seconds(1)
+  private static let writeTimeout = Duration.seconds(1)
   private static let pauses = Duration.milliseconds(1)...Duration.milliseconds(50)
 
   /// - Throws: an error if the directory for inputs can't be created.
@@ -39,11 +39,11 @@ struct TaskInputs: Sendable {
   /// Writes a piece, and waits for a while if the task doesn't read.
   func write(_ piece: InputPiece) async -> InputBuffer.InputReceipt {
     let (attempt, end) = (piece.attempt.rawValue, piece.offset + UInt64(piece.bytes.count))
-    let deadline = ContinuousClock.now + Self.patience
+    let deadline = ContinuousClock.now + Self.writeTimeout
     var pause = Self.pauses.lowerBound
     while true {
       let progress = directory.write(piece.bytes, at: piece.offset, to: attempt)
-      let isComplete = progress.taken >= end
+      let isComplete = progress.acceptedBytes >= end
       if isComplete, piece.isLast, !progress.isClosed {
         supervisor.endInput(attempt)
         directory.remove(attempt)
@@ -53,7 +53,7 @@ struct TaskInputs: Sendable {
       else {
         return InputBuffer.InputReceipt(
           attempt: piece.attempt,
-          taken: progress.taken,
+          taken: progress.acceptedBytes,
           isClosed: progress.isClosed || isComplete && piece.isLast
         )
       }

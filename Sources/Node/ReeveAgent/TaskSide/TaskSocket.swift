@@ -12,7 +12,7 @@ import ReeveWire
 struct TaskSocket: Sendable {
   /// The node's directory.
   let directory: String
-  let desk: TaskRequestHandler
+  let requestHandler: TaskRequestHandler
   let log: Logger
 
   private typealias Connection = NIOAsyncChannel<ByteBuffer, ByteBuffer>
@@ -37,7 +37,7 @@ struct TaskSocket: Sendable {
             for try await connection in connections {
               // This loop admits one at a time, so that further connections wait in the kernel.
               guard let caller = await admit(connection) else { continue }
-              group.addTask { await talk(on: connection, to: caller) }
+              group.addTask { await answerRequests(on: connection, to: caller) }
             }
           } catch is CancellationError {
             // The agent ends.
@@ -54,18 +54,18 @@ struct TaskSocket: Sendable {
     // The option is a `struct ucred`. Its first number is the process ID.
     let option = ChannelOptions.socketOption(NIOBSDSocket.Option(rawValue: SO_PEERCRED))
     let pid = try? await connection.channel.getOption(option).get()
-    if let pid, let caller = desk.callers.admit(Int32(truncatingIfNeeded: pid)) { return caller }
+    if let pid, let caller = requestHandler.callers.admit(Int32(truncatingIfNeeded: pid)) { return caller }
     try? await connection.executeThenClose { _, _ in }
     return nil
   }
 
   /// Answers requests one after the other. An invalid one ends the connection.
-  @concurrent private func talk(on connection: Connection, to caller: TaskCaller) async {
-    defer { desk.callers.release(caller) }
+  @concurrent private func answerRequests(on connection: Connection, to caller: TaskCaller) async {
+    defer { requestHandler.callers.release(caller) }
     try? await connection.executeThenClose { requests, replies in
       for try await bytes in requests {
         let request = try Reeve_V1_TaskRequest(bytes: [UInt8](bytes.readableBytesView))
-        let reply = Task { await desk.answer(request, of: caller) }
+        let reply = Task { await requestHandler.answer(request, of: caller) }
         // A warning may never come. If the caller stops waiting, its connection must not count any longer.
         if case .warning = request.request {
           connection.channel.closeFuture.whenComplete { _ in reply.cancel() }

@@ -23,7 +23,7 @@ import ReeveWire
   let runtimes = options.memberships.indices.map { i in
     AgentRuntime(
       options.memberships[i],
-      tasks: VirtualExecutor.NodeExecutor(index: i, all: tasks),
+      tasks: VirtualExecutor.NodeExecutor(index: i, sharedExecutor: tasks),
       fence: FencingRecord(),
       log: log,
       post: { loop.post(AgentFleet.FleetEvent(i, $0)) }
@@ -34,7 +34,7 @@ import ReeveWire
     at: options.reach.address,
     as: certificate,
     services: [NoFilesService()],
-    check: PeerCheck(ofAgent: log)
+    check: PeerCheck(agentVariables: log)
   )
   try await serve(listener, reachedAt: options.reach) { ownAddress in
     loop.start("agent cores", core: options.fleet(at: ownAddress, clock.now())) { effects in
@@ -54,7 +54,7 @@ import ReeveWire
         }
       }
     }
-    await lines.keep()
+    await lines.runUntilCancelled()
   }
   loop.stop()
 }

@@ -15,7 +15,7 @@ final class VirtualExecutor: Sendable {
   fileprivate let post: @Sendable ([AgentFleet.FleetEvent]) -> Void
 
   /// Ends within this time are reported together.
-  private static let gather = TimeSpan.milliseconds(1)
+  private static let batchInterval = TimeSpan.milliseconds(1)
 
   init(_ tasks: VirtualTasks, clock: BootClock, post: @escaping @Sendable ([AgentFleet.FleetEvent]) -> Void) {
     self.tasks = Mutex(tasks)
@@ -31,17 +31,17 @@ final class VirtualExecutor: Sendable {
   /// The tasks of one node.
   struct NodeExecutor: Executor {
     let index: Int
-    let all: VirtualExecutor
+    let sharedExecutor: VirtualExecutor
 
-    func spawn(_ spawns: [AgentEffect.Spawn], on node: NodeNumber) { all.start(spawns, at: index) }
+    func spawn(_ spawns: [AgentEffect.Spawn], on node: NodeNumber) { sharedExecutor.start(spawns, at: index) }
     func kill(_ attempt: AttemptID, _ reason: FailureReason, grace: TimeSpan) {
-      all.kill(attempt, reason, at: index)
+      sharedExecutor.kill(attempt, reason, at: index)
     }
     func signal(_ attempt: AttemptID, _ number: Int32) {}
     func resize(_ attempt: AttemptID, to resources: Resources) {}
     func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) {}
-    func save(_ attempt: AttemptID) { all.post([AgentFleet.FleetEvent(index, .checkpointMade(attempt))]) }
-    func tell(_ messages: [TaskMessage]) {}
+    func save(_ attempt: AttemptID) { sharedExecutor.post([AgentFleet.FleetEvent(index, .checkpointMade(attempt))]) }
+    func notify(_ messages: [TaskMessage]) {}
     func forget(_ attempts: [AttemptID]) {}
     func fetch(_ item: DataItem, from address: String) {}
     func findObjects(_ names: [DataName], for attempt: AttemptID) {}
@@ -88,7 +88,7 @@ final class VirtualExecutor: Sendable {
 
   private func endNext() {
     if let next = tasks.withLock({ $0.nextDeadline }) {
-      let wait = next + Self.gather - BootClock.boot()
+      let wait = next + Self.batchInterval - BootClock.boot()
       if wait > .zero { _ = isSooner.wait(for: wait) }
     } else {
       isSooner.wait()

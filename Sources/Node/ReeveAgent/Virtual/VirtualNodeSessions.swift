@@ -27,7 +27,7 @@ struct VirtualNodeSessions: Sendable {
   func open(_ index: Int) { switches.post(Switch(index: index, isOn: true)) }
 
   /// Keeps the streams open. All nodes are connected at first.
-  @concurrent func keep() async {
+  @concurrent func runUntilCancelled() async {
     var lines = runtimes.map { line(of: $0) }
     while let switches = await switches.next() {
       for sessionSwitch in switches {
@@ -51,7 +51,7 @@ struct VirtualNodeSessions: Sendable {
   {
     Task {
       await last?.value
-      await NodeSessionClient(runtime: runtime, log: log, connecting: connecting).keep()
+      await NodeSessionClient(runtime: runtime, log: log, connecting: connecting).runUntilCancelled()
     }
   }
 }

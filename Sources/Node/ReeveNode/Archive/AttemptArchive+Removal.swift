@@ -21,7 +21,7 @@ extension AttemptArchive {
       for job in jobs(in: group).subtracting(keptJobs) {
         state.withLock { state in _ = discard(KeptAttempt.directoryName(job.text), in: path, &state) }
       }
-      state.withLock { note(group, in: &$0) }
+      state.withLock { recordRemoval(group, in: &$0) }
       return false
     }
     return state.withLock { state in
@@ -30,7 +30,7 @@ extension AttemptArchive {
       state.groups.remove(at: index)
       state.indexes = state.indexes.filter { !$0.key.hasPrefix("\(path)/") }
       state.lastJob = nil
-      note(group, in: &state)
+      recordRemoval(group, in: &state)
       return true
     }
   }
@@ -40,15 +40,15 @@ extension AttemptArchive {
   package func remove(_ job: JobID) -> Bool {
     let name = KeptAttempt.directoryName(job.text)
     return state.withLock { state in
-      var wereAny = false
+      var hadAnyFiles = false
       for group in paths(with: name, in: &state) {
         let wasDiscarded = discard(name, in: group, &state)
         guard wasDiscarded != .nothing else { continue }
-        if wasDiscarded == .files { wereAny = true }
+        if wasDiscarded == .files { hadAnyFiles = true }
         mkdir("\(group)/output", 0o755)
         try? Files.makeEmptyFile("\(group)/output/\(name)")
       }
-      return wereAny
+      return hadAnyFiles
     }
   }
 
@@ -138,7 +138,7 @@ extension AttemptArchive {
   }
 
   /// Notes that files of a group were removed.
-  private func note(_ group: FileGroup, in state: inout AttemptArchiveState) {
+  private func recordRemoval(_ group: FileGroup, in state: inout AttemptArchiveState) {
     let last = state.removed[group.hasFailed]
     guard group.end > last ?? .none else { return }
     let marker = FileGroup(start: group.end, end: group.end, hasFailed: group.hasFailed)

@@ -93,7 +93,7 @@ extension AttemptArchive {
   /// Takes a whole slot that an attempt has damaged. `move` moves it to the given path.
   func takeSlot(of attempt: ArchivedAttempt, _ move: (String) throws -> Void) throws {
     let name = "files/\(Self.job(of: attempt.task))/\(attempt.id).slot"
-    do { try take(name, hasFailed: attempt.hasFailed, move) } catch {
+    do { try archiveFiles(name, hasFailed: attempt.hasFailed, move) } catch {
       // There may be no space for directories. Then the slot becomes a group of its own. Otherwise its files
       // would fill the disk until the next start of the agent.
       try state.withLock { state in
@@ -108,11 +108,11 @@ extension AttemptArchive {
 
   /// Takes a slot with files of an unknown attempt.
   func takeOrphan(_ slot: Slot, _ move: (String) throws -> Void) throws {
-    try take("orphans/\(slot.number)", hasFailed: true, move)
+    try archiveFiles("orphans/\(slot.number)", hasFailed: true, move)
   }
 
   /// The lock is held during the move, because a group is renamed when it is closed.
-  private func take(_ name: String, hasFailed: Bool, _ move: (String) throws -> Void) throws {
+  private func archiveFiles(_ name: String, hasFailed: Bool, _ move: (String) throws -> Void) throws {
     try state.withLock { state in
       let path = "\(try openGroup(hasFailed: hasFailed, in: &state))/\(name)"
       makeParents(of: path)

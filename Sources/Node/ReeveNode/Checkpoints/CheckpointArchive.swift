@@ -67,7 +67,7 @@ package struct CheckpointArchive: Sendable {
       line,
       in: directory,
       "> \"$ARCHIVE\"",
-      more: variables.merging(["ARCHIVE": archive]) { $1 }
+      extraVariables: variables.merging(["ARCHIVE": archive]) { $1 }
     )
     // Exit code 1: files have changed meanwhile.
     guard status.code > 1 else { return }
@@ -78,7 +78,7 @@ package struct CheckpointArchive: Sendable {
   /// - Throws: `.damaged` if the archive is incomplete or corrupt.
   package func unpack(_ archive: String, into directory: String) throws(DataError) {
     let line = "\(Self.tar) --extract --file=- --directory=\"$DIRECTORY\" --use-compress-program=zstd"
-    let status = try run(line, in: directory, "< \"$ARCHIVE\"", more: ["ARCHIVE": archive])
+    let status = try run(line, in: directory, "< \"$ARCHIVE\"", extraVariables: ["ARCHIVE": archive])
     guard status.code != 0 else { return }
     try Self.check(archive)
     throw DataError(.system, status.message)
@@ -88,7 +88,7 @@ package struct CheckpointArchive: Sendable {
   package func unpack(upload archive: String, into directory: String) throws(DataError) {
     // The user opens the archive, because it is in the sandbox, where a task could replace it with a link.
     let line = "\(Self.tar) --extract --file=- --directory=\"$DIRECTORY\" < \"$ARCHIVE\""
-    try perform(line, in: directory, more: ["ARCHIVE": archive])
+    try perform(line, in: directory, extraVariables: ["ARCHIVE": archive])
   }
 
   /// Creates a directory and its missing parents.
@@ -115,14 +115,14 @@ package struct CheckpointArchive: Sendable {
       try Files.makePassage(parent)
       DirectoryRemoval.remove("\(parent)/\(name)", in: parent)
       try Files.makeDirectory("\(parent)/\(name)")
-      try account?.own("\(parent)/\(name)")
+      try account?.takeOwnership("\(parent)/\(name)")
     } catch { throw DataError(.system, "\(error)") }
   }
 
   /// Copies a directory. Copy-on-write is used if the file system supports it.
   package func copy(_ directory: String, to copy: String) throws(DataError) {
     let line = "rm -rf \"$COPY\" && cp --archive --reflink=auto \"$DIRECTORY\" \"$COPY\""
-    try perform(line, in: directory, more: ["COPY": copy])
+    try perform(line, in: directory, extraVariables: ["COPY": copy])
   }
 
   /// Runs a shell line, and throws if its exit code isn't 0.
@@ -130,9 +130,9 @@ package struct CheckpointArchive: Sendable {
     _ line: String,
     in directory: String,
     _ redirection: String = "",
-    more: [String: String] = [:]
+    extraVariables: [String: String] = [:]
   ) throws(DataError) {
-    let status = try run(line, in: directory, redirection, more: more)
+    let status = try run(line, in: directory, redirection, extraVariables: extraVariables)
     guard status.code != 0 else { return }
     throw DataError(.system, status.message)
   }
@@ -144,9 +144,9 @@ package struct CheckpointArchive: Sendable {
     _ line: String,
     in directory: String,
     _ redirection: String = "",
-    more: [String: String] = [:]
+    extraVariables: [String: String] = [:]
   ) throws(DataError) -> (code: Int32, message: String) {
-    var variables = ["LINE": line, "DIRECTORY": directory].merging(more) { $1 }
+    var variables = ["LINE": line, "DIRECTORY": directory].merging(extraVariables) { $1 }
     let shell = "/bin/sh -c \"$LINE\" \(redirection)"
     variables["WRAPPER"] = wrapper
     variables.merge(["REEVE_DRIVER_TASK_CGROUPS": groups.joined(separator: "\n")]) { first, _ in first }

@@ -29,13 +29,13 @@ package struct CheckpointDirectory: CheckpointStore {
     ending: String = ending
   ) -> String { "\(directory(of: task))/\(checkpoint)\(ending)" }
 
-  private func checkThatItIsThere() throws(DataError) {
+  private func checkExists() throws(DataError) {
     guard access("\(root)/\(Self.mark)", F_OK) != 0 else { return }
     throw DataError(.system, "\(Self.mark) is missing in \(root); check that the file system is mounted")
   }
 
   package func list(_ task: String) throws(DataError) -> [Checkpoint] {
-    try checkThatItIsThere()
+    try checkExists()
     return try list(task, ending: Self.ending)
   }
 
@@ -55,7 +55,7 @@ package struct CheckpointDirectory: CheckpointStore {
     of task: String,
     _ fill: (String) throws(DataError) -> Void
   ) throws(DataError) {
-    try checkThatItIsThere()
+    try checkExists()
     let directory = directory(of: task)
     let path = path(checkpoint, of: task)
     let part = self.path(checkpoint, of: task, ending: Self.partEnding)
@@ -85,9 +85,9 @@ package struct CheckpointDirectory: CheckpointStore {
     _ ending: String,
     of task: String,
     after keptNumber: Int,
-    where isMeant: (Checkpoint) -> Bool
+    where isSelected: (Checkpoint) -> Bool
   ) throws(DataError) {
-    for oldCheckpoint in try list(task, ending: ending).filter(isMeant).dropFirst(keptNumber) {
+    for oldCheckpoint in try list(task, ending: ending).filter(isSelected).dropFirst(keptNumber) {
       unlink(path(oldCheckpoint, of: task, ending: ending))
     }
   }
@@ -125,7 +125,7 @@ package struct CheckpointDirectory: CheckpointStore {
   }
 
   package func drop(_ task: String, upTo attempt: AttemptID) throws(DataError) {
-    try checkThatItIsThere()
+    try checkExists()
     for ending in [Self.ending, Self.partEnding] {
       try remove(ending, of: task, after: 0) { $0.attempt <= attempt }
     }

@@ -52,7 +52,7 @@ extension DataStore {
   private func link(_ name: DataName, in files: SandboxFiles) throws(DataError) -> SandboxLink {
     guard let row = row(name) else { throw DataError(.missing, "\(name) not found in the node's store") }
     guard row.isShared(in: directory) || FileStamp(path: row.path) == row.stamp else { throw changed(name) }
-    let (parent, last) = files.openParent(of: name.path, isMade: true)
+    let (parent, last) = files.openParent(of: name.path, createsMissing: true)
     defer { if parent >= 0 { close(parent) } }
     var fileStatus = stat()
     guard parent >= 0,

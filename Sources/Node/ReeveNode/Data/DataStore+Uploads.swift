@@ -25,7 +25,7 @@ extension DataStore {
     at offset: Int64,
     of item: DataItem
   ) throws(DataError) -> (taken: Int64, new: HeldData?) {
-    if let row = whole(item) {
+    if let row = matchingRow(item) {
       noteUse(of: row)
       return (item.size, row.held.isCopy ? try keepForGood(row) : nil)
     }
@@ -44,13 +44,13 @@ extension DataStore {
     var incoming = try IncomingFile(item, in: self)
     do throws(DataError) { try incoming.finish(isCopy: false) } catch {
       // This node may have fetched the archive from another one at the same time.
-      if whole(item) == nil { throw error }
+      if matchingRow(item) == nil { throw error }
     }
     return (item.size, HeldData(item, isCopy: false))
   }
 
   /// `nil`: the store doesn't have this content.
-  func whole(_ item: DataItem) -> StoreRow? {
+  func matchingRow(_ item: DataItem) -> StoreRow? {
     guard let row = row(item.name), row.held.item.checksum == item.checksum,
       FileStamp(path: row.path) == row.stamp
     else { return nil }

@@ -60,10 +60,10 @@ struct SandboxFiles {
     while let entry = readdir(stream) {
       let name = withUnsafeBytes(of: &entry.pointee.d_name) { ForeignText($0.prefix { $0 != 0 }) }
       // Like in shells, `*` and `?` don't match a leading dot.
-      let isMeant = (name.bytes + [0]).withUnsafeBufferPointer { bytes in
+      let isSelected = (name.bytes + [0]).withUnsafeBufferPointer { bytes in
         bytes.withMemoryRebound(to: CChar.self) { fnmatch(part, $0.baseAddress, FNM_PERIOD) == 0 }
       }
-      guard isMeant, name.text != ".", name.text != ".." else { continue }
+      guard isSelected, name.text != ".", name.text != ".." else { continue }
       guard let text = name.text else {
         throw DataError(
           .missing,
@@ -117,14 +117,14 @@ struct SandboxFiles {
   /// Opens the directory that contains a path.
   /// - Parameters:
   ///   - path: relative to the root.
-  ///   - isMade: whether to create missing directories.
+  ///   - createsMissing: whether to create missing directories.
   /// - Returns: a descriptor that the caller must close, or -1 with `errno`, and the last part of the path.
-  func openParent(of path: String, isMade: Bool = false) -> (directory: Int32, name: String) {
+  func openParent(of path: String, createsMissing: Bool = false) -> (directory: Int32, name: String) {
     var parts = path.pathParts.filter { !$0.isEmpty }
     let last = parts.popLast() ?? ""
     var directory = openRoot()
     for part in parts where directory >= 0 {
-      if isMade { mkdirat(directory, part, 0o755) }
+      if createsMissing { mkdirat(directory, part, 0o755) }
       let next = openat(directory, part, Self.directoryFlags)
       let reason = errno
       close(directory)
@@ -146,9 +146,9 @@ struct SandboxFiles {
     guard let part = parts.first else { return }
     guard parts.count > 1 else {
       var fileStatus = stat()
-      let isMeant =
+      let isSelected =
         fstatat(directory, part, &fileStatus, AT_SYMLINK_NOFOLLOW) == 0 && UInt64(fileStatus.st_ino) == inode
-      if isMeant { unlinkat(directory, part, 0) }
+      if isSelected { unlinkat(directory, part, 0) }
       return
     }
     guard let next = openat(directory, part, Self.directoryFlags).asDescriptor else { return }

@@ -29,7 +29,7 @@ package struct SharedDirectory: Sendable {
   package struct Scan: Equatable, Sendable {
     /// New and changed files.
     package var stored: [HeldData] = []
-    package var gone: [DataName] = []
+    package var removed: [DataName] = []
     /// Whether all files were read. Otherwise the next scan continues, so that the first files can be used
     /// early.
     package var isComplete = true
@@ -58,10 +58,10 @@ package struct SharedDirectory: Sendable {
         bytes += stamp.size
       }
     }
-    scan.gone = rows.keys.filter { scannedRows[$0] == nil }.sorted()
+    scan.removed = rows.keys.filter { scannedRows[$0] == nil }.sorted()
     scan.stored = newRows.map(\.held)
     rows = scannedRows
-    store.share(newRows, insteadOf: scan.gone)
+    store.share(newRows, insteadOf: scan.removed)
     return scan
   }
 

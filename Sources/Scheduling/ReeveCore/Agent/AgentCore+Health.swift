@@ -3,19 +3,19 @@ import ReeveModel
 // Health and use of the node.
 extension AgentCore {
   mutating func checked(_ check: HealthCheck, _ problem: String?) {
-    if record.note(check, problem: problem, settings) { healthChanged() }
+    if record.recordCheck(check, problem: problem, settings) { healthChanged() }
   }
 
   /// Reports the health. If the node is unhealthy, waiting launches return to the rack.
   mutating func healthChanged() {
-    outbox.note(health)
-    guard !health.isWell else { return }
+    outbox.enqueue(health)
+    guard !health.isHealthy else { return }
     for name in queue.takeAll() + unprepareAll() { outbox.refuse(name) }
   }
 
   mutating func used(_ usage: NodeUse) {
-    guard rack.isSynchronized, rack.reportedUse.map({ usage.isNews(after: $0) }) ?? true else { return }
+    guard rack.isSynchronized, rack.reportedUse.map({ usage.isWorthReporting(after: $0) }) ?? true else { return }
     rack.reportedUse = usage
-    outbox.note(usage)
+    outbox.enqueue(usage)
   }
 }

@@ -98,7 +98,7 @@ package struct AgentCore: Core {
     case .fetched(let item): fetched(item)
     case .fetchFailed(let item, let address, let problem, let isBusy):
       files.staging.failed(item.name, at: address, problem, isBusy: isBusy, at: now.boot)
-    case .objectsFound(let attempt, let result): found(result, for: attempt, at: now)
+    case .objectsFound(let attempt, let result): finishObjectSearch(result, for: attempt, at: now)
     case .foundInStorage(let items): for item in items { files.staging.foundInStorage(item) }
     case .storageFailed(let names, let problem): files.staging.storageFailed(names, problem)
     case .dataLost(let names): lost(names, at: now.boot)
@@ -106,12 +106,12 @@ package struct AgentCore: Core {
     case .checkpointAsked(let attempt): checkpoints.ask(attempt, at: now.boot)
     case .checkpointMade(let attempt): checkpoints.saved(attempt, at: now.boot)
     case .resizeAsked(let request): resize(request, at: now, into: &effects)
-    case .usesMemory(let attempt, let bytes): giveMemory(to: attempt, using: bytes, into: &effects)
+    case .usesMemory(let attempt, let bytes): growMemory(to: attempt, using: bytes, into: &effects)
     case .served(let bytes): files.cache.served(bytes)
     case .checked(let check, let problem): checked(check, problem)
     case .used(let usage): used(usage)
     case .diskMeasured(let sample): measured(sample, at: now)
-    case .driver(let event): take(event, at: now)
+    case .driver(let event): handleDriverEvent(event, at: now)
     case .interrupted(let cause, let time): interrupt(cause, within: time, at: now.boot)
     case .interruptionWithdrawn: withdrawInterruption()
     case .handedOver: handedOver()
@@ -133,7 +133,7 @@ package struct AgentCore: Core {
     if !turn.spawns.isEmpty { effects.append(.spawn(turn.spawns)) }
     if !turn.dropped.isEmpty { effects.append(.dropData(turn.dropped)) }
     effects += turn.fetches
-    if !turn.messages.isEmpty { effects.append(.tell(turn.messages)) }
+    if !turn.messages.isEmpty { effects.append(.notify(turn.messages)) }
     for command in turn.kills { end(command, at: now.boot, into: &effects) }
     followInterruption(at: now.boot, into: &effects)
     makeCheckpoints(at: now.boot, into: &effects)
@@ -167,7 +167,7 @@ package struct AgentCore: Core {
     if let need = queue.need, attempts.hasRoom(for: need) {
       violations.append("a launch waits for \(need.template.resources), which is free")
     }
-    if !health.isWell, !queue.isEmpty {
+    if !health.isHealthy, !queue.isEmpty {
       violations.append("\(queue.count) launches wait on a node that is unwell")
     }
     return violations
@@ -214,7 +214,7 @@ extension AgentCore {
     )
     registration.writes = files.writes?.record.writes
     effects.append(.state(session, registration))
-    if attempts.usableDisk != attempts.total.disk { outbox.note(usableDisk: attempts.usableDisk) }
+    if attempts.usableDisk != attempts.total.disk { outbox.enqueue(usableDisk: attempts.usableDisk) }
   }
 
   private mutating func welcomed(
@@ -250,7 +250,7 @@ extension AgentCore {
     guard attempts[launch.attempt] == nil, !outbox.has(launch.attempt), !queue.has(launch.attempt) else {
       return
     }
-    guard health.isWell, let sharedTemplate = rack.templates[launch.template], attempts.mayFit(sharedTemplate) else {
+    guard health.isHealthy, let sharedTemplate = rack.templates[launch.template], attempts.mayFit(sharedTemplate) else {
       return outbox.refuse(TaskAttempt(attempt: launch.attempt, task: launch.task))
     }
     let spawn = AgentEffect.Spawn(
@@ -294,7 +294,7 @@ extension AgentCore {
       asking: sharedTemplate.template.placement
     )
     if !spawn.units.isEmpty, let device = attempts.units.sharedGPU(of: spawn.attempt) {
-      outbox.note(SharedGPUGrant(attempt: spawn.attempt, device: device))
+      outbox.enqueue(SharedGPUGrant(attempt: spawn.attempt, device: device))
     }
     prepare(spawn, at: now)
   }
@@ -320,10 +320,10 @@ extension AgentCore {
     report.data = files.takeReport(at: now)
     report.awaitingDriver = files.takeAwaitingDriver(at: now)
     effects.append(.report(session, report))
-    searchStorage(for: report.data.wanted, into: &effects)
-    while files.cache.hasNews {
+    searchStorage(for: report.data.missingInputs, into: &effects)
+    while files.cache.hasChanges {
       var newReport = NodeReport()
-      files.cache.takeNews(into: &newReport.data)
+      files.cache.takeChanges(into: &newReport.data)
       effects.append(.report(session, newReport))
     }
   }
@@ -335,9 +335,9 @@ extension AgentCore {
   private var reportDue: Instant? {
     let hasEnough = !queue.isEmpty && queue.count >= outbox.unreportedEnds
     let updates = outbox.reportDue(
-      startsWait: hasEnough ? settings.gatherInterval : settings.startsWait,
+      startsWait: hasEnough ? settings.batchInterval : settings.startsWait,
       startsInterval: settings.startsInterval,
-      endsWait: hasEnough ? settings.gatherInterval : .zero
+      endsWait: hasEnough ? settings.batchInterval : .zero
     )
     let data = files.reportDue(figuresInterval: settings.dataFiguresInterval)
     return [updates, data].compactMap(\.self).min()

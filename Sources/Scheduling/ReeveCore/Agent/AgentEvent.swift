@@ -69,7 +69,7 @@ package enum AgentEffect: Equatable, Sendable {
   /// Starts attempts under the supervisor.
   case spawn([Spawn])
   /// Sends lines to running tasks, in this order.
-  case tell([TaskMessage])
+  case notify([TaskMessage])
   /// Saves the directory that an attempt's checkpoint rule names, while the attempt runs.
   case save(AttemptID)
   /// Sends a signal to an attempt before its time limit or before a save.

@@ -8,7 +8,7 @@ package struct AgentSettings: Hashable, Sendable {
   /// messages.
   package var startsInterval: TimeSpan
   /// The delay of all reports while enough launches wait on the node. The cores stay busy without the rack.
-  package var gatherInterval: TimeSpan
+  package var batchInterval: TimeSpan
   /// A launch that has waited this long for free resources returns to the rack, because the running tasks are
   /// longer than expected.
   package var launchesWait: TimeSpan
@@ -36,7 +36,7 @@ package struct AgentSettings: Hashable, Sendable {
   package init(
     startsWait: TimeSpan = .milliseconds(5),
     startsInterval: TimeSpan = .milliseconds(100),
-    gatherInterval: TimeSpan = .milliseconds(100),
+    batchInterval: TimeSpan = .milliseconds(100),
     launchesWait: TimeSpan = .seconds(1),
     needsInputs: Bool = true,
     searchesStorage: Bool = false,
@@ -51,7 +51,7 @@ package struct AgentSettings: Hashable, Sendable {
   ) {
     self.startsWait = startsWait
     self.startsInterval = startsInterval
-    self.gatherInterval = gatherInterval
+    self.batchInterval = batchInterval
     self.launchesWait = launchesWait
     self.needsInputs = needsInputs
     self.searchesStorage = searchesStorage

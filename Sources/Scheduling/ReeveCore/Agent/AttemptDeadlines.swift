@@ -36,7 +36,7 @@ struct AttemptDeadlines: Sendable {
   }
 
   /// Removes outdated entries if they are the majority.
-  mutating func keep(_ count: Int, where isThere: (AttemptID) -> Bool) {
+  mutating func prune(_ count: Int, where isThere: (AttemptID) -> Bool) {
     guard heap.count > 2 * count + 64 else { return }
     heap = Heap(heap.unordered.filter { isThere($0.attempt) })
   }

@@ -168,8 +168,8 @@ package struct AttemptTable: Sendable {
     free += row.resources
     if row.isExclusive { exclusives -= 1 }
     units.release(attempt)
-    limits.keep(rows.count) { rows[$0] != nil }
-    warnings.keep(rows.count) { rows[$0] != nil }
+    limits.prune(rows.count) { rows[$0] != nil }
+    warnings.prune(rows.count) { rows[$0] != nil }
     return true
   }
 

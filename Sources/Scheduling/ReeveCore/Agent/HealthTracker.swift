@@ -24,7 +24,7 @@ package enum HealthCheck: UInt8, Sendable, CaseIterable {
 /// then. A check that has never passed makes the node unhealthy at its first failure.
 package struct HealthTracker: Sendable {
   private var streaks = HealthCheck.allCases.map { _ in Streak() }
-  private var checked = NodeHealth.well
+  private var checked = NodeHealth.healthy
   /// Set while the machine is about to be taken away. The checks don't matter then.
   var interruption: InterruptionSchedule?
 
@@ -45,7 +45,7 @@ package struct HealthTracker: Sendable {
 
   /// Notes the result of a check, as one line. `nil`: it has passed.
   /// - Returns: whether the health of the node has changed.
-  package mutating func note(_ check: HealthCheck, problem: String?, _ settings: AgentSettings) -> Bool {
+  package mutating func recordCheck(_ check: HealthCheck, problem: String?, _ settings: AgentSettings) -> Bool {
     var streak = streaks[Int(check.rawValue)]
     if let problem {
       streak.failures += 1

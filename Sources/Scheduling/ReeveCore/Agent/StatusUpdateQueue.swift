@@ -10,7 +10,7 @@ package struct StatusUpdateQueue: Sendable {
   /// The time of the last report in this session.
   private var reportedAt: Instant?
   /// A report with this number of items leaves at once.
-  private static let gatherMax = 64
+  private static let batchItemsMax = 64
 
   package init(_ recovered: [TaskEnd]) {
     ends = Dictionary(recovered.map { ($0.attempt, $0) }, uniquingKeysWith: { first, _ in first })
@@ -33,9 +33,9 @@ package struct StatusUpdateQueue: Sendable {
   /// Ends wait for `endsWait`. Starts wait for `startsWait`, and until `startsInterval` after the last
   /// report. All other news is due at once.
   package func reportDue(startsWait: TimeSpan, startsInterval: TimeSpan, endsWait: TimeSpan) -> Instant? {
-    guard report.refused.isEmpty, report.health == nil, report.use == nil, report.resized.isEmpty,
+    guard report.refused.isEmpty, report.health == nil, report.usage == nil, report.resized.isEmpty,
       report.attributes == nil, report.sharedGPUs.isEmpty, report.writes == nil, report.usableDisk == nil,
-      report.starts.count + report.ends.count < Self.gatherMax
+      report.starts.count + report.ends.count < Self.batchItemsMax
     else {
       return Instant(microseconds: .min)
     }
@@ -47,12 +47,12 @@ package struct StatusUpdateQueue: Sendable {
 
   package mutating func resize(_ attempt: ResizedAttempt) { report.resized.append(attempt) }
 
-  package mutating func note(_ grant: SharedGPUGrant) { report.sharedGPUs.append(grant) }
-  package mutating func note(_ health: NodeHealth) { report.health = health }
-  package mutating func note(_ usage: NodeUse) { report.use = usage }
-  package mutating func note(usableDisk: Int64) { report.usableDisk = usableDisk }
-  package mutating func note(_ writes: NodeWrites) { report.writes = writes }
-  package mutating func note(attributes: [TaskTemplate.Variable]) { report.attributes = attributes }
+  package mutating func enqueue(_ grant: SharedGPUGrant) { report.sharedGPUs.append(grant) }
+  package mutating func enqueue(_ health: NodeHealth) { report.health = health }
+  package mutating func enqueue(_ usage: NodeUse) { report.usage = usage }
+  package mutating func enqueue(usableDisk: Int64) { report.usableDisk = usableDisk }
+  package mutating func enqueue(_ writes: NodeWrites) { report.writes = writes }
+  package mutating func enqueue(attributes: [TaskTemplate.Variable]) { report.attributes = attributes }
 
   /// Adds the end of an attempt. It contains its start, so that an unreported start is dropped.
   package mutating func end(_ end: TaskEnd, at now: Instant) {

@@ -29,6 +29,6 @@ struct TimeLeftReporter: Sendable {
 extension AgentCore {
   /// Reports the remaining time of the node if that is due.
   mutating func reportTimeLeft(at now: Instant) {
-    if identity.timeLeft?.update(at: now) == true { outbox.note(attributes: identity.announced) }
+    if identity.timeLeft?.update(at: now) == true { outbox.enqueue(attributes: identity.announced) }
   }
 }

@@ -10,8 +10,8 @@ package struct UsageHistory: Sendable {
   private var rows: [AttemptID: AttemptSamples] = [:]
 
   private struct AttemptSamples: Sendable {
-    var seen: Instant
-    var use: AttemptUse
+    var sampledAt: Instant
+    var usage: AttemptUse
   }
 
   /// A sample of an attempt's counters.
@@ -33,28 +33,28 @@ package struct UsageHistory: Sendable {
 
   package init() {}
 
-  package subscript(attempt: AttemptID) -> AttemptUse? { rows[attempt]?.use }
+  package subscript(attempt: AttemptID) -> AttemptUse? { rows[attempt]?.usage }
 
   /// Adds samples of all running attempts. Attempts without a sample have ended and are removed.
-  package mutating func note(_ counterSamples: [CounterSample], at now: Instant) {
+  package mutating func recordSamples(_ counterSamples: [CounterSample], at now: Instant) {
     var next: [AttemptID: AttemptSamples] = [:]
     next.reserveCapacity(counterSamples.count)
     for sample in counterSamples {
       var row =
         rows[sample.attempt]
-        ?? AttemptSamples(seen: now, use: AttemptUse(attempt: sample.attempt, total: .init(), live: .init()))
+        ?? AttemptSamples(sampledAt: now, usage: AttemptUse(attempt: sample.attempt, total: .init(), live: .init()))
       // The first sample has no earlier one to compute the CPU use from.
-      if row.seen < now {
-        let cpuMicros = sample.total.cpu.microseconds - row.use.total.cpu.microseconds
+      if row.sampledAt < now {
+        let cpuMicros = sample.total.cpu.microseconds - row.usage.total.cpu.microseconds
         Self.append(
-          max(0, cpuMicros * 1000 / (now - row.seen).microseconds),
-          to: &row.use.live.cpuMillis
+          max(0, cpuMicros * 1000 / (now - row.sampledAt).microseconds),
+          to: &row.usage.live.cpuMillis
         )
       }
-      Self.append(sample.memory, to: &row.use.live.memory)
-      row.use.live.processes = sample.processes
-      row.use.total = sample.total
-      row.seen = now
+      Self.append(sample.memory, to: &row.usage.live.memory)
+      row.usage.live.processes = sample.processes
+      row.usage.total = sample.total
+      row.sampledAt = now
       next[sample.attempt] = row
     }
     rows = next

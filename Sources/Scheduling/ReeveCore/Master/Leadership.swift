@@ -22,5 +22,5 @@ struct Leadership: Sendable {
   }
 
   /// Sets the deadline of the next turn. Call this after `endTurn`.
-  mutating func expectTurn(at deadline: Instant?) { clock.want(deadline) }
+  mutating func expectTurn(at deadline: Instant?) { clock.expectTurn(deadline) }
 }

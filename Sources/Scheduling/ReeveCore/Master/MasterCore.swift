@@ -47,11 +47,11 @@ package struct MasterCore: Core {
     /// An unanswered offer expires after this time.
     package var offerExpiry = TimeSpan.seconds(30)
     /// An unanswered offer expires after this time if another framework needs the resources.
-    package var offerPatience = TimeSpan.seconds(1)
+    package var contestedOfferTimeout = TimeSpan.seconds(1)
     /// The pause of a demand after a declined or expired offer. It doubles with each further one, up to
-    /// `declineRestMax`.
-    package var declineRest = TimeSpan.milliseconds(100)
-    package var declineRestMax = TimeSpan.seconds(5)
+    /// `declinePauseMax`.
+    package var declinePause = TimeSpan.milliseconds(100)
+    package var declinePauseMax = TimeSpan.seconds(5)
     /// A request that has waited for this time gets reservations against other frameworks.
     package var reserveAfter = TimeSpan.seconds(1)
     /// The head of the queue preempts other tasks after this wait, if the policy allows preemption. Resources
@@ -135,9 +135,9 @@ package struct MasterCore: Core {
       handle(request, number, on: session, at: now, into: &effects)
     case .frameworkDisconnected(let session): disconnectFramework(session, at: now.boot, into: &effects)
     case .diskChanged(let isLow): leadership.isDiskLow = isLow
-    case .providerReplied(let reply): tellScaler(.replied(reply), at: now, into: &effects)
+    case .providerReplied(let reply): notifyScaler(.replied(reply), at: now, into: &effects)
     case .filesSaved(let request, let problem):
-      membership.observer.saves.note(request, problem: problem, at: now.boot)
+      membership.observer.saves.record(request, problem: problem, at: now.boot)
     case .closed(let request): subscriptions.close(request)
     }
   }
@@ -184,7 +184,7 @@ package struct MasterCore: Core {
   /// Changes the state and journals the change. This is the only way to change it while leading.
   mutating func commit(_ entry: JournalEntry, into effects: inout [MasterEffect]) {
     let frameworkCount = cluster.state.frameworks.live.count
-    usage.note(entry, before: cluster.state)
+    usage.recordEntry(entry, before: cluster.state)
     cluster.apply(entry, queued: &queue.pending)
     noteUrgency(entry)
     if entry.changesSharing || cluster.state.frameworks.live.count != frameworkCount { allocator.sorter = nil }
@@ -196,7 +196,7 @@ package struct MasterCore: Core {
     commit(.termBegan(term), into: &effects)
     if isNewCluster { commit(.policySet(.ofNewCluster), into: &effects) }
     leadership.begin()
-    tellScaler(.leading(term, cluster.state.pools.table), at: now, into: &effects)
+    notifyScaler(.leading(term, cluster.state.pools.table), at: now, into: &effects)
     cluster.racks.grow(
       to: cluster.state.registry.racks.count,
       disconnectedSince: now.boot + settings.takeOverGrace

@@ -23,7 +23,7 @@ package enum MasterEvent: Sendable {
   case accessRequested(RequestNumber, AccessRequest, by: String = "")
   case asked(RequestNumber, Query)
   /// A request for copies of jobs, so that another thread can search them.
-  case copiesWanted(RequestNumber, JobCopy.Wanted)
+  case copiesWanted(RequestNumber, JobCopy.Selection)
   /// A request for the progress of jobs.
   case jobsWanted(RequestNumber, [JobNumber])
   /// A request for views of tasks.
@@ -103,11 +103,11 @@ package struct Submission: Equatable, Sendable {
   package var id: JobID
   package var tasks: Int
   /// Whether an earlier call submitted the same job. A repeated call gets the answer of the first one.
-  package var known: Bool
+  package var isDuplicate: Bool
 
-  package init(id: JobID, tasks: Int, known: Bool) {
+  package init(id: JobID, tasks: Int, isDuplicate: Bool) {
     self.id = id
     self.tasks = tasks
-    self.known = known
+    self.isDuplicate = isDuplicate
   }
 }

@@ -10,7 +10,7 @@ extension NodeCapacity {
     }
     // The volume of the leftover resources is smallest if one node is filled completely. See Panigrahy et al.,
     // "Heuristics for Vector Bin Packing" (2011). It grows with the node, so that large nodes stay free.
-    let volume = (Self.whole - usedShares.cpu) * (Self.whole - usedShares.memory) * (Self.whole - usedShares.disk)
+    let volume = (Self.fullShare - usedShares.cpu) * (Self.fullShare - usedShares.memory) * (Self.fullShare - usedShares.disk)
     let leftover = volume * Double(total.cpuMillis) * Self.leftoverWeight
     return gpuCount == 0 && units.isEmpty ? leftover : (1_000 * customWaste(of: needs)).rounded() + leftover
   }
@@ -28,7 +28,7 @@ extension NodeCapacity {
   }
 
   /// Slightly more than 1, so that a resource that is used up doesn't hide the others.
-  private static let whole = 1 + 1.0 / 1_024
+  private static let fullShare = 1 + 1.0 / 1_024
   /// So small that CPU, memory and disk only decide between nodes with the same waste of custom resources.
   private static let leftoverWeight = 1e-8
   /// A GPU counts as usable with two thirds of its proportional part of the node's CPU and memory.

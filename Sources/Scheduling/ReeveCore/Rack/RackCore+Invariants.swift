@@ -21,7 +21,7 @@ extension RackCore {
     var preemptors = nodes.rooms.map { _ in 0 }
     for row in reservations.rows {
       guard let node = row.node else { continue }
-      if row.isHeld { usedResources[node] += row.resources } else { preemptors[node] += 1 }
+      if row.isGranted { usedResources[node] += row.resources } else { preemptors[node] += 1 }
     }
     return nodes.indices.compactMap { node in
       let room = nodes.rooms[node]
@@ -39,7 +39,7 @@ extension RackCore {
     var holders: Set<Claimant> = []
     attempts.forEachHeld { holders.insert(.attempt($0.name.attempt, node: $0.node)) }
     for stray in attempts.strays { holders.insert(.attempt(stray.attempt, node: stray.node)) }
-    for case let (row, node?) in reservations.rows.map({ ($0, $0.node) }) where row.isHeld {
+    for case let (row, node?) in reservations.rows.map({ ($0, $0.node) }) where row.isGranted {
       holders.insert(.hold(row.id, node: node))
     }
     let idle = Set(nodes.claims.keys).subtracting(holders)
@@ -54,10 +54,10 @@ extension RackCore {
 
   /// The use counts of payloads, templates and inputs must match the unstarted launches.
   private func payloadDisagreements() -> [String] {
-    let (payloadNeeds, templateUses) = (launches.payloads.needs, launches.templates.uses)
+    let (payloadNeeds, templateUses) = (launches.payloads.needs, launches.templates.useCounts)
     var loads = payloadNeeds.map { _ in 0 }
     var useCounts = templateUses.map { _ in 0 }
-    var readerCounts = locality.catalogue.uses.map { _ in 0 }
+    var readerCounts = locality.catalogue.useCounts.map { _ in 0 }
     var expected: [Int: Int] = [:]
     for (_, row) in attempts.all {
       guard let payload = row.payload else { continue }
@@ -69,7 +69,7 @@ extension RackCore {
     }
     return (loads == payloadNeeds ? [] : ["payloads are needed \(loads), not \(payloadNeeds)"])
       + (useCounts == templateUses ? [] : ["templates are used \(useCounts), not \(templateUses)"])
-      + (readerCounts == locality.catalogue.uses ? [] : ["inputs are read \(readerCounts), not \(locality.catalogue.uses)"])
+      + (readerCounts == locality.catalogue.useCounts ? [] : ["inputs are read \(readerCounts), not \(locality.catalogue.useCounts)"])
       + (expected == locality.catalogue.expected
         ? [] : ["nodes expect \(expected) inputs, not \(locality.catalogue.expected)"])
   }

@@ -18,7 +18,7 @@ extension RackCore {
     for node in nodes.expect(assignment.nodes, at: now) { disown(node) }
     nodes.drain(assignment.drained)
     nodes.rule = assignment.placement
-    if previousGeneration != assignment.generation { doubtNodes(hadRack: previousGeneration != nil, at: now, into: &effects) }
+    if previousGeneration != assignment.generation { requireRegistrations(hadRack: previousGeneration != nil, at: now, into: &effects) }
     // The rack had another scheduler meanwhile, so this backlog is outdated. The registration omits it, and
     // the master sends the valid launches again.
     if let previousGeneration, previousGeneration != assignment.generation { dropBacklog() }
@@ -29,8 +29,8 @@ extension RackCore {
   ///
   /// The rack registers with the master after that. Disconnected and lost nodes are always expected.
   /// Connected nodes must register again only if this process had the rack before (`hadRack`).
-  private mutating func doubtNodes(hadRack: Bool, at now: Instant, into effects: inout [RackEffect]) {
-    for node in nodes.indices where !nodes[node].isStruckOff && (hadRack || !nodes[node].isConnected) {
+  private mutating func requireRegistrations(hadRack: Bool, at now: Instant, into effects: inout [RackEffect]) {
+    for node in nodes.indices where !nodes[node].isDeregistered && (hadRack || !nodes[node].isConnected) {
       if nodes[node].isConnected, let session = nodes[node].session {
         effects.append(
           .refuse(
@@ -40,7 +40,7 @@ extension RackCore {
           )
         )
       }
-      nodes.doubt(node, at: now)
+      nodes.requireRegistration(node, at: now)
       outbox.reset(node)
     }
   }
@@ -55,7 +55,7 @@ extension RackCore {
     for node in commands.arrivals { expect(node, at: now, into: &effects) }
     for node in commands.removals { expel(node, into: &effects) }
     for shape in commands.shapes { define(shape) }
-    for facts in commands.known { attempts.learn(facts) }
+    for facts in commands.attemptFacts { attempts.recordFacts(facts) }
     for change in commands.services { apply(change) }
     if let rule = commands.placement { nodes.rule = rule }
     if let reserved = commands.reservedNodes {
@@ -66,7 +66,7 @@ extension RackCore {
     accept(commands.launches)
     // Requests come before releases. The master can request and release a reservation in one turn.
     for reservation in commands.reservations { apply(reservation) }
-    use(commands.uses, releasing: commands.releases, at: now)
+    claimReservations(commands.reservationClaims, releasing: commands.releases, at: now)
     master.count(commands.batch)
     for kill in commands.kills { apply(kill) }
     for attempt in commands.acknowledged { acknowledge(attempt) }
@@ -80,7 +80,7 @@ extension RackCore {
   /// Adds a node to the rack. The node may have connected before the master assigned it.
   private mutating func expect(_ node: RegisteredNode, at now: Instant, into effects: inout [RackEffect]) {
     let index = nodes.expect(node, at: now)
-    if nodes[index].isConnected, nodes[index].welcomed < node.since { welcome(index, into: &effects) }
+    if nodes[index].isConnected, nodes[index].welcomed < node.lowestGeneration { welcome(index, into: &effects) }
   }
 
   /// Removes a node that belongs to another rack now.
@@ -88,28 +88,28 @@ extension RackCore {
   /// The other rack reports the running attempts. Launches without a reported start count as lost, because
   /// they may have arrived.
   private mutating func removeNode(_ number: NodeNumber, into effects: inout [RackEffect]) {
-    guard let node = nodes.index(of: number), !nodes[node].isStruckOff else { return }
+    guard let node = nodes.index(of: number), !nodes[node].isDeregistered else { return }
     if nodes[node].isConnected, let session = nodes[node].session {
       effects.append(.refuse(session, number, "the node was moved to another rack"))
     }
-    disown(node, isAnothers: true)
-    nodes.strikeOff(node)
+    disown(node, belongsToOtherRack: true)
+    nodes.deregister(node)
   }
 
   /// Ends the session of a node that was removed from the cluster. Its attempts are stopped and count as lost.
   private mutating func expel(_ number: NodeNumber, into effects: inout [RackEffect]) {
     master.removedNodes.insert(number)
-    guard let node = nodes.index(of: number), !nodes[node].isStruckOff else { return }
+    guard let node = nodes.index(of: number), !nodes[node].isDeregistered else { return }
     if nodes[node].isConnected, let session = nodes[node].session {
       var commands = NodeCommands()
-      commands.kills = attempts.held(on: node).map {
+      commands.kills = attempts.occupying(on: node).map {
         KillCommand(attempt: attempts[$0].name.attempt, reason: .nodeLost)
       }
       if !commands.isEmpty { effects.append(.order(session, number, commands)) }
       effects.append(.refuse(session, number, Self.removalReason))
     }
     disown(node)
-    nodes.strikeOff(node)
+    nodes.deregister(node)
   }
 
   static let removalReason = "the node was removed from the cluster"
@@ -148,7 +148,7 @@ extension RackCore {
   private mutating func adoptTemplate(_ line: Int, of batch: inout LaunchBatch) -> Bool {
     let launch = batch.launches[line]
     guard attempts.index(of: launch.attempt) == nil else { return false }
-    guard let localNumber = launches.templates.own(launch.template) else {
+    guard let localNumber = launches.templates.localNumber(launch.template) else {
       master.returned(TaskAttempt(attempt: launch.attempt, task: launch.task))
       return false
     }
@@ -180,7 +180,7 @@ extension RackCore {
       shape: shape,
       payload: payload
     )
-    launches.templates.use(launch.template)
+    launches.templates.retain(launch.template)
     backlog.push(index, sequence: attempts[index].sequence, shape: shape, inputs: inputs)
   }
 
@@ -239,7 +239,7 @@ extension RackCore {
   /// Recalls the launches that haven't started on a node.
   mutating func takeBackUnstarted(on node: Int) {
     guard nodes[node].isConnected else { return }
-    for index in attempts.held(on: node) where attempts[index].phase == .sent && attempts[index].kill == .none
+    for index in attempts.occupying(on: node) where attempts[index].phase == .sent && attempts[index].kill == .none
     {
       outbox.recall(attempts[index].name.attempt, on: node)
     }

@@ -34,20 +34,20 @@ extension RackCore {
     }
     outbox.reset(node)
     locality.forget(node)
-    nodes.note([NodeImage](), of: node)
+    nodes.record([NodeImage](), of: node)
     recheckReservations(on: node)
-    if !registration.health.isWell { dropReservations(on: node) }
+    if !registration.health.isHealthy { dropReservations(on: node) }
     releaseStrays(of: node)
-    let isOfOlder =
+    let isFromOlderGeneration =
       previousNode.map { $0.welcomed != master.generation.map { nodes.generation(of: node, in: $0) } } ?? false
     takeBackMissing(
       in: registration,
       on: node,
       hasForgotten: previousNode?.hasForgotten(registration) ?? false,
-      isOfOlder
+      isFromOlderGeneration
     )
     for reportedAttempt in registration.running { reconcile(reportedAttempt, on: node, at: now) }
-    for end in registration.ends { take(end, from: node, at: now) }
+    for end in registration.ends { receive(end, from: node, at: now) }
     repeatKills(on: node)
     welcome(node, into: &effects)
   }
@@ -60,32 +60,32 @@ extension RackCore {
     outbox.reset(node)
   }
 
-  mutating func take(_ report: NodeReport, from node: Int, at now: Now) {
+  mutating func receive(_ report: NodeReport, from node: Int, at now: Now) {
     // Health comes first, so that launches refused below aren't placed on this node again.
     if let health = report.health {
-      nodes.note(health, of: node)
-      if !health.isWell { dropReservations(on: node) }
+      nodes.record(health, of: node)
+      if !health.isHealthy { dropReservations(on: node) }
     }
     if let attributes = report.attributes {
-      nodes.note(attributes: attributes, of: node)
+      nodes.record(attributes: attributes, of: node)
       recheckReservations(on: node)
     }
-    if let awaitingDriver = report.awaitingDriver { nodes.note(awaitingDriver: awaitingDriver, of: node) }
-    if let writes = report.writes { nodes.note(writes, of: node) }
-    if let usage = report.use { nodes.note(usage, of: node) }
+    if let awaitingDriver = report.awaitingDriver { nodes.record(awaitingDriver: awaitingDriver, of: node) }
+    if let writes = report.writes { nodes.record(writes, of: node) }
+    if let usage = report.usage { nodes.record(usage, of: node) }
     if let bytes = report.usableDisk {
-      nodes.note(usableDisk: bytes, of: node)
+      nodes.record(usableDisk: bytes, of: node)
       recheckReservations(on: node)
     }
-    if !report.data.isEmpty { take(report.data, from: node, at: now.boot) }
+    if !report.data.isEmpty { receive(report.data, from: node, at: now.boot) }
     for grant in report.sharedGPUs { nodes.confirmSharedGPU(grant, on: node) }
-    for start in report.starts { take(start, from: node, at: now) }
-    for resized in report.resized { take(resized, from: node) }
-    for end in report.ends { take(end, from: node, at: now) }
+    for start in report.starts { receive(start, from: node, at: now) }
+    for resized in report.resized { receive(resized, from: node) }
+    for end in report.ends { receive(end, from: node, at: now) }
     for name in report.refused { takeRefusal(of: name, from: node, at: now.boot) }
   }
 
-  private mutating func take(_ start: TaskStart, from node: Int, at now: Now) {
+  private mutating func receive(_ start: TaskStart, from node: Int, at now: Now) {
     guard let index = attempts.index(of: start.attempt), attempts[index].node == node,
       attempts[index].phase == .sent
     else { return }
@@ -96,7 +96,7 @@ extension RackCore {
     attempts.run(index, on: node, since: start.started, holding: attempts[index].resources)
   }
 
-  private mutating func take(_ resized: ResizedAttempt, from node: Int) {
+  private mutating func receive(_ resized: ResizedAttempt, from node: Int) {
     guard let index = attempts.index(of: resized.attempt), attempts[index].node == node,
       attempts[index].phase == .running
     else { return }
@@ -105,7 +105,7 @@ extension RackCore {
     nodes.hold(resized.resources, on: node)
   }
 
-  private mutating func take(_ end: TaskEnd, from node: Int, at now: Now) {
+  private mutating func receive(_ end: TaskEnd, from node: Int, at now: Now) {
     var end = end
     if let stray = attempts.removeStray(end.attempt, on: node) {
       nodes.unclaim(.attempt(stray.attempt, node: node), on: node)
@@ -124,7 +124,7 @@ extension RackCore {
         // launches in advance.
         if nodes.failures.streak(on: node) < 2 { nodes.ended(on: node, freeing: row.resources, at: now.boot) }
         locality.releaseRates.ended(on: node, at: now.boot)
-        learn(from: end, of: row, on: node, at: now.boot)
+        recordOutcome(from: end, of: row, on: node, at: now.boot)
         // The start may be unreported. The end then carries the placement reason.
         end.placement = attempts.placementReason(of: index, started: end.started, at: now)
       }
@@ -139,9 +139,9 @@ extension RackCore {
       attempts[index].phase == .sent
     else { return }
     let wasAhead = !nodes.rooms[node].free.isNonNegative
-    let wasToEnd = attempts[index].kill != .none
+    let wasKillRequested = attempts[index].kill != .none
     takeBack(index)
-    guard !wasToEnd else { return }
+    guard !wasKillRequested else { return }
     if wasAhead { nodes.wasTooSlow(node) } else { nodes.pause(node, until: now + settings.refusalPause) }
   }
 
@@ -166,11 +166,11 @@ extension RackCore {
     in registration: NodeRegistration,
     on node: Int,
     hasForgotten: Bool,
-    _ isOfOlder: Bool
+    _ isFromOlderGeneration: Bool
   ) {
     let knownAttempts = Set(registration.running.map(\.start.attempt)).union(registration.ends.map(\.attempt))
-    for index in attempts.held(on: node) where !knownAttempts.contains(attempts[index].name.attempt) {
-      if attempts[index].phase == .sent, !hasForgotten, !isOfOlder {
+    for index in attempts.occupying(on: node) where !knownAttempts.contains(attempts[index].name.attempt) {
+      if attempts[index].phase == .sent, !hasForgotten, !isFromOlderGeneration {
         takeBack(index)
       } else {
         free(index)
@@ -219,7 +219,7 @@ extension RackCore {
   }
 
   private mutating func repeatKills(on node: Int) {
-    for index in attempts.held(on: node) where attempts[index].kill != .none {
+    for index in attempts.occupying(on: node) where attempts[index].kill != .none {
       outbox.kill(KillCommand(attempt: attempts[index].name.attempt, reason: attempts[index].kill), on: node)
     }
     for stray in attempts.strays where stray.node == node {
@@ -242,7 +242,7 @@ extension RackCore {
 
   mutating func expireSilentNodes(at now: Instant, into effects: inout [RackEffect]) {
     for node in nodes.indices {
-      let silence = now - nodes[node].seen
+      let silence = now - nodes[node].lastHeardAt
       switch nodes[node].state {
       case .lost: break
       case .up, .suspect, .unknown:
@@ -266,15 +266,15 @@ extension RackCore {
         )
       )
     }
-    nodes.lose(node, because: whyLost(node))
+    nodes.lose(node, because: lossReason(node))
     disown(node)
   }
 
-  private func whyLost(_ node: Int) -> String {
+  private func lossReason(_ node: Int) -> String {
     guard nodes[node].incarnation != 0 else {
       return "not connected within \(master.nodeTimeout) after its rack scheduler started"
     }
-    let count = attempts.held(on: node).count
+    let count = attempts.occupying(on: node).count
     let tasks = count == 0 ? "" : count == 1 ? ", with 1 task" : ", with \(count) tasks"
     return "silent for \(master.nodeTimeout)\(tasks)"
   }
@@ -286,16 +286,16 @@ extension RackCore {
   ///
   /// - Parameters:
   ///   - node: its index in `NodeTable`.
-  ///   - isAnothers: whether another rack reports the running attempts. This rack then doesn't report them.
-  mutating func disown(_ node: Int, isAnothers: Bool = false) {
+  ///   - belongsToOtherRack: whether another rack reports the running attempts. This rack then doesn't report them.
+  mutating func disown(_ node: Int, belongsToOtherRack: Bool = false) {
     outbox.reset(node)
     locality.forget(node)
-    nodes.note([NodeImage](), of: node)
+    nodes.record([NodeImage](), of: node)
     dropReservations(on: node)
     releaseStrays(of: node)
-    for index in attempts.held(on: node) {
+    for index in attempts.occupying(on: node) {
       free(index)
-      if isAnothers, attempts[index].phase == .running {
+      if belongsToOtherRack, attempts[index].phase == .running {
         attempts.remove(index)
       } else {
         forget(index, returned: false)
@@ -306,8 +306,8 @@ extension RackCore {
   var silenceDeadline: Instant? {
     nodes.indices.compactMap { node in
       switch nodes[node].state {
-      case .up: nodes[node].seen + settings.nodeSuspectAfter
-      case .suspect, .unknown: nodes[node].seen + master.nodeTimeout
+      case .up: nodes[node].lastHeardAt + settings.nodeSuspectAfter
+      case .suspect, .unknown: nodes[node].lastHeardAt + master.nodeTimeout
       case .lost: nil
       }
     }.min()

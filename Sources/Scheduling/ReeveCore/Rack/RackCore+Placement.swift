@@ -21,7 +21,7 @@ extension RackCore {
       if head.inputs != .none {
         switch placeNear(head, at: now, into: &effects) {
         case .placed:
-          backlog.keep(head)
+          backlog.returnToPass(head)
           continue
         case .waits: continue
         case .anywhere: break
@@ -33,17 +33,17 @@ extension RackCore {
           choices: nodes.choices(for: head.shape)
         )
         fill(node, nodes.run(of: head.shape, on: node), with: head, because: reason, at: now, into: &effects)
-        backlog.keep(head)
+        backlog.returnToPass(head)
       } else if let (node, room) = nodes.aheadNode(
         for: head.shape,
         besides: awaitedConstraints,
-        where: mayGoAhead(head),
+        where: maySendAhead(head),
         at: now
       ) {
         nodes.sendingAhead(head.shape.resources, to: node)
         // Only half of them are sent, so that nodes get about equally many.
         fill(node, (room + 1) / 2, with: head, because: PlacementReason(.ahead), at: now, into: &effects)
-        backlog.keep(head)
+        backlog.returnToPass(head)
       } else if nodes.mayFit(head.shape) {
         if !awaitedConstraints.contains(head.shape.constraints) { awaitedConstraints.append(head.shape.constraints) }
         backlog.block(head, at: now)
@@ -90,7 +90,7 @@ extension RackCore {
     into effects: inout [RackEffect]
   ) {
     var room = nodes[node].trust == .onTrial ? min(room, 1) : room
-    while room > 0, let index = backlog.take(head) {
+    while room > 0, let index = backlog.takeLaunch(head) {
       send(index, to: node, because: reason, at: now)
       if outbox.isFull(node) { sendCommands(to: node, at: now, into: &effects) }
       room -= 1
@@ -132,7 +132,7 @@ extension RackCore {
 
   private mutating func sendCommands(to node: Int, at now: Instant, into effects: inout [RackEffect]) {
     guard let session = nodes[node].session,
-      let commands = outbox.take(node, at: now, acknowledgeWithin: settings.acknowledgeWithin)
+      let commands = outbox.takeCommands(node, at: now, acknowledgeWithin: settings.acknowledgeWithin)
     else { return }
     effects.append(.order(session, nodes[node].number, commands))
   }

@@ -14,11 +14,11 @@ extension RackCore {
       nodes.hasGrown = true  // From now on, launches that never fit can be returned.
       effects.append(.state(session, registration(at: now)))
     } else if master.isSynchronized {
-      master.gatherUntil = backlog.isEmpty ? nil : master.mayGather(at: now, for: settings.gatherInterval)
-      guard master.gatherUntil == nil else { return }
+      master.batchDeadline = backlog.isEmpty ? nil : master.mayBatch(at: now, for: settings.batchInterval)
+      guard master.batchDeadline == nil else { return }
       addNodes(at: now)
       let offer = offerToMake(at: now)
-      guard master.hasNews || offer != nil else { return }
+      guard master.hasChanges || offer != nil else { return }
       var report = master.takeReport()
       report.offer = offer
       effects.append(.report(session, report))
@@ -39,9 +39,9 @@ extension RackCore {
     }
     report.ends = attempts.unacknowledged
     nodes.repeatImages()
-    report.nodes = nodes.indices.filter { !nodes[$0].isStruckOff }.map { nodes.takeStatus($0) }
+    report.nodes = nodes.indices.filter { !nodes[$0].isDeregistered }.map { nodes.takeStatus($0) }
     let offer = takeOffer(ofAllNodes: true)
-    _ = master.offerReporter.isNews(offer, countedIn: master.countedIn, as: versions, at: now)
+    _ = master.offerReporter.isWorthReporting(offer, countedIn: master.countedIn, as: versions, at: now)
     master.offerReporter.reportedFigures(at: now)
     report.offer = offer
     return report
@@ -54,8 +54,8 @@ extension RackCore {
   /// together.
   private mutating func addNodes(at now: Instant) {
     let changedNodes = nodes.indices.filter { nodes[$0].statusChange == .figures }
-    let areFew = changedNodes.count <= Self.fewFigures && master.hasNews
-    let withFigures = areFew || now >= master.offerReporter.figuresDue(every: settings.figuresInterval)
+    let areFewChanged = changedNodes.count <= Self.fewFigures && master.hasChanges
+    let withFigures = areFewChanged || now >= master.offerReporter.figuresDue(every: settings.figuresInterval)
     for node in nodes.indices
     where nodes[node].statusChange == .state || withFigures && nodes[node].statusChange == .figures {
       master.changed(nodes.takeStatus(node))
@@ -67,11 +67,11 @@ extension RackCore {
 
   private mutating func offerToMake(at now: Instant) -> RackOffer? {
     guard let dueAt = master.offerReporter.offerDue(versions, every: settings.offerInterval),
-      master.hasNews || dueAt <= now
+      master.hasChanges || dueAt <= now
     else { return nil }
     let offer = takeOffer(ofAllNodes: false)
-    let isNews = master.offerReporter.isNews(offer, countedIn: master.countedIn, as: versions, at: now)
-    return isNews ? offer : nil
+    let isWorthReporting = master.offerReporter.isWorthReporting(offer, countedIn: master.countedIn, as: versions, at: now)
+    return isWorthReporting ? offer : nil
   }
 
   private mutating func takeOffer(ofAllNodes: Bool) -> RackOffer {
@@ -81,7 +81,7 @@ extension RackCore {
     return RackOffer(
       nodes: nodes.takeOffers(ofAll: ofAllNodes),
       backlog: waiting.sorted { $0.shape < $1.shape },
-      lowestPriorities: attempts.uses.lowest,
+      lowestPriorities: attempts.usageByPriority.lowest,
       localityWait: settings.locality == .prefer ? settings.localityWait : nil
     )
   }
@@ -97,7 +97,7 @@ extension RackCore {
 
   var reportDeadline: Instant? {
     guard master.isSynchronized else { return master.registrationDue(after: settings.registrationWait) }
-    return master.gatherUntil ?? [offerDeadline, figuresDeadline].compactMap(\.self).min()
+    return master.batchDeadline ?? [offerDeadline, figuresDeadline].compactMap(\.self).min()
   }
 
   private var offerDeadline: Instant? {

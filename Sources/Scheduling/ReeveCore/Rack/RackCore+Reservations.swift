@@ -13,8 +13,8 @@ extension RackCore {
 
   /// Releases reservations and starts the launches that claim them. If the node is gone or full, the launch
   /// stays in the backlog.
-  mutating func use(_ claims: [ReservationClaim], releasing released: [ReservationID], at now: Instant) {
-    let grantedRows = claims.map { claim in reservations[claim.reservation].flatMap { $0.isHeld ? $0 : nil } }
+  mutating func claimReservations(_ claims: [ReservationClaim], releasing released: [ReservationID], at now: Instant) {
+    let grantedRows = claims.map { claim in reservations[claim.reservation].flatMap { $0.isGranted ? $0 : nil } }
     for id in released { release(id) }
     for (claim, row) in zip(claims, grantedRows) {
       guard let row, let node = row.node, let index = attempts.index(of: claim.attempt),
@@ -22,14 +22,14 @@ extension RackCore {
         nodes.takesLaunches(node), nodes.fits(attempts[index].shape, on: node) > 0
       else { continue }
       leaveBacklog(attempts[index])
-      let reason = PlacementReason(row.mayTake ? .gathered : .pinned)
+      let reason = PlacementReason(row.mayPreempt ? .gathered : .pinned)
       send(index, to: node, because: reason, at: now)
     }
   }
 
   private mutating func release(_ id: ReservationID) {
     guard let row = reservations.remove(id), let node = row.node else { return }
-    if row.isHeld {
+    if row.isGranted {
       nodes.unclaim(.hold(row.id, node: node), on: node)
       nodes.giveBack(row.resources, on: node)
     } else {
@@ -62,15 +62,15 @@ extension RackCore {
 
   /// Grants reservations that fit now. The others preempt attempts, or are withdrawn.
   mutating func settleReservations(at now: Now) {
-    guard !reservations.isEmpty, nodes.mayHold || reservations.hasGrown else { return }
-    let mayPreempt = reservations.rows.contains { !$0.isHeld && $0.mayTake }
-    let attemptsByNode = mayPreempt ? attempts.held(onEachOf: nodes.rooms.count) : []
+    guard !reservations.isEmpty, nodes.needsReservationCheck || reservations.hasGrown else { return }
+    let mayPreempt = reservations.rows.contains { !$0.isGranted && $0.mayPreempt }
+    let attemptsByNode = mayPreempt ? attempts.occupying(onEachOf: nodes.rooms.count) : []
     var failed: [ReservationID] = []
-    for i in reservations.rows.indices where !reservations.rows[i].isHeld && !settle(i, attemptsByNode, at: now) {
+    for i in reservations.rows.indices where !reservations.rows[i].isGranted && !settle(i, attemptsByNode, at: now) {
       failed.append(reservations.rows[i].id)
     }
     for id in failed { withdraw(id) }
-    (nodes.mayHold, reservations.hasGrown) = (false, false)
+    (nodes.needsReservationCheck, reservations.hasGrown) = (false, false)
   }
 
   /// Grants a reservation, or preempts attempts for it.
@@ -81,7 +81,7 @@ extension RackCore {
       grant(reservationIndex, on: node)
       return true
     }
-    guard row.mayTake, preemptAttempts(for: reservationIndex, among: attemptsByNode, at: now) else { return false }
+    guard row.mayPreempt, preemptAttempts(for: reservationIndex, among: attemptsByNode, at: now) else { return false }
     if let node = reservations.rows[reservationIndex].node, nodes.takesLaunches(node), nodes.fits(row.shape, on: node) > 0 {
       nodes.addPreemptors(-1, on: node)
       grant(reservationIndex, on: node)
@@ -94,6 +94,6 @@ extension RackCore {
     nodes.setAside(row.resources, on: node)
     nodes.claim(nodes.needs(of: row.shape), by: .hold(row.id, node: node), on: node)
     reservations.hold(reservationIndex, on: node)
-    master.held(GrantedReservation(id: row.id, node: nodes[node].number))
+    master.reportGrant(GrantedReservation(id: row.id, node: nodes[node].number))
   }
 }

@@ -35,7 +35,7 @@ package struct RackCore: Core {
     case .nodeConnected(let session, let registration):
       nodeConnected(session, registration, at: now, into: &effects)
     case .nodeReported(let session, let number, let report):
-      if let node = nodes.noteContact(session, number, at: now.boot) { take(report, from: node, at: now) }
+      if let node = nodes.noteContact(session, number, at: now.boot) { receive(report, from: node, at: now) }
     case .nodeBeat(let session, let number):
       _ = nodes.noteContact(session, number, at: now.boot)
     case .nodeDisconnected(let session, let number):
@@ -60,7 +60,7 @@ package struct RackCore: Core {
     sendCommands(at: now.boot, into: &effects)
     sendReport(at: now.boot, into: &effects)
     clock.tick(at: now.boot, every: settings.lateTurn)
-    clock.want(nextDeadline)
+    clock.expectTurn(nextDeadline)
     assert(violations().isEmpty, "\(violations())")
   }
 

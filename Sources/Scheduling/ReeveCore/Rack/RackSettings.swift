@@ -18,7 +18,7 @@ package struct RackSettings: Hashable, Sendable {
   /// Longest delay of starts and ends, so that several share a report.
   ///
   /// They are delayed only while there is a backlog, because it fills free slots without the master.
-  package var gatherInterval: TimeSpan
+  package var batchInterval: TimeSpan
   /// Longest delay of acknowledgements, so that they share a message with other commands.
   package var acknowledgeWithin: TimeSpan
   package var locality: LocalityPolicy
@@ -38,7 +38,7 @@ package struct RackSettings: Hashable, Sendable {
     figuresInterval: TimeSpan = .milliseconds(200),
     refusalPause: TimeSpan = .milliseconds(100),
     lateTurn: TimeSpan = .seconds(2),
-    gatherInterval: TimeSpan = .milliseconds(10),
+    batchInterval: TimeSpan = .milliseconds(10),
     acknowledgeWithin: TimeSpan = .milliseconds(250),
     locality: LocalityPolicy = .prefer,
     localityWait: TimeSpan = .seconds(3),
@@ -52,7 +52,7 @@ package struct RackSettings: Hashable, Sendable {
     self.figuresInterval = figuresInterval
     self.refusalPause = refusalPause
     self.lateTurn = lateTurn
-    self.gatherInterval = gatherInterval
+    self.batchInterval = batchInterval
     self.acknowledgeWithin = acknowledgeWithin
     self.locality = locality
     self.localityWait = localityWait

@@ -56,7 +56,7 @@ struct CapacityPlan {
     supply.attempts = node.attempts
     supply.isEmpty = node.attempts.isEmpty
     for attempt in node.attempts {
-      Self.take(1, of: attempt.shape, from: &supply.free, &supply.unitsFree)
+      Self.planTasks(1, of: attempt.shape, from: &supply.free, &supply.unitsFree)
     }
     supplies.append(supply)
   }
@@ -66,7 +66,7 @@ struct CapacityPlan {
     let supply = MachineSupply(
       total: pool.resources,
       units: pool.units,
-      attributes: NodeAttributes(node: "", rack: "", own: pool.nodeAttributes),
+      attributes: NodeAttributes(node: "", rack: "", reported: pool.nodeAttributes),
       free: pool.resources,
       unitsFree: PlannedUnits(pool.units)
     )
@@ -107,7 +107,7 @@ struct CapacityPlan {
       supply.running += Self.share(of: attempt.shape, in: supply) * part
       guard part == 1 else { continue }
       var (resources, units) = supply.lastingRoom ?? (supply.total, PlannedUnits(supply.units))
-      Self.take(1, of: attempt.shape, from: &resources, &units)
+      Self.planTasks(1, of: attempt.shape, from: &resources, &units)
       supply.lastingRoom = (resources, units)
     }
     supplies[supplyIndex] = supply
@@ -124,7 +124,7 @@ struct CapacityPlan {
     let room = Self.count(of: shape, in: supply.free, supply.unitsFree, isEmpty: supply.isEmpty)
     let placed = min(needs[needIndex].unplaced, room)
     if placed > 0 {
-      Self.take(placed, of: shape, from: &supply.free, &supply.unitsFree)
+      Self.planTasks(placed, of: shape, from: &supply.free, &supply.unitsFree)
       supply.isEmpty = false
       needs[needIndex].unplaced -= placed
     }
@@ -163,7 +163,7 @@ struct CapacityPlan {
     return isSolitary(shape) ? min(count, isEmpty ? 1 : 0) : count
   }
 
-  private static func take(
+  private static func planTasks(
     _ count: Int,
     of shape: Shape,
     from room: inout Resources,

@@ -47,7 +47,7 @@ struct ProviderHealth: Sendable {
   /// The time for which a change is expected. Clouds list new machines within seconds.
   private static let watchTime = TimeSpan.seconds(60)
   /// A slower call doesn't keep the next pool from getting the order.
-  private static let patience = TimeSpan.seconds(5)
+  private static let slowCallThreshold = TimeSpan.seconds(5)
 
   /// The failure that users should see first.
   var failure: ProviderFailure? { listFailure ?? orderFailure ?? stopFailure }
@@ -57,7 +57,7 @@ struct ProviderHealth: Sendable {
 
   /// Whether a new order has waited too long for an open call.
   func isSlow(at now: Instant) -> Bool {
-    (hasAnswered ? startingSince : listingSince).map { now - $0 >= Self.patience } ?? false
+    (hasAnswered ? startingSince : listingSince).map { now - $0 >= Self.slowCallThreshold } ?? false
   }
 
   /// Pauses the pool. Further failures during the pause don't lengthen it.

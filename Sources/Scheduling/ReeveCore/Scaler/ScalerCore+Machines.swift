@@ -81,7 +81,7 @@ extension ScalerCore {
         // Some providers know the host name only after a while.
         var updatedMachine = machine
         updatedMachine.node = entry.node
-        note(isQueued: entry.state == .queued, of: &updatedMachine, at: now)
+        recordProviderQueue(isQueued: entry.state == .queued, of: &updatedMachine, at: now)
         if updatedMachine != machine { record(.machineSet(updatedMachine), into: &effects) }
       }
     }
@@ -93,7 +93,7 @@ extension ScalerCore {
         key: entry.key,
         node: entry.node,
         phase: entry.isStopping && nodes[entry.node] == nil ? .stopping : .starting,
-        since: table.order(entry.key)?.ordered ?? now.wall
+        since: table.order(entry.key)?.orderedAt ?? now.wall
       )
       machine.isQueued = entry.state == .queued
       if machine.phase == .stopping { providers[pool.name]?.unstopped.insert(machine.id) }
@@ -195,7 +195,7 @@ extension ScalerCore {
   mutating func noteJoins(of pool: MachinePool, at now: Now, into effects: inout [ScalerEffect]) {
     for var machine in table.machines(of: pool.name)
     where machine.phase == .starting && nodes[machine.node] != nil && !isTaken(machine.node) {
-      note(isQueued: false, of: &machine, at: now)
+      recordProviderQueue(isQueued: false, of: &machine, at: now)
       move(machine, to: .running, into: &effects)
       providers[pool.name]?.unheard.insert(machine.id)
       guard var machineOrder = table.order(machine.key) else { continue }

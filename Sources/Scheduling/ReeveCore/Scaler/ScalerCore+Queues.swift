@@ -3,7 +3,7 @@ import ReeveModel
 // Machines that wait in the queue of a batch system, and nodes whose time runs out.
 extension ScalerCore {
   /// Notes that a machine has entered or left its provider's queue. Its time counts from then on.
-  mutating func note(isQueued: Bool, of machine: inout PoolMachine, at now: Now) {
+  mutating func recordProviderQueue(isQueued: Bool, of machine: inout PoolMachine, at now: Now) {
     guard machine.isQueued != isQueued else { return }
     (machine.isQueued, machine.since) = (isQueued, now.wall)
     providers[machine.pool]?.dequeued[machine.id] = isQueued ? nil : now.boot
@@ -33,7 +33,7 @@ extension ScalerCore {
     var excess = machines.count - pool.machinesMax
     for machine in machines.reversed() where machine.isQueued {
       guard var machineOrder = table.order(machine.key) else { continue }
-      let hasExpired = TimeSpan.zero.adding(from: machineOrder.ordered, to: now.wall) >= MachinePool.queueTimeMax
+      let hasExpired = TimeSpan.zero.adding(from: machineOrder.orderedAt, to: now.wall) >= MachinePool.queueTimeMax
       guard isUnneeded || excess > 0 || hasExpired else { continue }
       stop(machine, into: &effects)
       (machineOrder.expected, excess) = (machineOrder.expected - 1, excess - 1)

@@ -66,7 +66,7 @@ extension ScalerCore {
       let (machineOrders, name) = (table.orders(of: record.pool.name), record.pool.name.quoted)
       if let first = machineOrders.first {
         let count = machineOrders.reduce(0) { $0 + $1.expected }
-        let age = Self.text(TimeSpan.zero.adding(from: first.ordered, to: now.wall))
+        let age = Self.text(TimeSpan.zero.adding(from: first.orderedAt, to: now.wall))
         let verb = count == 1 ? "was" : "were"
         sentences.append("\(Self.words(machines: count)) of pool \(name) \(verb) ordered \(age) ago.")
         if let queue = queueSentence(of: record.pool.name) { sentences.append(queue) }
@@ -115,7 +115,7 @@ extension ScalerCore {
     let retryAt = health.listFailure == nil ? health.retryAt : health.nextList(isChanging: true, at: now.boot)
     if now.boot < retryAt { view.retryIn = retryAt - now.boot }
     view.sentence =
-      (problems(of: record, health, at: now) + interruptions(of: name) + Self.kept(view.machines)).joined(
+      (problems(of: record, health, at: now) + interruptions(of: name) + Self.keptMachineSentences(view.machines)).joined(
         separator: " "
       )
     return view
@@ -134,7 +134,7 @@ extension ScalerCore {
     return sentences
   }
 
-  private static func kept(_ machines: [MachineView]) -> [String] {
+  private static func keptMachineSentences(_ machines: [MachineView]) -> [String] {
     let keptMachines = machines.filter { !$0.keptBecause.isEmpty }
     guard let first = keptMachines.first else { return [] }
     let machinesPhrase = keptMachines.count == 1 ? "1 idle machine is" : "\(keptMachines.count) idle machines are"

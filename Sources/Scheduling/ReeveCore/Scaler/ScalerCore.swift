@@ -55,7 +55,7 @@ package struct ScalerCore: Core {
     guard let observation else { return }
     (self.observation, decidedAt) = (nil, now.boot)
     nodes = Dictionary(observation.nodes.map { ($0.status.name, $0) }) { first, _ in first }
-    timers.note(observation.nodes, at: now.boot)
+    timers.recordNodes(observation.nodes, at: now.boot)
     let demands = Self.displacedDemands(of: observation.nodes) + observation.demands
     for record in table.records {
       let pool = record.pool
@@ -104,7 +104,7 @@ package struct ScalerCore: Core {
       // A busy provider gets the order in a moment, so the next pool doesn't.
       guard count > 0, providers[pool.name]?.isBusy == false else { continue }
       lastOrder += 1
-      let machineOrder = MachineOrder(key: "\(term)-\(lastOrder)", pool: pool.name, count: count, ordered: now.wall)
+      let machineOrder = MachineOrder(key: "\(term)-\(lastOrder)", pool: pool.name, count: count, orderedAt: now.wall)
       self.record(.orderSet(machineOrder), into: &effects)
       timers.orders[machineOrder.key] = now.boot
     }
@@ -180,7 +180,7 @@ struct ScalerTimers: Sendable {
   /// The attribute `time-left` that each node had when this leader first saw it, by name.
   private(set) var firstTimeLeft: [String: TaskTemplate.Variable] = [:]
 
-  mutating func note(_ nodes: [ObservedNode], at now: Instant) {
+  mutating func recordNodes(_ nodes: [ObservedNode], at now: Instant) {
     let (wasIdle, wasAbsent, first) = (idle, absent, firstTimeLeft)
     (idle, absent, firstTimeLeft) = ([:], [:], [:])
     for node in nodes {
@@ -197,7 +197,7 @@ struct ScalerTimers: Sendable {
 extension ObservedNode {
   /// Whether the node counts as capacity. A suspect node does, because most of them answer again.
   fileprivate var takesTasks: Bool {
-    (status.state == .up || status.state == .suspect) && status.health.isWell && !isDrained
+    (status.state == .up || status.state == .suspect) && status.health.isHealthy && !isDrained
   }
 
   func canRun(_ shape: Shape) -> Bool {

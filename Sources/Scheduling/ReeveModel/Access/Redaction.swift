@@ -13,8 +13,8 @@ extension TaskView {
     redactedDetails.cancelledBy = fullDetails.cancelledBy
     for i in redactedDetails.attempts.indices { redactedDetails.attempts[i].image = nil }
     // The message of a task that never ran only names the failed dependency.
-    redactedDetails.end = fullDetails.end.map { TaskEnd.Detail(message: isSkipped ? $0.message : "", past: $0.past) }
-    for i in (fullDetails.end?.past ?? []).indices { redactedDetails.end?.past[i].image = nil }
+    redactedDetails.end = fullDetails.end.map { TaskEnd.Detail(message: isSkipped ? $0.message : "", pastAttempts: $0.pastAttempts) }
+    for i in (fullDetails.end?.pastAttempts ?? []).indices { redactedDetails.end?.pastAttempts[i].image = nil }
     redactedDetails.live = fullDetails.live.map { liveUsage in
       var redactedUsage = LiveUse(cpuMillis: liveUsage.cpuMillis, memory: liveUsage.memory, processes: liveUsage.processes)
       redactedUsage.checkpoint = liveUsage.checkpoint

@@ -4,7 +4,7 @@ package struct NodeData: Hashable, Sendable {
   package var stored: [DataItem] = []
   package var dropped: [DataName] = []
   /// Missing inputs of launches. The rack replies with their locations.
-  package var wanted: [DataName] = []
+  package var missingInputs: [DataName] = []
   /// `nil`: unchanged.
   package var figures: DataFigures?
   /// All images on the node, at most `Limits.nodeImages`. `nil`: unchanged. A session starts with none.
@@ -13,7 +13,7 @@ package struct NodeData: Hashable, Sendable {
   package init() {}
 
   package var isEmpty: Bool {
-    stored.isEmpty && dropped.isEmpty && wanted.isEmpty && figures == nil && images == nil
+    stored.isEmpty && dropped.isEmpty && missingInputs.isEmpty && figures == nil && images == nil
   }
 }
 
@@ -32,7 +32,7 @@ package struct NodeDataCommands: Hashable, Sendable {
 /// Messages about data between racks. The master relays them in both directions.
 package struct DataExchange: Hashable, Sendable {
   /// Files that the sender is looking for on other racks.
-  package var sought: [DataName] = []
+  package var soughtNames: [DataName] = []
   package var located: [DataLocation] = []
   /// From the master: inputs of queued tasks. The rack answers each query once.
   package var queries: [InputQuery] = []
@@ -44,7 +44,7 @@ package struct DataExchange: Hashable, Sendable {
   package init() {}
 
   package var isEmpty: Bool {
-    sought.isEmpty && located.isEmpty && queries.isEmpty && holders.isEmpty && lastAnswered == 0
+    soughtNames.isEmpty && located.isEmpty && queries.isEmpty && holders.isEmpty && lastAnswered == 0
   }
 }
 

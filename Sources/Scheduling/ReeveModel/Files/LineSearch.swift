@@ -26,7 +26,7 @@ package struct LineSearch: Sendable {
   }
 
   /// Searches the bytes of the last range. If its beginning was discarded, they start at a later position.
-  package mutating func look(at bytes: [UInt8], from start: UInt64) {
+  package mutating func scan(at bytes: [UInt8], from start: UInt64) {
     guard let range = next else { return }
     end = range.lowerBound
     for i in bytes.indices.reversed() where bytes[i] == UInt8(ascii: "\n") {

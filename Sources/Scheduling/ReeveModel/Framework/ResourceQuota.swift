@@ -21,11 +21,11 @@ package struct ResourceQuota: Hashable, Sendable {
     custom.reduce(into: ResourceSet(standard.finite)) { $0[$1.key] = $1.value }
   }
 
-  /// How many times `amounts` fits next to `use`. Custom resources count only if `amounts` has them.
-  package func count(of amounts: ResourceSet, use: ResourceSet) -> Int {
-    amounts.custom.reduce(amounts.standard.count(in: standard - use.standard)) { count, sum in
+  /// How many times `amounts` fits next to `usage`. Custom resources count only if `amounts` has them.
+  package func count(of amounts: ResourceSet, usage: ResourceSet) -> Int {
+    amounts.custom.reduce(amounts.standard.count(in: standard - usage.standard)) { count, sum in
       guard let maximum = custom[sum.name] else { return count }
-      return min(count, Int(max(0, maximum.saturatingSubtract(use[sum.name])) / sum.millis))
+      return min(count, Int(max(0, maximum.saturatingSubtract(usage[sum.name])) / sum.millis))
     }
   }
 

@@ -34,22 +34,22 @@ package struct Role: Hashable, Sendable {
   }
 
   package func allows(_ usage: ResourceSet, and extra: ResourceSet) -> Bool {
-    countWithinLimit(of: extra, use: usage) > 0
+    countWithinLimit(of: extra, usage: usage) > 0
   }
 
-  /// The number of tasks with these amounts that the limit allows next to `use`.
-  package func countWithinLimit(of amounts: ResourceSet, use: ResourceSet) -> Int {
-    limit.count(of: amounts, use: use)
+  /// The number of tasks with these amounts that the limit allows next to `usage`.
+  package func countWithinLimit(of amounts: ResourceSet, usage: ResourceSet) -> Int {
+    limit.count(of: amounts, usage: usage)
   }
 
-  /// The number of tasks with these amounts that the guarantee covers next to `use`.
+  /// The number of tasks with these amounts that the guarantee covers next to `usage`.
   ///
   /// It covers no tasks that request none of its resources, because they would never reach it.
-  package func countWithinGuarantee(of amounts: ResourceSet, use: ResourceSet) -> Int {
-    guard let guarantee, isBelowGuarantee(use), amounts.dominantShare(of: guarantee.finite) > 0 else {
+  package func countWithinGuarantee(of amounts: ResourceSet, usage: ResourceSet) -> Int {
+    guard let guarantee, isBelowGuarantee(usage), amounts.dominantShare(of: guarantee.finite) > 0 else {
       return 0
     }
-    return guarantee.count(of: amounts, use: use)
+    return guarantee.count(of: amounts, usage: usage)
   }
 }
 

@@ -59,7 +59,7 @@ package struct FrameworkView: Hashable, Sendable {
     /// Number of consecutive offers that were declined or expired.
     package var declines: Int
     /// Time until the next offer for this demand.
-    package var rests: TimeSpan
+    package var remainingPause: TimeSpan
 
     package init(
       key: UInt32,
@@ -68,7 +68,7 @@ package struct FrameworkView: Hashable, Sendable {
       count: Int,
       offered: Int,
       declines: Int,
-      rests: TimeSpan
+      remainingPause: TimeSpan
     ) {
       self.key = key
       self.resources = resources
@@ -76,7 +76,7 @@ package struct FrameworkView: Hashable, Sendable {
       self.count = count
       self.offered = offered
       self.declines = declines
-      self.rests = rests
+      self.remainingPause = remainingPause
     }
   }
 

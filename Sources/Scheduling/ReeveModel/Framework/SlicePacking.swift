@@ -3,9 +3,9 @@
 /// Tasks that fill a slice exactly go first. The others are packed by first-fit decreasing, smallest slices
 /// first. Equal tasks and equal slices are handled as groups, so the cost depends on the number of sizes.
 package struct SlicePacking: Sendable {
-  /// Partly filled slices, grouped by their remaining resources. Empty ones are in `whole`.
+  /// Partly filled slices, grouped by their remaining resources. Empty ones are in `unusedSlices`.
   private var begun: [(left: Resources, count: Int, of: Int)] = []
-  private var whole: [(size: Resources, count: Int)]
+  private var unusedSlices: [(size: Resources, count: Int)]
   private let offered: [Int]
   /// Indices of slices, smallest first.
   private let smallestFirst: [Int]
@@ -14,7 +14,7 @@ package struct SlicePacking: Sendable {
 
   /// - Parameter slices: sizes with the number of slices of each.
   package init(_ slices: [(size: Resources, count: Int)]) {
-    whole = slices
+    unusedSlices = slices
     offered = slices.map(\.count)
     let total = slices.reduce(Resources.zero) { $0 + $1.size * $1.count }
     let amounts = slices.map { RankedSize($0.size, of: total) }
@@ -29,7 +29,7 @@ package struct SlicePacking: Sendable {
     var counts: [Resources: Int] = [:]
     for (size, count) in tasks { counts[size, default: 0] += count }
     fillExactly(with: &counts)
-    let total = whole.reduce(Resources.zero) { $0 + $1.size * $1.count }
+    let total = unusedSlices.reduce(Resources.zero) { $0 + $1.size * $1.count }
     let amounts = counts.map { (amount: RankedSize($0.key, of: total), count: $0.value) }
     for (amount, count) in amounts.sorted(by: { $1.amount < $0.amount }) {
       var unplacedCount = count
@@ -43,20 +43,20 @@ package struct SlicePacking: Sendable {
   ///
   /// The last step makes the order total.
   private struct RankedSize: Comparable {
-    let most: Double
-    let all: Double
+    let largestShare: Double
+    let shareSum: Double
     let size: Resources
 
     init(_ size: Resources, of total: Resources) {
       let shares = size.shares(of: total)
-      most = max(shares.cpus, shares.memory, shares.disk)
-      all = shares.cpus + shares.memory + shares.disk
+      largestShare = max(shares.cpus, shares.memory, shares.disk)
+      shareSum = shares.cpus + shares.memory + shares.disk
       self.size = size
     }
 
     static func < (one: RankedSize, other: RankedSize) -> Bool {
-      (one.most, one.all, one.size.cpuMillis, one.size.memory, one.size.disk)
-        < (other.most, other.all, other.size.cpuMillis, other.size.memory, other.size.disk)
+      (one.largestShare, one.shareSum, one.size.cpuMillis, one.size.memory, one.size.disk)
+        < (other.largestShare, other.shareSum, other.size.cpuMillis, other.size.memory, other.size.disk)
     }
   }
 
@@ -64,37 +64,37 @@ package struct SlicePacking: Sendable {
   ///
   /// This is optimal: the tasks that the slice would hold instead fit wherever this task would go.
   private mutating func fillExactly(with tasks: inout [Resources: Int]) {
-    for index in whole.indices {
-      let (size, free) = whole[index]
+    for index in unusedSlices.indices {
+      let (size, free) = unusedSlices[index]
       guard let taskCount = tasks[size] else { continue }
       let count = min(taskCount, free)
       guard count > 0 else { continue }
       tasks[size] = taskCount - count
-      whole[index].count -= count
+      unusedSlices[index].count -= count
       contents[index][size, default: 0] += count
     }
   }
 
   /// Number of slices of each size that hold a task.
-  package var used: [Int] { zip(offered, whole).map { $0 - $1.count } }
+  package var used: [Int] { zip(offered, unusedSlices).map { $0 - $1.count } }
 
   private mutating func fill(_ unplacedCount: inout Int, with size: Resources) {
     // Slices that this loop splits are considered in the next round.
     for i in begun.indices where unplacedCount > 0 && begun[i].count > 0 {
       let (freeRoom, count, sliceSize) = begun[i]
-      let usedSlices = take(&unplacedCount, size, outOf: freeRoom, count, of: sliceSize)
+      let usedSlices = fillSlices(&unplacedCount, size, outOf: freeRoom, count, of: sliceSize)
       begun[i].count -= usedSlices
     }
-    for i in smallestFirst where unplacedCount > 0 && whole[i].count > 0 {
-      let (slice, count) = whole[i]
-      let usedSlices = take(&unplacedCount, size, outOf: slice, count, of: i)
-      whole[i].count -= usedSlices
+    for i in smallestFirst where unplacedCount > 0 && unusedSlices[i].count > 0 {
+      let (slice, count) = unusedSlices[i]
+      let usedSlices = fillSlices(&unplacedCount, size, outOf: slice, count, of: i)
+      unusedSlices[i].count -= usedSlices
     }
     begun.removeAll { $0.count == 0 }
   }
 
   /// - Returns: the number of slices that got a task.
-  private mutating func take(
+  private mutating func fillSlices(
     _ unplacedCount: inout Int,
     _ size: Resources,
     outOf slice: Resources,

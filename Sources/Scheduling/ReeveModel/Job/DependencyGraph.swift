@@ -14,7 +14,7 @@ package struct DependencyGraph {
   /// - Complexity: O(tasks + edges). If tasks only wait for earlier ones, one pass over the edges.
   package func cycle() -> [Int]? {
     if pointsBackOnly { return nil }
-    let unmetCounts = strikeOff()
+    let unmetCounts = removeLeaves()
     guard let start = unmetCounts.firstIndex(where: { $0 > 0 }) else { return nil }
     return circle(from: start, within: unmetCounts)
   }
@@ -48,7 +48,7 @@ package struct DependencyGraph {
   }
 
   /// Removes tasks without dependents, and returns how many dependents each task has left.
-  private func strikeOff() -> [UInt32] {
+  private func removeLeaves() -> [UInt32] {
     var unmetCounts = [UInt32](repeating: 0, count: job.entryCount)
     for dependency in job.dependencies { unmetCounts[Int(dependency)] += 1 }
     var free = unmetCounts.indices.filter { unmetCounts[$0] == 0 }

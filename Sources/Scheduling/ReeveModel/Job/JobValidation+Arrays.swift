@@ -48,14 +48,14 @@ extension JobSpec {
     if let long = (0..<array.values.count).first(where: {
       array.values.range($0).count > Limits.argumentBytes
     }) {
-      throw tooLong(array.values.range(long).count, what: "value", field: "\(path).values")
+      throw tooLong(array.values.range(long).count, noun: "value", field: "\(path).values")
     }
     if let value = array.values.firstNotUTF8 {
-      throw notUTF8(array.values[value], what: "value", field: "\(path).values")
+      throw notUTF8(array.values[value], noun: "value", field: "\(path).values")
     }
     if let index = array.values.bytes.firstIndex(of: 0) {
       let value = array.values.ends.firstIndex { $0 > index } ?? 0
-      try refuseNUL(array.values[value], what: "value", field: "\(path).values")
+      try refuseNUL(array.values[value], noun: "value", field: "\(path).values")
     }
   }
 

@@ -149,13 +149,13 @@ extension JobSpec {
     }
     let words = arguments.strings
     if let word = words.firstWordWithNUL {
-      try refuseNUL(words[word], what: "argument", field: "tasks[\(task(ofWord: word))].command")
+      try refuseNUL(words[word], noun: "argument", field: "tasks[\(task(ofWord: word))].command")
     }
     if let word = words.firstNotUTF8 {
-      throw notUTF8(words[word], what: "argument", field: "tasks[\(task(ofWord: word))].command")
+      throw notUTF8(words[word], noun: "argument", field: "tasks[\(task(ofWord: word))].command")
     }
     if let word = (0..<words.count).first(where: { words.range($0).count > Limits.argumentBytes }) {
-      throw tooLong(words.range(word).count, what: "argument", field: "tasks[\(task(ofWord: word))].command")
+      throw tooLong(words.range(word).count, noun: "argument", field: "tasks[\(task(ofWord: word))].command")
     }
     let templateBytes = templates.map(\.commandBytes)
     let upperBound = words.bytes.count + wordBytes * words.count + (templateBytes.max() ?? 0)
@@ -173,11 +173,11 @@ extension JobSpec {
     return bytes.count + wordBytes * argumentRange.count
   }
 
-  func notUTF8(_ text: String, what: String, field: String) -> Refusal {
+  func notUTF8(_ text: String, noun: String, field: String) -> Refusal {
     Refusal(
       .invalid,
       field: field,
-      "the \(what) \(text.quoted) isn't valid UTF-8",
+      "the \(noun) \(text.quoted) isn't valid UTF-8",
       hint: "pass binary data in a file"
     )
   }

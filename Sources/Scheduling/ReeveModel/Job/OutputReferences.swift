@@ -38,8 +38,8 @@ package struct OutputReferences: Hashable, Sendable {
       )
         + Self.dotted(in: template.directory.map { [$0] } ?? [])
     }
-    let hasOwn = spec.arguments.strings.bytes.hasPercent
-    guard hasOwn || templateReferences.contains(where: { !$0.isEmpty }) else {
+    let hasArgumentPlaceholder = spec.arguments.strings.bytes.hasPercent
+    guard hasArgumentPlaceholder || templateReferences.contains(where: { !$0.isEmpty }) else {
       self.init()
       return
     }
@@ -59,7 +59,7 @@ package struct OutputReferences: Hashable, Sendable {
           hint: "pass shared values in a file"
         )
       }
-      if hasOwn {
+      if hasArgumentPlaceholder {
         spec.arguments.strings.bytes.withUnsafeBufferPointer { bytes in
           for word in spec.arguments.range(entry) {
             names += Self.dotted(in: .init(rebasing: bytes[spec.arguments.strings.range(word)]))

@@ -57,7 +57,7 @@ package struct MachinePool: Hashable, Sendable {
   /// Whether an empty machine could run a task. The names of its node and rack aren't known in advance.
   package func canRun(_ shape: Shape) -> Bool {
     shape.resources.fits(in: resources) && shape.placement.units.fits(in: units)
-      && shape.constraints.areMet(by: NodeAttributes(node: "", rack: "", own: nodeAttributes))
+      && shape.constraints.areMet(by: NodeAttributes(node: "", rack: "", reported: nodeAttributes))
   }
 
   /// Removes the settings that may contain secrets.

@@ -40,16 +40,16 @@ package struct MachineOrder: Hashable, Sendable {
   package var count: Int
   /// The number of nodes that are still expected.
   package var expected: Int
-  package var ordered: WallTime
+  package var orderedAt: WallTime
   /// Whether the provider has answered. Otherwise a new leader repeats the call.
   package var isAccepted = false
 
-  package init(key: String, pool: String, count: Int, ordered: WallTime) {
+  package init(key: String, pool: String, count: Int, orderedAt: WallTime) {
     self.key = key
     self.pool = pool
     self.count = count
     expected = count
-    self.ordered = ordered
+    self.orderedAt = orderedAt
   }
 }
 

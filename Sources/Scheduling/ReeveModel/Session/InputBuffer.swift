@@ -77,7 +77,7 @@ package struct InputBuffer: Sendable {
 
   /// Takes over the answer of the node.
   /// - Throws: if another attempt needs input that isn't kept any more.
-  package mutating func note(_ newReceipt: InputReceipt) throws(Refusal) {
+  package mutating func recordReceipt(_ newReceipt: InputReceipt) throws(Refusal) {
     guard newReceipt.attempt != .none else { return }
     guard newReceipt.taken >= start else {
       throw Refusal(

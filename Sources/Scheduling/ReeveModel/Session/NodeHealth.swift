@@ -7,7 +7,7 @@ package struct NodeHealth: Hashable, Sendable {
 
   /// Maximum length of a problem in bytes. Longer texts are cut off.
   package static let problemMax = 200
-  package static let well = NodeHealth(problem: "")
+  package static let healthy = NodeHealth(problem: "")
 
   package init(problem: String, interruption: InterruptionStage? = nil) {
     self.interruption = interruption
@@ -17,7 +17,7 @@ package struct NodeHealth: Hashable, Sendable {
     self.problem += "…"
   }
 
-  package var isWell: Bool { problem.isEmpty && interruption == nil }
+  package var isHealthy: Bool { problem.isEmpty && interruption == nil }
 }
 
 /// The progress of a node whose machine is about to be taken away. The raw values are part of the protocol.

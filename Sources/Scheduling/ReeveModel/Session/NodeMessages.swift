@@ -50,7 +50,7 @@ package struct NodeRegistration: Hashable, Sendable {
     running: [HeldAttempt] = [],
     ends: [TaskEnd] = [],
     obeyed: Generation = .none,
-    health: NodeHealth = .well
+    health: NodeHealth = .healthy
   ) {
     self.node = node
     self.name = name
@@ -89,7 +89,7 @@ package struct NodeReport: Hashable, Sendable {
   package var data = NodeData()
   /// `nil`: unchanged.
   package var health: NodeHealth?
-  package var use: NodeUse?
+  package var usage: NodeUse?
   /// All attributes, after the node has lost or regained a driver. `nil`: unchanged.
   package var attributes: [TaskTemplate.Variable]?
   /// All attempts that wait for their images or for a slow clean-up, sorted. `nil`: unchanged. A session
@@ -115,7 +115,7 @@ package struct NodeReport: Hashable, Sendable {
 
   package var isEmpty: Bool {
     starts.isEmpty && ends.isEmpty && refused.isEmpty && data.isEmpty && health == nil
-      && use == nil && resized.isEmpty && attributes == nil && awaitingDriver == nil && sharedGPUs.isEmpty
+      && usage == nil && resized.isEmpty && attributes == nil && awaitingDriver == nil && sharedGPUs.isEmpty
       && usableDisk == nil && writes == nil
   }
 

@@ -47,7 +47,7 @@ package struct NodeUse: Hashable, Sendable {
   }
 
   /// Whether the values differ enough from `oldUsage` to be reported.
-  package func isNews(after oldUsage: NodeUse) -> Bool {
+  package func isWorthReporting(after oldUsage: NodeUse) -> Bool {
     let step = 16 << 20 as Int64
     return abs(cpuMillis - oldUsage.cpuMillis) >= 50 || abs(load - oldUsage.load) >= 100
       || abs(memory - oldUsage.memory) >= step || abs(diskFree - oldUsage.diskFree) >= step

@@ -71,12 +71,12 @@ package struct RegisteredNode: Hashable, Sendable {
   /// The lowest generation that may command the node, if it was in another rack.
   ///
   /// Its agent may have obeyed the other rack's generation, and never obeys a lower one.
-  package var since: Generation
+  package var lowestGeneration: Generation
 
-  package init(number: NodeNumber, name: String, since: Generation = .none) {
+  package init(number: NodeNumber, name: String, lowestGeneration: Generation = .none) {
     self.number = number
     self.name = name
-    self.since = since
+    self.lowestGeneration = lowestGeneration
   }
 }
 
@@ -97,7 +97,7 @@ package struct RackReport: Hashable, Sendable {
   /// Nodes that changed. In a registration: all nodes.
   package var nodes: [NodeStatus]
   /// Reservations that now have a node.
-  package var held: [GrantedReservation]
+  package var grantedReservations: [GrantedReservation]
   /// Reservations that failed or ended because no node fits, or the node is gone.
   package var unheld: [ReservationID]
   package var preempted: [PreemptedAttempt]
@@ -111,7 +111,7 @@ package struct RackReport: Hashable, Sendable {
     returned = []
     lost = []
     nodes = []
-    held = []
+    grantedReservations = []
     unheld = []
     preempted = []
   }
@@ -119,7 +119,7 @@ package struct RackReport: Hashable, Sendable {
   /// Whether the report has no content.
   package var isEmpty: Bool {
     started.isEmpty && ends.isEmpty && returned.isEmpty && lost.isEmpty && offer == nil && nodes.isEmpty
-      && waiting.isEmpty && held.isEmpty && unheld.isEmpty && preempted.isEmpty && data.isEmpty
+      && waiting.isEmpty && grantedReservations.isEmpty && unheld.isEmpty && preempted.isEmpty && data.isEmpty
   }
 }
 
@@ -157,7 +157,7 @@ package struct NodeStatus: Hashable, Sendable {
   /// The images on the node. `nil`: unchanged since the last report, or not asked for.
   package var images: [NodeImage]?
   /// The last reported usage. `nil`: never measured.
-  package var use: NodeUse?
+  package var usage: NodeUse?
   /// Attempts that wait on the node for their images or for a slow clean-up, sorted.
   package var awaitingDriver: [AttemptID] = []
   /// `nil`: never reported.
@@ -167,7 +167,7 @@ package struct NodeStatus: Hashable, Sendable {
   /// Why the node is lost, or why the rack avoids it after failures. Empty: neither.
   ///
   /// A node is avoided if tasks fail there and not elsewhere. It gets no tasks, or one at a time.
-  package var doubt: String
+  package var trialReason: String
   /// Custom resources in total and free. Sorted by name, without repeats.
   package var units: [CustomResourceAmount]
   package var unitsFree: [CustomResourceAmount]
@@ -183,8 +183,8 @@ package struct NodeStatus: Hashable, Sendable {
     running: Int = 0,
     address: String = "",
     attributes: [TaskTemplate.Variable] = [],
-    health: NodeHealth = .well,
-    doubt: String = "",
+    health: NodeHealth = .healthy,
+    trialReason: String = "",
     units: [CustomResourceAmount] = [],
     unitsFree: [CustomResourceAmount] = []
   ) {
@@ -197,7 +197,7 @@ package struct NodeStatus: Hashable, Sendable {
     self.address = address
     self.attributes = attributes
     self.health = health
-    self.doubt = doubt
+    self.trialReason = trialReason
     self.units = units
     self.unitsFree = unitsFree
   }
@@ -238,10 +238,10 @@ package struct RackCommands: Hashable, Sendable {
   package var suggestions: [NodeSuggestion] = []
   package var reservations: [ReservationRequest]
   /// Launches in this message that use a reservation. Resources that they leave over become free.
-  package var uses: [ReservationClaim]
+  package var reservationClaims: [ReservationClaim]
   package var releases: [ReservationID]
   /// Role and priority of running attempts: after a registration, and after changes.
-  package var known: [AttemptFacts]
+  package var attemptFacts: [AttemptFacts]
   /// Drained and resumed nodes, in order.
   package var services: [ServiceChange]
   /// Nodes that now belong to the rack.
@@ -263,9 +263,9 @@ package struct RackCommands: Hashable, Sendable {
     acknowledged = []
     recalls = []
     reservations = []
-    uses = []
+    reservationClaims = []
     releases = []
-    known = []
+    attemptFacts = []
     services = []
     arrivals = []
     departures = []
@@ -279,8 +279,8 @@ package struct RackCommands: Hashable, Sendable {
     launches.isEmpty && kills.isEmpty && recalls.isEmpty && shapes.isEmpty && reservedNodes == nil
       && suggestions.isEmpty && reservations.isEmpty
       && releases.isEmpty
-      && known.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty && placement == nil
-      && messages.isEmpty && uses.isEmpty && data.isEmpty && removals.isEmpty && recordedPowerCuts.isEmpty
+      && attemptFacts.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty && placement == nil
+      && messages.isEmpty && reservationClaims.isEmpty && data.isEmpty && removals.isEmpty && recordedPowerCuts.isEmpty
   }
 }
 

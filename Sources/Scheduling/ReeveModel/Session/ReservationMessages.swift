@@ -9,20 +9,20 @@ package struct ReservationRequest: Hashable, Sendable {
   /// A node that the task may use even if it is reserved. `nil`: none.
   package var suggestedNode: NodeNumber?
   /// Limits on the resources that may be reclaimed from other roles.
-  package var takes: [Take]
+  package var reclaimLimits: [ReclaimLimit]
   /// Additional preemption by priority. `nil`: none.
   package var preemption: Preemption?
 
   /// The most that may be reclaimed from a role on this rack.
   ///
   /// All pending reservations of the rack share this amount.
-  package struct Take: Hashable, Sendable {
+  package struct ReclaimLimit: Hashable, Sendable {
     package var role: RoleNumber
-    package var most: Resources
+    package var limit: Resources
 
-    package init(role: RoleNumber, most: Resources) {
+    package init(role: RoleNumber, limit: Resources) {
       self.role = role
-      self.most = most
+      self.limit = limit
     }
   }
 
@@ -44,13 +44,13 @@ package struct ReservationRequest: Hashable, Sendable {
     id: ReservationID,
     shape: ShapeNumber,
     suggestedNode: NodeNumber? = nil,
-    takes: [Take] = [],
+    reclaimLimits: [ReclaimLimit] = [],
     preemption: Preemption? = nil
   ) {
     self.id = id
     self.shape = shape
     self.suggestedNode = suggestedNode
-    self.takes = takes
+    self.reclaimLimits = reclaimLimits
     self.preemption = preemption
   }
 }

@@ -86,7 +86,7 @@ package struct TaskEnd: Hashable, Sendable {
     package var stdoutTail: [UInt8]
     package var stderrTail: [UInt8]
     /// The last `PastAttempt.rememberedMax` attempts of the task, oldest first. Set by the master.
-    package var past: [PastAttempt]
+    package var pastAttempts: [PastAttempt]
     /// Outputs for other tasks. Only successful attempts have them.
     package var outputs: TaskOutputs
     /// `nil`: the attempt had no driver.
@@ -98,13 +98,13 @@ package struct TaskEnd: Hashable, Sendable {
       message: String = "",
       stdoutTail: [UInt8] = [],
       stderrTail: [UInt8] = [],
-      past: [PastAttempt] = [],
+      pastAttempts: [PastAttempt] = [],
       outputs: TaskOutputs = TaskOutputs()
     ) {
       self.message = message
       self.stdoutTail = stdoutTail
       self.stderrTail = stderrTail
-      self.past = past
+      self.pastAttempts = pastAttempts
       self.outputs = outputs
     }
   }

@@ -103,12 +103,12 @@ package struct NodeAttributes: Hashable, Sendable {
   package var node: String
   package var rack: String
   /// Attributes reported by the agent. Sorted by name. A name appears once for each of its values.
-  package var own: [TaskTemplate.Variable]
+  package var reported: [TaskTemplate.Variable]
 
-  package init(node: String, rack: String, own: [TaskTemplate.Variable] = []) {
+  package init(node: String, rack: String, reported: [TaskTemplate.Variable] = []) {
     self.node = node
     self.rack = rack
-    self.own = own
+    self.reported = reported
   }
 
   /// All values of an attribute. Empty: the node doesn't have it.
@@ -116,7 +116,7 @@ package struct NodeAttributes: Hashable, Sendable {
     switch name {
     case "node": [node]
     case "rack": [rack]
-    default: own.filter { $0.name == name }.map(\.value)
+    default: reported.filter { $0.name == name }.map(\.value)
     }
   }
 
@@ -125,11 +125,11 @@ package struct NodeAttributes: Hashable, Sendable {
     switch name {
     case "node": passes(node)
     case "rack": passes(rack)
-    default: own.contains { $0.name == name && passes($0.value) }
+    default: reported.contains { $0.name == name && passes($0.value) }
     }
   }
 
-  package var names: [String] { ["node", "rack"] + own.map(\.name) }
+  package var names: [String] { ["node", "rack"] + reported.map(\.name) }
 
   /// Whether every node has the attribute automatically. Agents can't set it.
   fileprivate static func isImplied(_ name: String) -> Bool { name == "node" || name == "rack" }
@@ -168,7 +168,7 @@ extension [TaskTemplate.Variable] {
       )
     }
     let distinctVariables = indices.filter { $0 == 0 || self[$0 - 1].name != self[$0].name }.map { self[$0] }
-    try distinctVariables.validateOrder(what: "attribute", field: field)
+    try distinctVariables.validateOrder(noun: "attribute", field: field)
   }
 
   /// The attributes sorted by name and value, without repeated pairs.

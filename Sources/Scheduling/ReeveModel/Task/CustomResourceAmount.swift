@@ -124,7 +124,7 @@ package struct CustomResourceAmount: Hashable, Sendable {
         hint: "use a letter followed by up to 31 letters, digits, '-' or '_', such as \"gpu\""
       )
     }
-    if let option = Self.taken[variable] {
+    if let option = Self.reservedVariables[variable] {
       throw Refusal(
         .invalid,
         field: field,
@@ -182,7 +182,7 @@ package struct CustomResourceAmount: Hashable, Sendable {
   private static func isDigit(_ byte: UInt8) -> Bool { (0x30...0x39).contains(byte) }
 
   /// Variables with another meaning, and the reason for the error message.
-  private static let taken: [String: String] = {
+  private static let reservedVariables: [String: String] = {
     var reservedNames = ["REEVE_CPUS": "CPUs are requested with cpus", "REEVE_CPU": "CPUs are requested with cpus"]
     reservedNames["REEVE_MEMORY"] = "every node has memory"
     reservedNames["REEVE_DISK"] = "every node has a disk"

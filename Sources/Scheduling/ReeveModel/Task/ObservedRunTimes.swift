@@ -25,7 +25,7 @@ package struct ObservedRunTimes: Hashable, Sendable {
   package subscript(kind: TaskKind) -> TimeSpan? { (recent[kind] ?? older[kind])?.expected }
 
   /// Adds the run time of a successful task to a moving average.
-  package mutating func learn(_ time: TimeSpan, of kind: TaskKind) {
+  package mutating func recordRunTime(_ time: TimeSpan, of kind: TaskKind) {
     // Access by index avoids a second lookup.
     if let index = recent.index(forKey: kind) {
       recent.values[index] = recent.values[index].with(time)

@@ -72,7 +72,7 @@ package struct OutputFiles: Hashable, Sendable {
           hint: "use a shorter path"
         )
       }
-      try refuseNUL(file, what: "path", field: field)
+      try refuseNUL(file, noun: "path", field: field)
       if let placeholder = Self.unknownPlaceholder(in: file) {
         let placeholderList = Self.placeholders.map { "%{\($0)}" }.joined(separator: ", ")
         throw Refusal(

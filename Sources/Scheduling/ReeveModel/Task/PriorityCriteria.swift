@@ -13,7 +13,7 @@ package struct PriorityCriteria: Hashable, Sendable {
   package static let plain = PriorityCriteria(terms: [WeightedFactor(.priority)])
 
   /// The share that a user is entitled to, relative to others.
-  package func due(of user: String) -> Double {
+  package func entitledShare(of user: String) -> Double {
     let index = shares.partitioningIndex { $0.user >= user }
     return index < shares.count && shares[index].user == user ? shares[index].share : 1
   }

@@ -8,7 +8,7 @@ package struct ActiveTask: Hashable, Sendable {
   package var node: NodeNumber
   package var started: WallTime
   /// Why the attempt is being stopped. This reason overrides the one in its result. `.none`: it isn't.
-  package var ordered: FailureReason
+  package var killReason: FailureReason
   /// Set when the attempt starts.
   package var placement = PlacementReason.unknown
   package var hasStarted: Bool { node.rawValue != 0 }
@@ -20,7 +20,7 @@ package struct ActiveTask: Hashable, Sendable {
     self.rack = rack
     node = NodeNumber(0)
     started = .none
-    ordered = .none
+    killReason = .none
   }
 
   /// Records the start of the attempt.
@@ -48,13 +48,13 @@ package struct RetryState: Hashable, Sendable {
   /// The task that caused the last preemption. Number 0: unknown.
   package var preemptor = TaskNumber(0)
   /// The last attempts, oldest first.
-  package var past: [PastAttempt] = []
+  package var pastAttempts: [PastAttempt] = []
 
   package init() {}
 
-  package mutating func note(_ attempt: PastAttempt) {
-    if past.count == PastAttempt.rememberedMax { past.removeFirst() }
-    past.append(attempt)
+  package mutating func recordAttempt(_ attempt: PastAttempt) {
+    if pastAttempts.count == PastAttempt.rememberedMax { pastAttempts.removeFirst() }
+    pastAttempts.append(attempt)
   }
 
   /// Delay before the next attempt, counted from `retriedAt`.
@@ -66,7 +66,7 @@ package struct RetryState: Hashable, Sendable {
 
   /// The attempt that was lost with its node, if it is the last one. It may return with the node.
   package var missing: PastAttempt? {
-    guard let last = past.last, last.reason == .nodeLost, last.ended == .none else { return nil }
+    guard let last = pastAttempts.last, last.reason == .nodeLost, last.ended == .none else { return nil }
     return last
   }
 
@@ -75,13 +75,13 @@ package struct RetryState: Hashable, Sendable {
     attempts &+= 1
     // An attempt that never started can't have harmed its node.
     if attempt.node != NodeNumber(0), losses < .max { losses += 1 }
-    note(attempt)
+    recordAttempt(attempt)
   }
 
   /// Removes the missing attempt from the record because its node returned with it.
   package mutating func resume() {
     guard let missing else { preconditionFailure("no attempt is missing") }
-    past.removeLast()
+    pastAttempts.removeLast()
     attempts &-= 1
     if missing.node != NodeNumber(0), losses > 0 { losses -= 1 }
   }

@@ -34,7 +34,7 @@ package struct TaskOutputs: Hashable, Sendable {
           hint: "use letters, digits, '_' and '-', such as best-score=0.93"
         )
       }
-      try refuseNUL(variable.value, what: "value of \(variable.name)", field: "output")
+      try refuseNUL(variable.value, noun: "value of \(variable.name)", field: "output")
       byKey[variable.name] = variable.value
     }
     let bytes = byKey.reduce(0) { $0 + $1.key.utf8.count + $1.value.utf8.count }

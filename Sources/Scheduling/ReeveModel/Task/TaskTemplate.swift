@@ -176,7 +176,7 @@ extension TaskTemplate {
     try validateOutputs(field: "\(path).outputs")
     try checkpoint?.validate(field: "\(path).checkpoint")
     try container?.validate(at: path)
-    for word in command { try validateWord(word, what: "argument", field: "\(path).command") }
+    for word in command { try validateWord(word, noun: "argument", field: "\(path).command") }
     if command.first == "" { throw emptyProgram(at: path) }
   }
 

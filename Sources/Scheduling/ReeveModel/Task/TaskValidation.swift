@@ -109,7 +109,7 @@ extension TaskTemplate {
         hint: "use a shorter path"
       )
     }
-    try refuseNUL(directory, what: "path", field: field)
+    try refuseNUL(directory, noun: "path", field: field)
   }
 }
 
@@ -163,9 +163,9 @@ extension [TaskTemplate.Variable] {
           hint: "use 1 to \(Limits.nameBytes) printable ASCII characters without '=', such as \"MODE\""
         )
       }
-      try validateWord(variable.value, what: "value of \(variable.name)", field: field)
+      try validateWord(variable.value, noun: "value of \(variable.name)", field: field)
     }
-    try validateOrder(what: "variable", field: field)
+    try validateOrder(noun: "variable", field: field)
   }
 
   func validateLabels(field: String) throws(Refusal) {
@@ -189,24 +189,24 @@ extension [TaskTemplate.Variable] {
       try validateLine(label.name, field: field)
       try validateLine(label.value, field: field)
     }
-    try validateOrder(what: "label", field: field)
+    try validateOrder(noun: "label", field: field)
   }
 
   /// Rejects names that are unsorted or repeated.
-  func validateOrder(what: String, field: String) throws(Refusal) {
+  func validateOrder(noun: String, field: String) throws(Refusal) {
     for (a, b) in zip(self, dropFirst()) where a.name >= b.name {
       if a.name == b.name {
         throw Refusal(
           .duplicate,
           field: field,
-          "duplicate \(what) \(a.name.quoted)",
+          "duplicate \(noun) \(a.name.quoted)",
           hint: "remove one of them"
         )
       }
       throw Refusal(
         .invalid,
         field: field,
-        "the \(what)s aren't sorted by name: \(b.name.quoted) comes after \(a.name.quoted)",
+        "the \(noun)s aren't sorted by name: \(b.name.quoted) comes after \(a.name.quoted)",
         hint: "sort them by name"
       )
     }
@@ -234,16 +234,16 @@ func validateLine(_ text: String, field: String) throws(Refusal) {
 }
 
 /// Rejects texts that Linux accepts neither as an argument nor as the value of a variable.
-func validateWord(_ text: String, what: String, field: String) throws(Refusal) {
-  try refuseNUL(text, what: what, field: field)
-  if text.utf8.count > Limits.argumentBytes { throw tooLong(text.utf8.count, what: what, field: field) }
+func validateWord(_ text: String, noun: String, field: String) throws(Refusal) {
+  try refuseNUL(text, noun: noun, field: field)
+  if text.utf8.count > Limits.argumentBytes { throw tooLong(text.utf8.count, noun: noun, field: field) }
 }
 
-func tooLong(_ bytes: Int, what: String, field: String) -> Refusal {
+func tooLong(_ bytes: Int, noun: String, field: String) -> Refusal {
   Refusal(
     .tooLarge,
     field: field,
-    "the \(what) has \(bytes) bytes, but the limit is \(Limits.argumentBytes)",
+    "the \(noun) has \(bytes) bytes, but the limit is \(Limits.argumentBytes)",
     hint: "put it into a file"
   )
 }
@@ -260,12 +260,12 @@ func tooMuch(_ bytes: Int, at path: String) -> Refusal {
   )
 }
 
-func refuseNUL(_ text: String, what: String, field: String) throws(Refusal) {
+func refuseNUL(_ text: String, noun: String, field: String) throws(Refusal) {
   guard text.utf8.contains(0) else { return }
   throw Refusal(
     .invalid,
     field: field,
-    "the \(what) \(text.quoted) contains a NUL byte",
+    "the \(noun) \(text.quoted) contains a NUL byte",
     hint: "remove the NUL byte"
   )
 }

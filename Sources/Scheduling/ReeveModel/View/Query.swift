@@ -54,7 +54,7 @@ package enum Query: Hashable, Sendable {
   }
 
   package struct TaskFilter: Hashable, Sendable {
-    package var what: TaskSelector
+    package var selector: TaskSelector
     /// Only tasks with an attempt on this node. `nil`: all.
     package var node: String?
     /// Only tasks with a greater number: the `next` of the previous page. 0: start with the first.
@@ -63,13 +63,13 @@ package enum Query: Hashable, Sendable {
     package var details: Bool
 
     package init(
-      what: TaskSelector,
+      selector: TaskSelector,
       node: String? = nil,
       after: UInt64 = 0,
       limit: Int = 1_000,
       details: Bool = false
     ) {
-      self.what = what
+      self.selector = selector
       self.node = node
       self.after = after
       self.limit = limit

@@ -51,7 +51,7 @@ extension Query {
       // Jobs are filtered by the same fields as tasks.
       try TaskSelector(job: "", state: filter.state, label: filter.label, user: filter.user).validate()
     case .tasks(let filter):
-      try filter.what.validate()
+      try filter.selector.validate()
       if let node = filter.node { try TaskName.validate(node, of: "node", field: "node") }
     case .explain(let selector): try selector.validateNamed()
     case .fileNeeds(let jobs, withInputs: _):

@@ -22,7 +22,7 @@ extension EC2Client {
     let answer = try await call("CreateLaunchTemplate", query)
     let template = try answer.required("launchTemplate", "launchTemplateId")
     do {
-      let ids = try await createFleet(launch.fleetQuery(template: template, version: "1"), patience: 4)
+      let ids = try await createFleet(launch.fleetQuery(template: template, version: "1"), retries: 4)
       try? await deleteTemplate(template)
       return ids
     } catch {
@@ -48,14 +48,14 @@ extension EC2Client {
 
   private static let unknownTemplate = "InvalidLaunchTemplateId.NotFound"
 
-  /// `patience` is the number of seconds for which EC2 may not know the template yet.
-  private func createFleet(_ query: EC2Query, patience: Int = 0) async throws -> [String] {
+  /// `retries` is the number of seconds for which EC2 may not know the template yet.
+  private func createFleet(_ query: EC2Query, retries: Int = 0) async throws -> [String] {
     let answer: XMLTree
     do {
       answer = try await call("CreateFleet", query)
-    } catch let error as CloudError where error.code == Self.unknownTemplate && patience > 0 {
+    } catch let error as CloudError where error.code == Self.unknownTemplate && retries > 0 {
       try await Task.sleep(for: .seconds(1))
-      return try await createFleet(query, patience: patience - 1)
+      return try await createFleet(query, retries: retries - 1)
     }
     let ids = answer.items("fleetInstanceSet").flatMap { $0.items("instanceIds") }.map(\.text)
     guard ids.isEmpty else { return ids }

@@ -12,7 +12,7 @@ struct S3Call: Sendable {
   /// The bytes that the call moves, which extend its time limit.
   var size: Int64 = 0
   /// The factor for the time that the server may be silent.
-  var patience = 1
+  var timeoutFactor = 1
 
   init(
     _ method: String,

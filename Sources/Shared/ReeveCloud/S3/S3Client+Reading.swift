@@ -72,7 +72,7 @@ extension S3Client {
 
   private func receive(_ part: IncomingPart, by call: S3Call) async throws -> SHA256Digest {
     try await retrying(call) {
-      let remainingBytes = part.rest
+      let remainingBytes = part.remainingRange
       guard !remainingBytes.isEmpty else { return }
       var call = call
       (call.headers["range"], call.size) = (Self.header(for: remainingBytes), Int64(remainingBytes.count))
@@ -82,7 +82,7 @@ extension S3Client {
         }
         for try await chunk in response.body { try chunk.withUnsafeReadableBytes(part.append) }
       }
-      guard part.rest.isEmpty else { throw CloudError(.unreachable, "the answer ended early") }
+      guard part.remainingRange.isEmpty else { throw CloudError(.unreachable, "the answer ended early") }
     }
     return part.digest
   }
@@ -132,22 +132,22 @@ private final class IncomingPart: Sendable {
 
   private let file: TransferFile
   private let isHashed: Bool
-  private let progress: Mutex<(rest: Range<Int64>, hash: SHA256)>
+  private let progress: Mutex<(remainingRange: Range<Int64>, hash: SHA256)>
 
   init(file: TransferFile, range: Range<Int64>, isHashed: Bool) {
     (self.file, self.isHashed) = (file, isHashed)
     progress = Mutex((range, SHA256()))
   }
 
-  var rest: Range<Int64> { progress.withLock { $0.rest } }
+  var remainingRange: Range<Int64> { progress.withLock { $0.remainingRange } }
   var digest: SHA256Digest { progress.withLock { $0.hash.finalize() } }
 
   func append(_ bytes: UnsafeRawBufferPointer) throws {
     try progress.withLock { progress in
-      guard bytes.count <= progress.rest.count else { throw Self.wrongRange }
-      try file.write(bytes, at: progress.rest.lowerBound)
+      guard bytes.count <= progress.remainingRange.count else { throw Self.wrongRange }
+      try file.write(bytes, at: progress.remainingRange.lowerBound)
       if isHashed { progress.hash.update(bufferPointer: bytes) }
-      progress.rest = progress.rest.dropFirst(bytes.count)
+      progress.remainingRange = progress.remainingRange.dropFirst(bytes.count)
     }
   }
 }

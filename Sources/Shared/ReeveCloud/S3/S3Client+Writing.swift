@@ -5,7 +5,7 @@ import Glibc
 // AWS verifies it. SeaweedFS doesn't, so there only a download notices damage.
 extension S3Client {
   /// Some servers are silent while they join the parts of an upload.
-  private static let completionPatience = 8
+  private static let completionTimeoutFactor = 8
 
   /// Writes a small object.
   /// - Throws: `.alreadyExists` if `ifAbsent` is set and the object exists.
@@ -68,7 +68,7 @@ extension S3Client {
       }
       var end = S3Call("POST", location, query: upload, headers: ["content-type": "application/xml"])
       end.body = Array("<CompleteMultipartUpload>\(entries.joined())</CompleteMultipartUpload>".utf8)
-      end.patience = Self.completionPatience
+      end.timeoutFactor = Self.completionTimeoutFactor
       try await publish(end, checksum, ifAbsent: ifAbsent)
     } catch {
       // Parts cost money until they are removed. The new task also runs if this one is cancelled.

@@ -69,7 +69,7 @@ package final class S3Client: Sendable {
     let query = call.query.isEmpty ? "" : "?\(call.query.formEncoded)"
     var request = CloudRequest(call.method, url + query, headers: call.headers, body: call.body)
     if call.part == nil { request.headers["x-amz-content-sha256"] = SignatureV4.digest(call.body) }
-    let stall = options.stall * call.patience
+    let stall = options.stall * call.timeoutFactor
     return try await session.signing(for: "s3", in: endpoint.region) { signer in
       try await session.http.exchange(
         signer.sign(request, at: .now),

@@ -4,46 +4,46 @@ import ReeveModel
 extension JSONParser {
   /// Reads the string whose opening quote is at `at`. Text without escapes isn't copied.
   mutating func string() throws(Refusal) -> Document.ParsedValue {
-    let quoteOffset = at
-    at += 1
+    let quoteOffset = cursor
+    cursor += 1
     try plainText(of: quoteOffset)
     var node = Document.ParsedValue(kind: .string, offset: UInt32(quoteOffset))
     if byte == UInt8(ascii: "\"") {
       node.start = UInt32(quoteOffset + 1)
-      node.length = UInt32(at - quoteOffset - 1)
-      at += 1
+      node.length = UInt32(cursor - quoteOffset - 1)
+      cursor += 1
       return node
     }
     node.isDecoded = true
     node.start = UInt32(decoded.count)
-    decoded.append(contentsOf: source[quoteOffset + 1..<at])
+    decoded.append(contentsOf: source[quoteOffset + 1..<cursor])
     while byte != UInt8(ascii: "\"") {
       try escape()
-      let unescapedStart = at
+      let unescapedStart = cursor
       try plainText(of: quoteOffset)
-      decoded.append(contentsOf: source[unescapedStart..<at])
+      decoded.append(contentsOf: source[unescapedStart..<cursor])
     }
-    at += 1
+    cursor += 1
     node.length = UInt32(decoded.count) - node.start
     return node
   }
 
   /// Skips to the next quote or backslash.
   private mutating func plainText(of quoteOffset: Int) throws(Refusal) {
-    while at < source.count {
-      let byte = source[at]
+    while cursor < source.count {
+      let byte = source[cursor]
       if byte >= 0x80 {
         try character()
       } else if byte < 0x20 {
         throw failure(
-          at: at,
+          at: cursor,
           "control character 0x\(String(byte, radix: 16)) in a string",
           hint: "use \\n, \\t or \\u00xx"
         )
       } else if byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") {
         return
       } else {
-        at += 1
+        cursor += 1
       }
     }
     throw failure(at: quoteOffset, "unterminated string", hint: "add the closing '\"'")
@@ -63,18 +63,18 @@ extension JSONParser {
       case 0xf4: (4, 0x80...0x8f)
       default: (0, 0...0)
       }
-    guard count > 0, at + count <= source.count, second.contains(source[at + 1]),
-      source[at + 2..<max(at + 2, at + count)].allSatisfy({ $0 & 0xc0 == 0x80 })
+    guard count > 0, cursor + count <= source.count, second.contains(source[cursor + 1]),
+      source[cursor + 2..<max(cursor + 2, cursor + count)].allSatisfy({ $0 & 0xc0 == 0x80 })
     else {
-      throw failure(at: at, "invalid UTF-8 byte 0x\(String(leadByte, radix: 16))", hint: "save the file as UTF-8")
+      throw failure(at: cursor, "invalid UTF-8 byte 0x\(String(leadByte, radix: 16))", hint: "save the file as UTF-8")
     }
-    at += count
+    cursor += count
   }
 
   /// Reads the escape whose backslash is at `at`.
   private mutating func escape() throws(Refusal) {
-    let start = at
-    at += 1
+    let start = cursor
+    cursor += 1
     switch byte {
     case UInt8(ascii: "\""), UInt8(ascii: "\\"), UInt8(ascii: "/"): decoded.append(byte)
     case UInt8(ascii: "b"): decoded.append(0x08)
@@ -85,7 +85,7 @@ extension JSONParser {
     case UInt8(ascii: "u"): return try unicodeEscape(from: start)
     default: throw unexpected("one of \" \\ / b f n r t u after a backslash")
     }
-    at += 1
+    cursor += 1
   }
 
   /// Reads an escape such as `\u0041`, or a surrogate pair for a character beyond 0xffff.
@@ -93,10 +93,10 @@ extension JSONParser {
   /// A single surrogate is an error.
   private mutating func unicodeEscape(from start: Int) throws(Refusal) {
     var code = try hexadecimals()
-    if code & 0xfc00 == 0xd800, byte == UInt8(ascii: "\\"), at + 1 < source.count,
-      source[at + 1] == UInt8(ascii: "u")
+    if code & 0xfc00 == 0xd800, byte == UInt8(ascii: "\\"), cursor + 1 < source.count,
+      source[cursor + 1] == UInt8(ascii: "u")
     {
-      at += 1
+      cursor += 1
       let low = try hexadecimals()
       code = low & 0xfc00 == 0xdc00 ? 0x10000 + (code & 0x3ff) << 10 + low & 0x3ff : 0xd800
     }
@@ -112,7 +112,7 @@ extension JSONParser {
 
   /// Reads the four digits after the `u` at `at`.
   private mutating func hexadecimals() throws(Refusal) -> UInt32 {
-    at += 1
+    cursor += 1
     var code: UInt32 = 0
     for _ in 0..<4 {
       switch byte {
@@ -121,17 +121,17 @@ extension JSONParser {
       case 0x61...0x66: code = code << 4 | UInt32(byte - 0x57)
       default: throw unexpected("four hexadecimal digits after \\u")
       }
-      at += 1
+      cursor += 1
     }
     return code
   }
 
   /// Reads a number and keeps its text, because the key decides how it is read. A `Double` could lose digits.
   mutating func number() throws(Refusal) -> Document.ParsedValue {
-    let start = at
-    if byte == UInt8(ascii: "-") { at += 1 }
+    let start = cursor
+    if byte == UInt8(ascii: "-") { cursor += 1 }
     if byte == 0x30 {
-      at += 1
+      cursor += 1
       if isDigit {
         throw failure(
           at: start,
@@ -143,21 +143,21 @@ extension JSONParser {
       try digits("a digit")
     }
     if byte == UInt8(ascii: ".") {
-      at += 1
+      cursor += 1
       try digits("a digit after the point")
     }
     if byte | 0x20 == UInt8(ascii: "e") {
-      at += 1
-      if byte == UInt8(ascii: "+") || byte == UInt8(ascii: "-") { at += 1 }
+      cursor += 1
+      if byte == UInt8(ascii: "+") || byte == UInt8(ascii: "-") { cursor += 1 }
       try digits("a digit of the exponent")
     }
-    return .init(kind: .number, offset: UInt32(start), start: UInt32(start), length: UInt32(at - start))
+    return .init(kind: .number, offset: UInt32(start), start: UInt32(start), length: UInt32(cursor - start))
   }
 
   private var isDigit: Bool { byte >= 0x30 && byte <= 0x39 }
 
   private mutating func digits(_ expected: String) throws(Refusal) {
     guard isDigit else { throw unexpected(expected) }
-    while isDigit { at += 1 }
+    while isDigit { cursor += 1 }
   }
 }

@@ -9,7 +9,7 @@ package import ReeveModel
 /// is limited to 100 levels, so that no file can exhaust the stack.
 package struct JSONParser {
   let source: [UInt8]
-  var at = 0
+  var cursor = 0
   var decoded: [UInt8] = []
   private var nodes: [Document.ParsedValue] = []
   private var depth = 0
@@ -35,22 +35,22 @@ package struct JSONParser {
   }
 
   private mutating func document() throws(Refusal) -> Document {
-    if source.starts(with: Document.byteOrderMark) { at = Document.byteOrderMark.count }
+    if source.starts(with: Document.byteOrderMark) { cursor = Document.byteOrderMark.count }
     skipBlanks()
     try value()
     skipBlanks()
-    if at < source.count { throw unexpected("the end of the file") }
+    if cursor < source.count { throw unexpected("the end of the file") }
     return Document(source: source, decoded: decoded, nodes: nodes)
   }
 
   /// The current byte, or 0 at the end. JSON contains no 0, so the end needs no separate check.
-  var byte: UInt8 { at < source.count ? source[at] : 0 }
+  var byte: UInt8 { cursor < source.count ? source[cursor] : 0 }
 
   private mutating func skipBlanks() {
-    while at < source.count {
-      let byte = source[at]
+    while cursor < source.count {
+      let byte = source[cursor]
       guard byte == 0x20 || byte == 0x0a || byte == 0x0d || byte == 0x09 else { return }
-      at += 1
+      cursor += 1
     }
   }
 
@@ -68,12 +68,12 @@ package struct JSONParser {
   }
 
   private mutating func word(_ word: StaticString, _ kind: Document.ValueKind) throws(Refusal) {
-    let start = at
+    let start = cursor
     for i in 0..<word.utf8CodeUnitCount {
       guard byte == word.utf8Start[i] else { throw unexpected("\(word)") }
-      at += 1
+      cursor += 1
     }
-    nodes.append(.init(kind: kind, offset: UInt32(start), start: UInt32(start), length: UInt32(at - start)))
+    nodes.append(.init(kind: kind, offset: UInt32(start), start: UInt32(start), length: UInt32(cursor - start)))
   }
 
   private mutating func array() throws(Refusal) {
@@ -98,7 +98,7 @@ package struct JSONParser {
       nodes.append(try string())
       skipBlanks()
       guard byte == UInt8(ascii: ":") else { throw unexpected("':' after the key") }
-      at += 1
+      cursor += 1
       skipBlanks()
       try value()
       count += 1
@@ -116,18 +116,18 @@ package struct JSONParser {
   /// - Returns: the node of the container, whose count and end are not known yet.
   private mutating func open(_ kind: Document.ValueKind) throws(Refusal) -> Int {
     guard depth < Document.deepest else {
-      throw failure(at: at, "values are nested more than \(Document.deepest) levels deep")
+      throw failure(at: cursor, "values are nested more than \(Document.deepest) levels deep")
     }
     depth += 1
-    nodes.append(.init(kind: kind, offset: UInt32(at)))
-    at += 1
+    nodes.append(.init(kind: kind, offset: UInt32(cursor)))
+    cursor += 1
     skipBlanks()
     return nodes.count - 1
   }
 
   private mutating func close(_ container: Int, count: UInt32) {
     depth -= 1
-    at += 1
+    cursor += 1
     nodes[container].start = count
     nodes[container].length = UInt32(nodes.count)
   }
@@ -137,8 +137,8 @@ package struct JSONParser {
       let begin = TextPosition(of: Int(nodes[container].offset), in: source)
       throw unexpected("',' or the '\(bracket)' that closes the value at \(begin)")
     }
-    let comma = at
-    at += 1
+    let comma = cursor
+    cursor += 1
     skipBlanks()
     if byte == UInt8(ascii: "]") || byte == UInt8(ascii: "}") {
       throw failure(at: comma, "trailing comma", hint: "remove the comma")
@@ -154,13 +154,13 @@ extension JSONParser {
   /// Creates an error of the form `expected …, found …` about the current byte.
   func unexpected(_ expected: String) -> Refusal {
     let actualText =
-      if at >= source.count {
+      if cursor >= source.count {
         "the end of the file"
       } else if byte > 0x20 && byte < 0x7f {
         "'\(Character(Unicode.Scalar(byte)))'"
       } else {
         "the byte 0x\(String(byte, radix: 16))"
       }
-    return failure(at: at, "expected \(expected), found \(actualText)")
+    return failure(at: cursor, "expected \(expected), found \(actualText)")
   }
 }

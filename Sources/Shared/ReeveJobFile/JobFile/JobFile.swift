@@ -96,13 +96,13 @@ struct JobFileReader {
           )
         }
         job.id = JobID(try text(of: value, "id"))
-        if job.id.text.isEmpty { throw wrong(value, word, "an ID such as \"nightly\", or leave it out") }
+        if job.id.text.isEmpty { throw invalidValue(value, word, "an ID such as \"nightly\", or leave it out") }
       case .name: job.name = try text(of: value, "name")
       case .labels: job.labels = try variables(of: value, "labels")
       case .maxFailures:
-        job.failuresMax = try whole(value, word, UInt32(Limits.tasks))
+        job.failuresMax = try wholeNumber(value, word, UInt32(Limits.tasks))
         if job.failuresMax == 0 {
-          throw wrong(value, word, "1 or more, or leave it out for no limit")
+          throw invalidValue(value, word, "1 or more, or leave it out for no limit")
         }
       case .hold: job.isHeld = try flag(value, word)
       case .allowPending: job.mayWaitForNodes = try flag(value, word)
@@ -179,7 +179,7 @@ struct JobFileReader {
   }
 
   func flag(_ value: Int, _ path: String) throws(Refusal) -> Bool {
-    guard document.kind(value) == .bool else { throw wrong(value, path, "true or false") }
+    guard document.kind(value) == .bool else { throw invalidValue(value, path, "true or false") }
     return document.string(value) == "true"
   }
 

@@ -42,12 +42,12 @@ extension JobFileReader {
     if let value = fields.gpus.take() {
       let field = JobFileField(owner: owner, key: .gpus)
       if hasResources, fields.template.placement.units[CustomResourceAmount.gpuName] != nil {
-        throw wrong(value, field, "either \"gpus\" or \"gpu\" under \"resources\", not both")
+        throw invalidValue(value, field, "either \"gpus\" or \"gpu\" under \"resources\", not both")
       }
       fields.template.placement.units.setGPUs(try gpus(of: value, field.path))
     }
     if let sandbox, directory != nil, document.string(sandbox) == "true" {
-      throw wrong(
+      throw invalidValue(
         sandbox,
         JobFileField(owner: owner, key: .sandbox),
         "either a directory or \"sandbox\": true, not both"
@@ -101,7 +101,7 @@ extension JobFileReader {
         }
       }
       guard request != nil else {
-        throw wrong(
+        throw invalidValue(
           value,
           field,
           "an object with a \"request\", such as {\"request\": \"1GiB\", \"max\": \"8GiB\"}"
@@ -118,7 +118,7 @@ extension JobFileReader {
 
   func warning(of value: Int, _ field: JobFileField) throws(Refusal) -> TimeWarning {
     guard document.kind(value) == .string else {
-      throw wrong(value, field, #"a signal and a time, such as "USR1@60s""#)
+      throw invalidValue(value, field, #"a signal and a time, such as "USR1@60s""#)
     }
     return try placed(value, field) { text throws(Refusal) in try TimeWarning.parse(text, field: "") }
   }
@@ -127,7 +127,7 @@ extension JobFileReader {
   func checkpointRule(of value: Int, _ field: JobFileField) throws(Refusal) -> CheckpointRule {
     guard document.kind(value) == .object else {
       guard document.kind(value) == .string else {
-        throw wrong(value, field, #"a directory, such as "state", or {"directory": "state", "every": "5m"}"#)
+        throw invalidValue(value, field, #"a directory, such as "state", or {"directory": "state", "every": "5m"}"#)
       }
       return CheckpointRule(directory: document.string(value))
     }
@@ -144,7 +144,7 @@ extension JobFileReader {
       }
     }
     if rule.directory.isEmpty {
-      throw wrong(value, field, "an object with a \"directory\", such as {\"directory\": \"state\"}")
+      throw invalidValue(value, field, "an object with a \"directory\", such as {\"directory\": \"state\"}")
     }
     return rule
   }
@@ -162,12 +162,12 @@ extension JobFileReader {
 
   func constraints(of value: Int, _ field: JobFileField) throws(Refusal) -> [AttributeConstraint] {
     guard document.kind(value) == .array else {
-      throw wrong(value, field, #"a list of constraints, such as ["gpu=a100", "zone!=c"]"#)
+      throw invalidValue(value, field, #"a list of constraints, such as ["gpu=a100", "zone!=c"]"#)
     }
     var constraints: [AttributeConstraint] = []
     for (_, entry) in document.children(of: value) {
       guard document.kind(entry) == .string else {
-        throw wrong(entry, field, #"a constraint, such as "gpu=a100", "zone=a,b" or "zone!=c""#)
+        throw invalidValue(entry, field, #"a constraint, such as "gpu=a100", "zone=a,b" or "zone!=c""#)
       }
       constraints.append(
         try placed(entry, field) { text throws(Refusal) in
@@ -180,11 +180,11 @@ extension JobFileReader {
 
   func texts(of value: Int, _ field: JobFileField) throws(Refusal) -> [String] {
     guard document.kind(value) == .array else {
-      throw wrong(value, field, #"a list of names, such as ["scene.dat"]"#)
+      throw invalidValue(value, field, #"a list of names, such as ["scene.dat"]"#)
     }
     var texts: [String] = []
     for (_, entry) in document.children(of: value) {
-      guard isText(entry) else { throw wrong(entry, field, #"a name, such as "scene.dat""#) }
+      guard isText(entry) else { throw invalidValue(entry, field, #"a name, such as "scene.dat""#) }
       texts.append(document.string(entry))
     }
     return texts
@@ -192,7 +192,7 @@ extension JobFileReader {
 
   func nodeLossChoice(of value: Int, _ field: JobFileField) throws(Refusal) -> NodeLossChoice {
     guard document.kind(value) == .string, let choice = NodeLossChoice(word: try text(of: value, field.path))
-    else { throw wrong(value, field, "\"requeue\", \"wait\" or \"fail\"") }
+    else { throw invalidValue(value, field, "\"requeue\", \"wait\" or \"fail\"") }
     return choice
   }
 
@@ -200,7 +200,7 @@ extension JobFileReader {
     switch document.kind(value) {
     case .number, .string:
       try placed(value, field) { text throws(Refusal) in try Quantity.cpuMillis(text, field: "") }
-    default: throw wrong(value, field, "a number of CPUs, such as 2, 0.5 or \"500m\"")
+    default: throw invalidValue(value, field, "a number of CPUs, such as 2, 0.5 or \"500m\"")
     }
   }
 
@@ -210,7 +210,7 @@ extension JobFileReader {
       try placed(value, field) { text throws(Refusal) in try Quantity.bytes(number: text, field: "") }
     case .string:
       try placed(value, field) { text throws(Refusal) in try Quantity.bytes(text, field: "") }
-    default: throw wrong(value, field, "a size, such as \"512MiB\", or a number of bytes")
+    default: throw invalidValue(value, field, "a size, such as \"512MiB\", or a number of bytes")
     }
   }
 
@@ -220,13 +220,13 @@ extension JobFileReader {
       try placed(value, field) { text throws(Refusal) in try Quantity.duration(number: text, field: "") }
     case .string:
       try placed(value, field) { text throws(Refusal) in try Quantity.duration(text, field: "") }
-    default: throw wrong(value, field, "a duration, such as \"10m\" or \"1h30m\", or a number of seconds")
+    default: throw invalidValue(value, field, "a duration, such as \"10m\" or \"1h30m\", or a number of seconds")
     }
   }
 
   func beginTime(of value: Int, _ field: JobFileField) throws(Refusal) -> WallTime {
     guard document.kind(value) == .string else {
-      throw wrong(value, field, #"a time, such as "18:30" or "2026-12-24T18:30""#)
+      throw invalidValue(value, field, #"a time, such as "18:30" or "2026-12-24T18:30""#)
     }
     return try placed(value, field) { text throws(Refusal) in try BeginTime.parse(text, field: "") }
   }
@@ -235,7 +235,7 @@ extension JobFileReader {
     guard document.kind(value) == .number, let integer = ExactDecimal(document.string(value))?.integer,
       let priority = Int32(exactly: integer)
     else {
-      throw wrong(
+      throw invalidValue(
         value,
         field,
         "a whole number from \(Limits.priority.lowerBound) to \(Limits.priority.upperBound)"
@@ -268,12 +268,12 @@ extension JobFileReader {
 }
 
 extension JobFileReader {
-  func wrong(_ value: Int, _ field: JobFileField, _ validForm: String) -> Refusal {
-    wrong(value, field.path, validForm)
+  func invalidValue(_ value: Int, _ field: JobFileField, _ validForm: String) -> Refusal {
+    invalidValue(value, field.path, validForm)
   }
 
   /// Creates a refusal for a wrong value. `validForm` describes a valid one.
-  func wrong(_ value: Int, _ path: String, _ validForm: String) -> Refusal {
+  func invalidValue(_ value: Int, _ path: String, _ validForm: String) -> Refusal {
     document.refusal(.invalid, at: value, field: path, problem(with: value), hint: "use \(validForm)")
   }
 
@@ -293,14 +293,14 @@ extension JobFileReader {
   func isText(_ value: Int) -> Bool { document.kind(value) == .string || document.kind(value) == .number }
 
   func text(of value: Int, _ path: @autoclosure () -> String) throws(Refusal) -> String {
-    guard isText(value) else { throw wrong(value, path(), "a string in quotes") }
+    guard isText(value) else { throw invalidValue(value, path(), "a string in quotes") }
     return document.string(value)
   }
 
   /// Reads an object of strings, and sorts it by name.
   func variables(of value: Int, _ path: String) throws(Refusal) -> [TaskTemplate.Variable] {
     guard document.kind(value) == .object else {
-      throw wrong(value, path, "an object of strings, such as {\"MODE\": \"fast\"}")
+      throw invalidValue(value, path, "an object of strings, such as {\"MODE\": \"fast\"}")
     }
     var variables: [TaskTemplate.Variable] = []
     for (keyNode, child) in document.children(of: value) {

@@ -4,7 +4,7 @@ import ReeveModel
 extension JobFileReader {
   func placementRule(of value: Int, _ field: JobFileField) throws(Refusal) -> PlacementRule {
     guard document.kind(value) == .string, let rule = PlacementRule(word: document.string(value)) else {
-      throw wrong(value, field, #""pack" or "spread""#)
+      throw invalidValue(value, field, #""pack" or "spread""#)
     }
     return rule
   }
@@ -12,14 +12,14 @@ extension JobFileReader {
   /// Reads the name that tasks share if they must not run on the same node or rack.
   func apart(of value: Int, _ field: JobFileField) throws(Refusal) -> String {
     guard document.kind(value) == .string, !document.string(value).isEmpty else {
-      throw wrong(value, field, "a name, such as web")
+      throw invalidValue(value, field, "a name, such as web")
     }
     return document.string(value)
   }
 
   func failureDomain(of value: Int, _ field: JobFileField) throws(Refusal) -> FailureDomain {
     guard document.kind(value) == .string, let domain = FailureDomain(word: document.string(value)) else {
-      throw wrong(value, field, #""node" or "rack""#)
+      throw invalidValue(value, field, #""node" or "rack""#)
     }
     return domain
   }
@@ -27,7 +27,7 @@ extension JobFileReader {
   /// Reads a number of GPUs. `nil`: it is 0.
   func gpus(of value: Int, _ path: String) throws(Refusal) -> CustomResourceAmount? {
     guard document.kind(value) == .number else {
-      throw wrong(value, path, "a whole number, or a fraction of one GPU, such as 0.25")
+      throw invalidValue(value, path, "a whole number, or a fraction of one GPU, such as 0.25")
     }
     do throws(Refusal) { return try CustomResourceAmount.gpus(document.string(value), field: path) } catch {
       throw document.refusal(error.code, at: value, field: error.field, error.message, hint: error.hint)
@@ -37,7 +37,7 @@ extension JobFileReader {
   /// Reads custom resources, and sorts them by name.
   func units(of value: Int, _ field: JobFileField) throws(Refusal) -> [CustomResourceAmount] {
     guard document.kind(value) == .object else {
-      throw wrong(value, field, "resources and numbers, such as {gpu: 2}")
+      throw invalidValue(value, field, "resources and numbers, such as {gpu: 2}")
     }
     var units: [CustomResourceAmount] = []
     for (key, child) in document.children(of: value) {
@@ -48,7 +48,7 @@ extension JobFileReader {
       }
       guard document.kind(child) == .number,
         let count = ExactDecimal(document.string(child))?.integer
-      else { throw wrong(child, path, "a whole number, such as 2") }
+      else { throw invalidValue(child, path, "a whole number, such as 2") }
       units.append(CustomResourceAmount(document.string(key), count))
     }
     do throws(Refusal) { try units.validate(field: field.path, isRequest: true) } catch {

@@ -5,7 +5,7 @@ extension JobFileReader {
   mutating func append(_ fields: TaskFields, at node: Int, _ owner: FieldOwner) throws(Refusal) {
     if let id = fields.id {
       guard isText(id) else {
-        throw wrong(id, JobFileField(owner: owner, key: .id), "a string, such as \"fetch\"")
+        throw invalidValue(id, JobFileField(owner: owner, key: .id), "a string, such as \"fetch\"")
       }
       names.append(document.text(id))
     } else {
@@ -55,14 +55,14 @@ extension JobFileReader {
     var array = TaskArray(entry: UInt32(job.taskTemplates.count), runs: [])
     if let node = fields.array {
       let field = JobFileField(owner: owner, key: .array)
-      guard isText(node) else { throw wrong(node, field, #"indices, such as "0-999" or "1-100:7%10""#) }
+      guard isText(node) else { throw invalidValue(node, field, #"indices, such as "0-999" or "1-100:7%10""#) }
       (array.runs, array.parallel) = try placed(node, field) { text throws(Refusal) in
         try TaskArray.parse(text, field: "")
       }
     }
     if let node = fields.values {
       guard document.kind(node) == .array, document.count(node) > 0 else {
-        throw wrong(
+        throw invalidValue(
           node,
           JobFileField(owner: owner, key: .values),
           "a list with at least one value, such as [\"a\", \"b\"]"
@@ -93,7 +93,7 @@ extension JobFileReader {
     case .array where document.count(command) > 0:
       for (_, word) in document.children(of: command) {
         guard isText(word) else {
-          throw wrong(word, field, "a string in quotes for each word of the command")
+          throw invalidValue(word, field, "a string in quotes for each word of the command")
         }
         if word > command + 1 { arguments.append(document.text(word)) }
       }
@@ -107,7 +107,7 @@ extension JobFileReader {
         hint: "use \(validForm)"
       )
     default:
-      throw wrong(command, field, validForm)
+      throw invalidValue(command, field, validForm)
     }
   }
 
@@ -142,7 +142,7 @@ extension JobFileReader {
   ) throws(Refusal) {
     let field = JobFileField(owner: owner, key: .after)
     guard document.kind(afterNode) == .array else {
-      throw wrong(afterNode, field, "a list of task IDs, such as [\"fetch\"]")
+      throw invalidValue(afterNode, field, "a list of task IDs, such as [\"fetch\"]")
     }
     for (_, entry) in document.children(of: afterNode) {
       let edge =
@@ -152,7 +152,7 @@ extension JobFileReader {
         continue
       }
       guard let name = edge.task, isText(name) else {
-        throw wrong(entry, field, "a task ID, such as \"fetch\"")
+        throw invalidValue(entry, field, "a task ID, such as \"fetch\"")
       }
       let (bytes, range) = document.text(name)
       if let dependency = index.find(bytes, range, in: job.taskNames) {
@@ -177,7 +177,7 @@ extension JobFileReader {
 
   private mutating func appendOuter(_ edge: ParsedDependency, _ field: JobFileField) throws(Refusal) {
     guard let node = edge.job, isText(node) else { return }
-    if let task = edge.task, !isText(task) { throw wrong(task, field, "a task ID, such as \"fetch\"") }
+    if let task = edge.task, !isText(task) { throw invalidValue(task, field, "a task ID, such as \"fetch\"") }
     appendOuter(JobID(document.string(node)), edge.task.map(document.string) ?? "", edge.kind)
   }
 
@@ -199,11 +199,11 @@ extension JobFileReader {
       switch DependencyKey(rawValue: word) {
       case .task: edge.task = value
       case .job:
-        guard isText(value) else { throw wrong(value, field, "a job ID, such as \"nightly-2\"") }
+        guard isText(value) else { throw invalidValue(value, field, "a job ID, such as \"nightly-2\"") }
         edge.job = value
       case .when: edge.kind.condition = try condition(value, field)
       case .each:
-        guard document.kind(value) == .bool else { throw wrong(value, field, "true or false") }
+        guard document.kind(value) == .bool else { throw invalidValue(value, field, "true or false") }
         edge.kind.isEach = document.string(value) == "true"
       case nil:
         let hint = suggestion(for: word, among: DependencyKey.allCases.map(\.rawValue))
@@ -217,7 +217,7 @@ extension JobFileReader {
       }
     }
     guard edge.task != nil || edge.job != nil else {
-      throw wrong(entry, field, "{\"task\": \"fetch\", \"when\": \"succeeded\"}, or only the task ID")
+      throw invalidValue(entry, field, "{\"task\": \"fetch\", \"when\": \"succeeded\"}, or only the task ID")
     }
     return edge
   }
@@ -227,7 +227,7 @@ extension JobFileReader {
       let condition = DependencyKind.Condition(word: document.string(value))
     else {
       let validConditions = DependencyKind.Condition.allCases.map(\.word.quoted)
-      throw wrong(value, field, "one of \(validConditions.joined(separator: ", "))")
+      throw invalidValue(value, field, "one of \(validConditions.joined(separator: ", "))")
     }
     return condition
   }

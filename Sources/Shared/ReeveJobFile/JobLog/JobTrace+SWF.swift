@@ -46,25 +46,25 @@ extension JobTrace {
 
   private mutating func read(_ line: SWFLine) throws(Refusal) {
     let run = try line.time(.runTime)
-    let (requested, allocated) = (try line.whole(.requestedCores), try line.whole(.allocatedCores))
+    let (requested, allocated) = (try line.wholeNumber(.requestedCores), try line.wholeNumber(.allocatedCores))
     let cores = requested > 0 ? requested : allocated
     let limit = try line.time(.requestedTime)
     if run < .zero {
       dropped[.noRunTime, default: 0] += 1
     } else if cores <= 0 {
       dropped[.noCores, default: 0] += 1
-    } else if try line.whole(.status) == SWFLine.cancelled, run == .zero {
+    } else if try line.wholeNumber(.status) == SWFLine.cancelled, run == .zero {
       dropped[.neverStarted, default: 0] += 1
     } else {
       jobs.append(
         LoggedJob(
-          number: try line.whole(.job),
+          number: try line.wholeNumber(.job),
           submit: try line.time(.submit),
           run: max(run, .seconds(1)),
           cores: cores,
-          memoryPerCore: Int64(max(0, try line.whole(.requestedMemory))) << 10,
+          memoryPerCore: Int64(max(0, try line.wholeNumber(.requestedMemory))) << 10,
           limit: limit > .zero ? limit : nil,
-          user: UserNumber(UInt32(max(0, try line.whole(.user))))
+          user: UserNumber(UInt32(max(0, try line.wholeNumber(.user))))
         )
       )
     }
@@ -133,7 +133,7 @@ private struct SWFLine {
     return value
   }
 
-  func whole(_ column: SWFColumn) throws(Refusal) -> Int { Int(try value(column)) }
+  func wholeNumber(_ column: SWFColumn) throws(Refusal) -> Int { Int(try value(column)) }
 
   func time(_ column: SWFColumn) throws(Refusal) -> TimeSpan {
     TimeSpan(microseconds: Int64((try value(column) * 1e6).rounded()))

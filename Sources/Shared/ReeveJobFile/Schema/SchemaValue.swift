@@ -20,7 +20,7 @@ extension SchemaValue: ExpressibleByStringInterpolation, ExpressibleByIntegerLit
   init(dictionaryLiteral elements: (String, SchemaValue)...) { self = .object(elements) }
 
   /// Puts `members` before the members of this object.
-  func led(by members: KeyValuePairs<String, SchemaValue>) -> SchemaValue {
+  func prefixed(by members: KeyValuePairs<String, SchemaValue>) -> SchemaValue {
     guard case .object(let ownFields) = self else { return self }
     return .object(members.map { ($0.key, $0.value) } + ownFields)
   }

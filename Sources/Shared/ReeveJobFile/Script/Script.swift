@@ -81,7 +81,7 @@ extension Script {
   package static func command(ofText text: String) throws(Refusal) -> (shared: [String], own: [String]) {
     guard text.utf8.starts(with: "#!".utf8) else { return (TextCommand.shell, [text]) }
     let lines = ScriptLines(text)
-    guard lines.rest.contains(where: { !$0.text.allSatisfy(\.isWhitespace) }) else {
+    guard lines.afterFirst.contains(where: { !$0.text.allSatisfy(\.isWhitespace) }) else {
       throw Refusal(
         .syntax,
         "the command has only the line \(String(lines.first).quoted)",
@@ -123,7 +123,7 @@ struct ScriptLines {
   var first: Substring { lines.first ?? "" }
 
   /// All lines but the first.
-  var rest: some Sequence<(number: Int, text: Substring)> {
+  var afterFirst: some Sequence<(number: Int, text: Substring)> {
     lines.enumerated().lazy.dropFirst().map { (number: $0.offset + 1, text: $0.element) }
   }
 }

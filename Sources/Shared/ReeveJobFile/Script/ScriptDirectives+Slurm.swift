@@ -3,18 +3,18 @@ import ReeveModel
 /// Reads the options of `#SBATCH` lines.
 extension ScriptDirectives {
   mutating func readSlurm(_ words: [String], line: Int) throws(Refusal) {
-    for directive in try SlurmGiven.all(in: words, line: line) {
+    for directive in try SlurmArgument.all(in: words, line: line) {
       if let reason = directive.option.reasonToIgnore {
-        note(line, "\(directive.shown) is ignored: \(reason)")
+        addNote(line, "\(directive.spelling) is ignored: \(reason)")
       } else if let hint = directive.option.replacement {
         throw directive.refusal("not supported in a script", hint: hint)
       } else if try !allocation.read(directive) {
-        try take(directive)
+        try applyOption(directive)
       }
     }
   }
 
-  private mutating func take(_ directive: SlurmGiven) throws(Refusal) {
+  private mutating func applyOption(_ directive: SlurmArgument) throws(Refusal) {
     let line = directive.line
     switch directive.option {
     case .jobName: name = .init(line: line, value: directive.value)
@@ -43,12 +43,12 @@ extension ScriptDirectives {
 
 /// The value of `--export`: the variables that a script gets from its submitter, and its own.
 package struct SlurmExports: Hashable, Sendable {
-  package var all: Bool
+  package var exportsAll: Bool
   /// Entries of the form `NAME` or `NAME=VALUE`.
   package var names: [String]
 }
 
-extension SlurmGiven {
+extension SlurmArgument {
   fileprivate func isAppending() throws(Refusal) -> Bool {
     switch value {
     case "append", "a": true
@@ -85,10 +85,10 @@ extension SlurmGiven {
   }
 
   fileprivate func exports() throws(Refusal) -> SlurmExports {
-    var exports = SlurmExports(all: false, names: [])
+    var exports = SlurmExports(exportsAll: false, names: [])
     for part in value.split(separator: ",") {
       switch part {
-      case "ALL": exports.all = true
+      case "ALL": exports.exportsAll = true
       case "NONE", "NIL": break
       default:
         guard part.first != "=" else {

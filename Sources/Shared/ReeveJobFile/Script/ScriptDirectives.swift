@@ -11,7 +11,7 @@ package struct ScriptDirectives: Sendable {
   }
 
   /// The words of each `#REEVE` line: options of `reeve submit`.
-  package var own: [NumberedValue<[String]>] = []
+  package var reeveLines: [NumberedValue<[String]>] = []
 
   // The following options come from `#SBATCH` lines. If an option is repeated, the last value counts.
   package var name: NumberedValue<String>?
@@ -43,17 +43,17 @@ package struct ScriptDirectives: Sendable {
 
   init(_ lines: ScriptLines) throws(Refusal) {
     var isHead = true
-    for (number, line) in lines.rest {
+    for (number, line) in lines.afterFirst {
       isHead = isHead && (line.first == "#" || line.allSatisfy(\.isWhitespace))
       if let words = Self.words(of: line, after: "#REEVE") {
         if isHead {
-          own.append(.init(line: number, value: try split(words, number)))
+          reeveLines.append(.init(line: number, value: try split(words, number)))
         } else {
-          late(number, "#REEVE")
+          noteLateDirective(number, "#REEVE")
         }
       } else if let words = Self.words(of: line, after: "#SBATCH") {
         guard isHead else {
-          late(number, "#SBATCH")
+          noteLateDirective(number, "#SBATCH")
           continue
         }
         isForSlurm = true
@@ -63,11 +63,11 @@ package struct ScriptDirectives: Sendable {
     try allocation.checkNodes()
   }
 
-  private mutating func late(_ line: Int, _ mark: String) {
-    note(line, "the \(mark) line is ignored, because it comes after the first command")
+  private mutating func noteLateDirective(_ line: Int, _ mark: String) {
+    addNote(line, "the \(mark) line is ignored, because it comes after the first command")
   }
 
-  mutating func note(_ line: Int, _ text: String) { notices.append(.init(line: line, value: text)) }
+  mutating func addNote(_ line: Int, _ text: String) { notices.append(.init(line: line, value: text)) }
 
   /// The text after the mark. `nil`: the line doesn't begin with the mark.
   private static func words(of line: Substring, after mark: String) -> Substring? {

@@ -1,17 +1,17 @@
 import ReeveModel
 
 // Values of options that describe nodes and resources.
-extension SlurmGiven {
+extension SlurmArgument {
   /// The largest number of processes, and of CPUs or GPUs for each. Products of three stay in range.
   private static let countMax: Int64 = 1_000_000
 
-  static func whole(_ text: some StringProtocol) -> Int64? {
+  static func wholeNumber(_ text: some StringProtocol) -> Int64? {
     text.utf8.allSatisfy { (0x30...0x39).contains($0) } ? Int64(text) : nil
   }
 
   /// Reads a whole number from 1.
   func count() throws(Refusal) -> Int64 {
-    guard let count = Self.whole(value), (1...Self.countMax).contains(count) else {
+    guard let count = Self.wholeNumber(value), (1...Self.countMax).contains(count) else {
       throw refusal("\(value.quoted) is out of range", hint: "use a whole number from 1 to \(Self.countMax)")
     }
     return count
@@ -20,7 +20,7 @@ extension SlurmGiven {
   /// Reads the smallest number of nodes, from `2`, `2-4` or `2-4:2`.
   func nodes() throws(Refusal) -> Int64 {
     guard let first = value.split(separator: "-", omittingEmptySubsequences: false).first,
-      let nodesMin = Self.whole(first), nodesMin > 0
+      let nodesMin = Self.wholeNumber(first), nodesMin > 0
     else { throw refusal("invalid number of nodes \(value.quoted)", hint: "use 1") }
     return nodesMin
   }
@@ -36,7 +36,7 @@ extension SlurmGiven {
       case "t", "tb": 1 << 40
       default: nil
       }
-    guard let scale, let amount = Self.whole(digits), !digits.isEmpty else {
+    guard let scale, let amount = Self.wholeNumber(digits), !digits.isEmpty else {
       throw refusal("invalid size \(value.quoted)", hint: "use a form such as 512M or 4G")
     }
     let (bytes, overflow) = amount.multipliedReportingOverflow(by: scale)
@@ -82,8 +82,8 @@ extension SlurmGiven {
   /// Adds a resource, whose amount is `2`, `a100` or `a100:2`. The type becomes a constraint.
   private func add(_ amount: Substring, of name: String, to demand: inout NodeDemand) throws(Refusal) {
     let parts = amount.split(separator: ":")
-    let counts = parts.compactMap { Self.whole($0) }
-    let types = parts.filter { Self.whole($0) == nil }
+    let counts = parts.compactMap { Self.wholeNumber($0) }
+    let types = parts.filter { Self.wholeNumber($0) == nil }
     guard counts.count < 2, types.count < 2, !parts.isEmpty else {
       throw refusal("invalid resource \(value.quoted)", hint: "use a form such as gpu:a100:2")
     }
@@ -106,7 +106,7 @@ extension SlurmGiven {
 }
 
 // Values of options that choose nodes.
-extension SlurmGiven {
+extension SlurmArgument {
   /// Reads features such as `haswell` or `haswell&infiniband`. A node has a feature if it has an attribute
   /// with this name and the value `yes`.
   func features() throws(Refusal) -> NodeDemand {
@@ -166,10 +166,10 @@ extension SlurmGiven {
   }
 
   /// Expands a range such as `08-11`. Leading zeros stay.
-  private static func numbers(_ text: Substring, _ directive: SlurmGiven) throws(Refusal) -> [String] {
+  private static func numbers(_ text: Substring, _ directive: SlurmArgument) throws(Refusal) -> [String] {
     let ends = text.split(separator: "-", omittingEmptySubsequences: false)
     guard let first = ends.first, let last = ends.last, ends.count < 3, !first.isEmpty,
-      let from = whole(first), let to = whole(last), from <= to, to - from < Limits.constraintValues
+      let from = wholeNumber(first), let to = wholeNumber(last), from <= to, to - from < Limits.constraintValues
     else { throw directive.noHosts() }
     return (from...to).map { number in
       let digits = String(number)

@@ -18,8 +18,8 @@ package struct SlurmAllocation: Sendable {
   /// The custom resources and constraints of each option. The last value of an option counts.
   private var demands: [SlurmOption: NodeDemand] = [:]
   /// The options that decide the number of nodes, for messages.
-  private var givenNodes: SlurmGiven?
-  private var givenTasks: SlurmGiven?
+  private var nodesOption: SlurmArgument?
+  private var tasksOption: SlurmArgument?
 
   /// An amount of memory in bytes, and what each part is for.
   private enum MemoryShare: Sendable {
@@ -29,10 +29,10 @@ package struct SlurmAllocation: Sendable {
   }
 
   /// Reads an option. `false`: it doesn't concern the allocation.
-  mutating func read(_ directive: SlurmGiven) throws(Refusal) -> Bool {
+  mutating func read(_ directive: SlurmArgument) throws(Refusal) -> Bool {
     switch directive.option {
-    case .nodes: (nodes, givenNodes) = (try directive.nodes(), directive)
-    case .ntasks: (tasks, givenTasks) = (try directive.count(), directive)
+    case .nodes: (nodes, nodesOption) = (try directive.nodes(), directive)
+    case .ntasks: (tasks, tasksOption) = (try directive.count(), directive)
     case .ntasksPerNode: tasksPerNode = try directive.count()
     case .cpusPerTask: cpusPerTask = try directive.count()
     case .cpusPerGPU: cpusPerGPU = try directive.count()
@@ -53,16 +53,16 @@ package struct SlurmAllocation: Sendable {
 
   /// Rejects scripts that need several nodes.
   func checkNodes() throws(Refusal) {
-    if let nodes, nodes > 1, let givenNodes {
-      throw givenNodes.refusal(
+    if let nodes, nodes > 1, let nodesOption {
+      throw nodesOption.refusal(
         "the script needs \(nodes) nodes, but Reeve runs a script on one node",
         hint: Self.oneNode
       )
     }
     // With `--nodes=1`, Slurm ignores a smaller number of processes per node.
-    guard nodes == nil, let tasks, let tasksPerNode, tasks > tasksPerNode, let givenTasks else { return }
+    guard nodes == nil, let tasks, let tasksPerNode, tasks > tasksPerNode, let tasksOption else { return }
     let nodesMin = (tasks + tasksPerNode - 1) / tasksPerNode
-    throw givenTasks.refusal(
+    throw tasksOption.refusal(
       "\(tasks) processes with \(tasksPerNode) on each node need \(nodesMin) nodes, but Reeve runs a "
         + "script on one node",
       hint: Self.oneNode

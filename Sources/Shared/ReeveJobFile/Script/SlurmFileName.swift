@@ -11,7 +11,7 @@ package struct SlurmFileName: Hashable, Sendable {
   private var parts: [NamePart] = []
 
   /// - Throws: the reason why Reeve can't use the name.
-  init(_ name: String, of directive: SlurmGiven) throws(Refusal) {
+  init(_ name: String, of directive: SlurmArgument) throws(Refusal) {
     var unparsed = name[...]
     while let percent = unparsed.firstIndex(of: "%") {
       parts.append(.text(String(unparsed[..<percent])))

@@ -6,7 +6,7 @@ package struct SlurmDependency: Hashable, Sendable {
   package var job: JobID
 }
 
-extension SlurmGiven {
+extension SlurmArgument {
   /// Reads a time limit. `nil`: no limit.
   ///
   /// The forms are minutes, `MM:SS`, `HH:MM:SS`, `D-HH`, `D-HH:MM` and `D-HH:MM:SS`.
@@ -27,7 +27,7 @@ extension SlurmGiven {
     var seconds: Int64 = 0
     let parts = days.dropLast().map { ($0, Int64(86_400)) } + zip(clock, scales)
     for (part, scale) in parts {
-      guard !part.isEmpty, let amount = Self.whole(part) else { throw noTime() }
+      guard !part.isEmpty, let amount = Self.wholeNumber(part) else { throw noTime() }
       let (product, overflow) = amount.multipliedReportingOverflow(by: scale)
       guard !overflow, product <= Limits.timeLimit.microseconds / 1_000_000 else {
         throw refusal(

@@ -10,7 +10,7 @@ extension YAMLParser {
   mutating func failure(_ mistake: YAMLStream.Mistake, from start: Int) -> Refusal {
     if let byte = mistake.byte { return unreadable(at: start + byte, mistake) }
     let offset = offsets.offset(of: mistake.index)
-    if let knownMistake = Self.known(mistake, byte: offset < source.count ? source[offset] : 0) {
+    if let knownMistake = Self.clearerMessage(mistake, byte: offset < source.count ? source[offset] : 0) {
       return failure(at: offset, knownMistake.message, hint: knownMistake.hint)
     }
     let began = TextPosition(of: offsets.offset(of: mistake.contextIndex), in: source)
@@ -34,7 +34,7 @@ extension YAMLParser {
   }
 
   /// A clearer message and a hint for a frequent error. `byte` is the byte at its position. `nil`: there is none.
-  private static func known(_ mistake: YAMLStream.Mistake, byte: UInt8) -> (message: String, hint: String)? {
+  private static func clearerMessage(_ mistake: YAMLStream.Mistake, byte: UInt8) -> (message: String, hint: String)? {
     switch mistake.problem {
     case "found character that cannot start any token" where byte == UInt8(ascii: "\t"),
       "found a tab character that violates indentation",

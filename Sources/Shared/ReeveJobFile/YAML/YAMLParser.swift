@@ -66,9 +66,9 @@ package struct YAMLParser {
   private mutating func document(_ stream: borrowing YAMLStream, from start: Int) throws(Refusal) -> Document
   {
     while true {
-      let goesOn = try stream.next { event throws(Refusal) in try take(event) }
-      guard let goesOn else { throw failure(stream.mistake, from: start) }
-      if goesOn { continue }
+      let shouldContinue = try stream.next { event throws(Refusal) in try handleEvent(event) }
+      guard let shouldContinue else { throw failure(stream.mistake, from: start) }
+      if shouldContinue { continue }
       if nodes.isEmpty, isSettings { nodes = [.init(kind: .null, offset: 0)] }
       guard !nodes.isEmpty else {
         throw failure(
@@ -82,7 +82,7 @@ package struct YAMLParser {
   }
 
   /// - Returns: `false` for the last event.
-  private mutating func take(_ event: borrowing yaml_event_t) throws(Refusal) -> Bool {
+  private mutating func handleEvent(_ event: borrowing yaml_event_t) throws(Refusal) -> Bool {
     let offset = offsets.offset(of: event.start_mark.index)
     switch event.type {
     case YAML_STREAM_END_EVENT: return false

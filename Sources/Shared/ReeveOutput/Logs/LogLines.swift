@@ -16,9 +16,9 @@ package struct LogLines: Sendable {
 
   private let format: LineFormat
   private let prefix: [UInt8]
-  private var kept: LastLines?
+  private var tailLines: LastLines?
   /// The beginning of an incomplete line.
-  private var rest: [UInt8] = []
+  private var partialLine: [UInt8] = []
   /// Whether a carriage return has ended the last line.
   private var isAfterReturn = false
   /// Number of lines that the pattern has selected.
@@ -30,7 +30,7 @@ package struct LogLines: Sendable {
   package init(_ format: LineFormat) {
     self.format = format
     prefix = Array(format.prefix.utf8)
-    kept = format.tail.map { LastLines($0) }
+    tailLines = format.tail.map { LastLines($0) }
   }
 
   /// Whether bytes can be printed as they come.
@@ -43,30 +43,30 @@ package struct LogLines: Sendable {
 
   /// Takes the next part of the stream.
   /// - Returns: the text to print now.
-  package mutating func take(_ bytes: [UInt8]) -> [UInt8] {
-    if isPlain, kept == nil { return bytes }
+  package mutating func consume(_ bytes: [UInt8]) -> [UInt8] {
+    if isPlain, tailLines == nil { return bytes }
     var outputBytes: [UInt8] = []
     var start = bytes.startIndex
     while let end = bytes[start...].firstIndex(where: endsLine) {
-      rest += bytes[start..<end]
+      partialLine += bytes[start..<end]
       let isReturn = bytes[end] == UInt8(ascii: "\r")
       // A carriage return makes no empty line, and neither does a line feed after it.
-      if !rest.isEmpty || !isReturn && !isAfterReturn { select(rest + [UInt8(ascii: "\n")], into: &outputBytes) }
-      isAfterReturn = isReturn && (isAfterReturn || !rest.isEmpty)
-      rest.removeAll(keepingCapacity: true)
+      if !partialLine.isEmpty || !isReturn && !isAfterReturn { select(partialLine + [UInt8(ascii: "\n")], into: &outputBytes) }
+      isAfterReturn = isReturn && (isAfterReturn || !partialLine.isEmpty)
+      partialLine.removeAll(keepingCapacity: true)
       start = end + 1
     }
-    rest += bytes[start...]
-    if rest.count > Self.lineMax { end(into: &outputBytes) }
+    partialLine += bytes[start...]
+    if partialLine.count > Self.lineMax { end(into: &outputBytes) }
     return outputBytes
   }
 
   /// Returns the last lines of the existing output. All later ones are printed at once.
   package mutating func release() -> [UInt8] {
-    guard var lines = kept.take() else { return [] }
-    if isPlain, !rest.isEmpty {
-      lines.append(rest)
-      rest = []
+    guard var lines = tailLines.take() else { return [] }
+    if isPlain, !partialLine.isEmpty {
+      lines.append(partialLine)
+      partialLine = []
     }
     return lines.inOrder
   }
@@ -80,16 +80,16 @@ package struct LogLines: Sendable {
 
   /// Ends an incomplete line.
   private mutating func end(into outputBytes: inout [UInt8]) {
-    guard !rest.isEmpty else { return }
-    select(rest + [UInt8(ascii: "\n")], into: &outputBytes)
-    rest = []
+    guard !partialLine.isEmpty else { return }
+    select(partialLine + [UInt8(ascii: "\n")], into: &outputBytes)
+    partialLine = []
   }
 
   private mutating func select(_ line: [UInt8], into outputBytes: inout [UInt8]) {
     if let pattern = format.pattern, !pattern.matches(line: line) { return }
     count += 1
-    guard kept == nil else {
-      kept?.append(prefix + line)
+    guard tailLines == nil else {
+      tailLines?.append(prefix + line)
       return
     }
     outputBytes += prefix
@@ -99,18 +99,18 @@ package struct LogLines: Sendable {
 
 /// The last lines of a longer text.
 private struct LastLines {
-  private let most: Int
+  private let linesMax: Int
   private var lines: [[UInt8]] = []
   /// The place of the oldest line.
   private var oldest = 0
 
-  init(_ limit: Int) { self.most = limit }
+  init(_ limit: Int) { self.linesMax = limit }
 
   mutating func append(_ line: [UInt8]) {
-    guard most > 0 else { return }
-    guard lines.count == most else { return lines.append(line) }
+    guard linesMax > 0 else { return }
+    guard lines.count == linesMax else { return lines.append(line) }
     lines[oldest] = line
-    oldest = (oldest + 1) % most
+    oldest = (oldest + 1) % linesMax
   }
 
   var inOrder: [UInt8] { Array((lines[oldest...] + lines[..<oldest]).joined()) }

@@ -8,7 +8,7 @@ package struct LogSearch: Sendable {
   package private(set) var isComplete = false
   /// Whether a task was left for later, because too many were followed.
   package private(set) var isFull = false
-  private var taken: Set<String> = []
+  private var selectedTasks: Set<String> = []
 
   package init() {}
 
@@ -21,9 +21,9 @@ package struct LogSearch: Sendable {
   ///   - hasOutput: whether it has output to show.
   ///   - hasRoom: whether another task can be followed now.
   /// - Returns: whether to follow its output from now on.
-  package mutating func take(_ task: Reeve_Api_V1_Task, hasOutput: Bool, hasRoom: Bool) -> Bool {
-    let isNew = hasOutput && !taken.contains(task.fullName)
-    if isNew, hasRoom { taken.insert(task.fullName) }
+  package mutating func considerTask(_ task: Reeve_Api_V1_Task, hasOutput: Bool, hasRoom: Bool) -> Bool {
+    let isNew = hasOutput && !selectedTasks.contains(task.fullName)
+    if isNew, hasRoom { selectedTasks.insert(task.fullName) }
     if isNew, !hasRoom { isFull = true }
     if !task.state.isTerminal || isNew && !hasRoom { isComplete = false }
     return isNew && hasRoom

@@ -37,14 +37,14 @@ package struct TaskFileRow: Row {
 
   private var name: String {
     switch file.kind {
-    case .file, .other: Self.shown(file.path)
-    case .directory: Self.shown(file.path) + "/"
-    case .link: "\(Self.shown(file.path)) -> \(Self.shown(file.target))"
+    case .file, .other: Self.displayPath(file.path)
+    case .directory: Self.displayPath(file.path) + "/"
+    case .link: "\(Self.displayPath(file.path)) -> \(Self.displayPath(file.target))"
     }
   }
 
   /// Quotes names with control characters, which could change the terminal.
-  private static func shown(_ path: String) -> String {
+  private static func displayPath(_ path: String) -> String {
     path.unicodeScalars.allSatisfy { $0.isPrintable || $0 == " " } ? path : path.quoted
   }
 }

@@ -48,7 +48,7 @@ package struct AuditBuffer: Sendable {
   }
 
   /// Removes the records that are due. With `isLast`, the current period ends early.
-  package mutating func take(at now: Now, isLast: Bool = false) -> [AuditRecord] {
+  package mutating func takeDueRecords(at now: Now, isLast: Bool = false) -> [AuditRecord] {
     var records = waiting
     waiting = []
     func summarize(_ count: inout Int, as result: String) {

@@ -65,9 +65,9 @@ package enum Metric: String, Sendable, CaseIterable {
     }
   }
 
-  package var counter: Counter { Counter(label: rawValue, dimensions: [], factory: MetricsRegistry.own) }
+  package var counter: Counter { Counter(label: rawValue, dimensions: [], factory: MetricsRegistry.shared) }
   package var timer: Metrics.Timer {
-    Metrics.Timer(label: rawValue, dimensions: [], factory: MetricsRegistry.own)
+    Metrics.Timer(label: rawValue, dimensions: [], factory: MetricsRegistry.shared)
   }
-  package var meter: Meter { Meter(label: rawValue, dimensions: [], factory: MetricsRegistry.own) }
+  package var meter: Meter { Meter(label: rawValue, dimensions: [], factory: MetricsRegistry.shared) }
 }

@@ -19,7 +19,7 @@ package final class MetricsRegistry: MetricsFactory {
   private let instruments = Mutex<[MetricKey: Instrument]>([:])
 
   /// The registry of this process.
-  package static let own: MetricsRegistry = {
+  package static let shared: MetricsRegistry = {
     let registry = MetricsRegistry()
     MetricsSystem.bootstrap(registry)
     return registry

@@ -123,7 +123,7 @@ extension Reeve_V1_EndDetail {
     stderrTail = Data(detail.stderrTail)
     if let imageUse = detail.image { image = Reeve_V1_ImageUse(imageUse) }
     if let counts = detail.locality { locality = Reeve_V1_LocalityCounts(counts) }
-    past = detail.past.map { Reeve_V1_PastAttempt($0) }
+    past = detail.pastAttempts.map { Reeve_V1_PastAttempt($0) }
     outputs = detail.outputs.values.map { Reeve_V1_Variable($0) }
   }
 }
@@ -133,7 +133,7 @@ extension TaskEnd.Detail {
     self.init(message: wire.message, stdoutTail: wire.stdoutTail, stderrTail: wire.stderrTail)
     if wire.hasImage { image = ImageUse(wire: wire.image) }
     if wire.hasLocality { locality = try LocalityCounts("locality", wire: wire.locality) }
-    past = try parts("past", wire.past, PastAttempt.init(wire:))
+    pastAttempts = try parts("past", wire.past, PastAttempt.init(wire:))
     outputs = try TaskOutputs("outputs", wire: wire.outputs)
   }
 

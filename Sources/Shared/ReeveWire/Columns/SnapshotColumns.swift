@@ -155,7 +155,7 @@ extension Reeve_V1_SnapshotActive {
     racks = rows.map { $0.value.rack.rawValue }
     nodes = rows.map { $0.value.node.rawValue }
     startedMicros = rows.map { $0.value.started.microseconds }
-    ordered = rows.map { UInt32($0.value.ordered.rawValue) }
+    ordered = rows.map { UInt32($0.value.killReason.rawValue) }
     let placementColumns = Reeve_V1_PlacementColumns(rows) { $0.value.placement }
     if !placementColumns.isNothing { placements = placementColumns }
   }
@@ -184,7 +184,7 @@ extension Array where Element == NumberedTask<ActiveTask> {
       )
       active.node = NodeNumber(nodes[i])
       active.started = WallTime(microseconds: started[i])
-      active.ordered = ordered[i]
+      active.killReason = ordered[i]
       return NumberedTask(task: TaskNumber(tasks[i]), value: active)
     }
     guard wire.hasPlacements else { return }
@@ -204,10 +204,10 @@ extension Reeve_V1_SnapshotSetbacks {
     statuses = rows.map(\.value.status)
     preemptions = sparse(rows) { UInt32($0.value.preemptions) }
     preemptors = sparse(rows) { $0.value.preemptor.rawValue }
-    for (i, row) in rows.enumerated() where !row.value.past.isEmpty {
+    for (i, row) in rows.enumerated() where !row.value.pastAttempts.isEmpty {
       var sparse = Reeve_V1_SnapshotPast()
       sparse.place = UInt32(i)
-      sparse.attempts = row.value.past.map { Reeve_V1_PastAttempt($0) }
+      sparse.attempts = row.value.pastAttempts.map { Reeve_V1_PastAttempt($0) }
       past.append(sparse)
     }
   }
@@ -247,7 +247,7 @@ extension Array where Element == NumberedTask<RetryState> {
     }
     for (i, pastAttempt) in wire.past.enumerated() {
       try check("past[\(i)].place", indices: [pastAttempt.place], of: count)
-      self[Int(pastAttempt.place)].value.past = try part("past[\(i)]") { () throws(WireError) in
+      self[Int(pastAttempt.place)].value.pastAttempts = try part("past[\(i)]") { () throws(WireError) in
         try parts("attempts", pastAttempt.attempts, PastAttempt.init(wire:))
       }
     }

@@ -18,17 +18,17 @@ func entry<Number: FixedWidthInteger>(_ index: Int, of column: [Number]) -> Numb
 /// Assigns an index to each distinct value, in order of appearance.
 struct IndexedValues<Value: Hashable> {
   private(set) var values: [Value] = []
-  private var known: [Value: UInt32] = [:]
+  private var indexByValue: [Value: UInt32] = [:]
   private var last = 0
 
   /// Checks the last value first, because equal values usually follow each other.
   mutating func index(of value: Value) -> UInt32 {
     if last < values.count, values[last] == value { return UInt32(last) }
-    let index = known[value] ?? UInt32(values.count)
+    let index = indexByValue[value] ?? UInt32(values.count)
     last = Int(index)
     if last == values.count {
       values.append(value)
-      known[value] = index
+      indexByValue[value] = index
     }
     return index
   }

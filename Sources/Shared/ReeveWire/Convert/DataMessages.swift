@@ -5,7 +5,7 @@ extension Reeve_V1_NodeData {
     self.init()
     if !data.stored.isEmpty { stored = Reeve_V1_DataColumns(data.stored) }
     if !data.dropped.isEmpty { dropped = Reeve_V1_PackedStrings(data.dropped) }
-    if !data.wanted.isEmpty { wanted = Reeve_V1_PackedStrings(data.wanted) }
+    if !data.missingInputs.isEmpty { wanted = Reeve_V1_PackedStrings(data.missingInputs) }
     if let newFigures = data.figures { figures = Reeve_V1_DataFigures(newFigures) }
     if let newImages = data.images { images = Reeve_V1_NodeImages(newImages) }
   }
@@ -17,7 +17,7 @@ extension NodeData {
       var data = NodeData()
       data.stored = try [DataItem]("stored", wire: wire.stored)
       data.dropped = try [DataName]("dropped", wire: wire.dropped)
-      data.wanted = try [DataName]("wanted", wire: wire.wanted)
+      data.missingInputs = try [DataName]("wanted", wire: wire.wanted)
       if wire.hasFigures { data.figures = try DataFigures("figures", wire: wire.figures) }
       if wire.hasImages { data.images = try [NodeImage]("images", wire: wire.images) }
       return data
@@ -47,7 +47,7 @@ extension NodeDataCommands {
 extension Reeve_V1_DataExchange {
   init(_ exchange: DataExchange) {
     self.init()
-    if !exchange.sought.isEmpty { sought = Reeve_V1_PackedStrings(exchange.sought) }
+    if !exchange.soughtNames.isEmpty { sought = Reeve_V1_PackedStrings(exchange.soughtNames) }
     if !exchange.located.isEmpty { located = Reeve_V1_LocationColumns(exchange.located) }
     if !exchange.queries.isEmpty { queries = Reeve_V1_InputQueryColumns(exchange.queries) }
     if !exchange.holders.isEmpty { holders = Reeve_V1_InputHolderColumns(exchange.holders) }
@@ -59,7 +59,7 @@ extension DataExchange {
   init(_ field: String, wire: Reeve_V1_DataExchange) throws(WireError) {
     self = try part(field) { () throws(WireError) in
       var exchange = DataExchange()
-      exchange.sought = try [DataName]("sought", wire: wire.sought)
+      exchange.soughtNames = try [DataName]("sought", wire: wire.sought)
       exchange.located = try [DataLocation]("located", wire: wire.located)
       exchange.queries = try [InputQuery]("queries", wire: wire.queries)
       exchange.holders = try [InputHolder]("holders", wire: wire.holders)

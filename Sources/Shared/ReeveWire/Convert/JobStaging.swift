@@ -15,7 +15,7 @@ package struct JobStaging: Sendable {
   }
 
   /// Adds the next chunk. Returns the job after the commit, and `nil` before.
-  package mutating func take(_ chunk: Reeve_V1_SubmitChunk) throws(WireError) -> JobSpec? {
+  package mutating func addChunk(_ chunk: Reeve_V1_SubmitChunk) throws(WireError) -> JobSpec? {
     guard !isOver else { throw WireError("", "chunk after the end of the job") }
     do throws(WireError) {
       switch chunk.part {

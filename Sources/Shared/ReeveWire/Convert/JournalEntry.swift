@@ -44,7 +44,7 @@ extension Reeve_V1_Fact {
       nodePlaced.node = node.number.rawValue
       nodePlaced.name = node.name
       nodePlaced.rack = rack.rawValue
-      if node.since != .none { nodePlaced.since = Reeve_V1_Generation(node.since) }
+      if node.lowestGeneration != .none { nodePlaced.since = Reeve_V1_Generation(node.lowestGeneration) }
     case .nodeMarked(let node, let isLost):
       nodeMarked.node = node.rawValue
       nodeMarked.lost = isLost
@@ -244,7 +244,7 @@ extension Reeve_V1_RackGranted {
     name = grant.name
     incarnation = grant.incarnation
     generation = Reeve_V1_Generation(grant.generation)
-    byOrder = grant.isByOrder
+    byOrder = grant.isSetByOperator
   }
 }
 
@@ -255,7 +255,7 @@ extension RackOwnership {
       name: wire.name,
       incarnation: wire.incarnation,
       generation: try Generation("generation", wire: wire.generation),
-      isByOrder: wire.byOrder
+      isSetByOperator: wire.byOrder
     )
   }
 }
@@ -265,7 +265,7 @@ extension RegisteredNode {
     self.init(
       number: NodeNumber(wire.node),
       name: wire.name,
-      since: wire.hasSince ? try Generation("since", wire: wire.since) : .none
+      lowestGeneration: wire.hasSince ? try Generation("since", wire: wire.since) : .none
     )
   }
 }

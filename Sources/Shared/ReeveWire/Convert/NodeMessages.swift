@@ -9,7 +9,7 @@ extension Reeve_V1_NodeReport {
     if !report.refused.isEmpty { refused = Reeve_V1_AttemptColumns(report.refused) }
     if !report.data.isEmpty { data = Reeve_V1_NodeData(report.data) }
     if let reportedHealth = report.health { (health.problem, health.interruption) = reportedHealth.wire }
-    if let nodeUsage = report.use { use = Reeve_V1_NodeUse(nodeUsage) }
+    if let nodeUsage = report.usage { use = Reeve_V1_NodeUse(nodeUsage) }
     resized = report.resized.map { Reeve_V1_ResizedAttempt($0) }
     sharedGpus = report.sharedGPUs.map { grant in
       .with { ($0.attempt, $0.device) = (grant.attempt.rawValue, UInt32(clamping: grant.device)) }
@@ -60,7 +60,7 @@ extension NodeReport {
       health: wire.hasHealth ? try NodeHealth(wire: (wire.health.problem, wire.health.interruption)) : nil
     )
     if wire.hasData { data = try NodeData("data", wire: wire.data) }
-    if wire.hasUse { use = NodeUse(wire: wire.use) }
+    if wire.hasUse { usage = NodeUse(wire: wire.use) }
     resized = try parts("resized", wire.resized, ResizedAttempt.init(wire:))
     sharedGPUs = wire.sharedGpus.map {
       SharedGPUGrant(attempt: AttemptID($0.attempt), device: Int($0.device))

@@ -106,7 +106,7 @@ extension Reeve_V1_MachineOrder {
     (key, pool) = (machineOrder.key, machineOrder.pool)
     count = UInt32(clamping: machineOrder.count)
     expected = UInt32(clamping: machineOrder.expected)
-    orderedMicros = machineOrder.ordered.microseconds
+    orderedMicros = machineOrder.orderedAt.microseconds
     accepted = machineOrder.isAccepted
   }
 }
@@ -114,7 +114,7 @@ extension Reeve_V1_MachineOrder {
 extension MachineOrder {
   fileprivate init(wire: Reeve_V1_MachineOrder) throws(WireError) {
     let ordered = try WallTime("ordered_micros", wire: wire.orderedMicros)
-    self.init(key: wire.key, pool: wire.pool, count: Int(wire.count), ordered: ordered)
+    self.init(key: wire.key, pool: wire.pool, count: Int(wire.count), orderedAt: ordered)
     expected = Int(wire.expected)
     isAccepted = wire.accepted
   }

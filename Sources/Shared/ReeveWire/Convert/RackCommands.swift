@@ -12,9 +12,9 @@ extension Reeve_V1_RackOrders {
     if let nodes = commands.reservedNodes { reserved.nodes = nodes.map(\.rawValue) }
     if !commands.suggestions.isEmpty { suggestions = Reeve_V1_SuggestionColumns(commands.suggestions) }
     holds = commands.reservations.map { Reeve_V1_HoldRoom($0) }
-    if !commands.uses.isEmpty { uses = Reeve_V1_HoldUses(commands.uses) }
+    if !commands.reservationClaims.isEmpty { uses = Reeve_V1_HoldUses(commands.reservationClaims) }
     releases = commands.releases.map(\.rawValue)
-    if !commands.known.isEmpty { known = Reeve_V1_KnownAttempts(commands.known) }
+    if !commands.attemptFacts.isEmpty { known = Reeve_V1_KnownAttempts(commands.attemptFacts) }
     services = commands.services.map { Reeve_V1_ServiceChange($0) }
     arrivals = commands.arrivals.map { Reeve_V1_RosterNode($0) }
     departures = commands.departures.map(\.rawValue)
@@ -39,11 +39,11 @@ extension RackCommands {
     acknowledged = wire.acknowledged.map { AttemptID($0) }
     recalls = wire.recalls.map { Recall(wire: $0) }
     reservations = try parts("holds", wire.holds, ReservationRequest.init(wire:))
-    uses = try [ReservationClaim]("uses", wire: wire.uses)
+    reservationClaims = try [ReservationClaim]("uses", wire: wire.uses)
     releases = try wire.releases.map { id throws(WireError) in
       ReservationID(try check("releases", number: id))
     }
-    known = try [AttemptFacts]("known", wire: wire.known)
+    attemptFacts = try [AttemptFacts]("known", wire: wire.known)
     services = wire.services.map { ServiceChange(wire: $0) }
     arrivals = try parts("arrivals", wire.arrivals, RegisteredNode.init(wire:))
     departures = wire.departures.map { NodeNumber($0) }

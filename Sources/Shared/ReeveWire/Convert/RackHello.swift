@@ -61,7 +61,7 @@ extension Reeve_V1_RosterNode {
     self.init()
     number = node.number.rawValue
     name = node.name
-    if node.since != .none { since = Reeve_V1_Generation(node.since) }
+    if node.lowestGeneration != .none { since = Reeve_V1_Generation(node.lowestGeneration) }
   }
 }
 
@@ -70,7 +70,7 @@ extension RegisteredNode {
     self.init(
       number: NodeNumber(wire.number),
       name: wire.name,
-      since: wire.hasSince ? try Generation("since", wire: wire.since) : .none
+      lowestGeneration: wire.hasSince ? try Generation("since", wire: wire.since) : .none
     )
   }
 }

@@ -13,7 +13,7 @@ extension Reeve_V1_RackReport {
     if !report.lost.isEmpty { lost = Reeve_V1_LostColumns(report.lost) }
     if let offered = report.offer { offer = Reeve_V1_RackOffer(offered) }
     nodes = report.nodes.map { Reeve_V1_NodeState($0) }
-    if !report.held.isEmpty { held = Reeve_V1_HeldColumns(report.held) }
+    if !report.grantedReservations.isEmpty { held = Reeve_V1_HeldColumns(report.grantedReservations) }
     unheld = report.unheld.map(\.rawValue)
     if !report.preempted.isEmpty { preempted = Reeve_V1_PreemptionColumns(report.preempted) }
     if !report.data.isEmpty { data = Reeve_V1_DataExchange(report.data) }
@@ -33,7 +33,7 @@ extension RackReport {
       offer = try part("offer") { () throws(WireError) in try RackOffer(wire: wire.offer) }
     }
     nodes = try parts("nodes", wire.nodes, NodeStatus.init(wire:))
-    held = try [GrantedReservation]("held", wire: wire.held)
+    grantedReservations = try [GrantedReservation]("held", wire: wire.held)
     unheld = try wire.unheld.map { id throws(WireError) in ReservationID(try check("unheld", number: id)) }
     preempted = try [PreemptedAttempt]("preempted", wire: wire.preempted)
     if wire.hasData { data = try DataExchange("data", wire: wire.data) }
@@ -57,9 +57,9 @@ extension Reeve_V1_NodeState {
     attributes = status.attributes.map { Reeve_V1_Variable($0) }
     if status.data != DataFigures() { data = Reeve_V1_DataFigures(status.data) }
     if let newImages = status.images { images = Reeve_V1_NodeImages(newImages) }
-    if let nodeUsage = status.use { use = Reeve_V1_NodeUse(nodeUsage) }
+    if let nodeUsage = status.usage { use = Reeve_V1_NodeUse(nodeUsage) }
     (problem, interruption) = status.health.wire
-    doubt = status.doubt
+    doubt = status.trialReason
     awaitingDriver = status.awaitingDriver.map(\.rawValue)
     if let nodeWrites = status.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
     units = status.units.map { Reeve_V1_Units($0) }
@@ -80,7 +80,7 @@ extension NodeStatus {
       address: wire.address,
       attributes: wire.attributes.map { TaskTemplate.Variable(wire: $0) },
       health: try NodeHealth(wire: (wire.problem, wire.interruption)),
-      doubt: wire.doubt,
+      trialReason: wire.doubt,
       units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))
     )
@@ -89,7 +89,7 @@ extension NodeStatus {
     if wire.hasWrites { writes = try NodeWrites("writes", wire: wire.writes) }
     if wire.hasData { data = try DataFigures("data", wire: wire.data) }
     if wire.hasImages { images = try [NodeImage]("images", wire: wire.images) }
-    if wire.hasUse { use = NodeUse(wire: wire.use) }
+    if wire.hasUse { usage = NodeUse(wire: wire.use) }
   }
 }
 

@@ -6,10 +6,10 @@ extension Reeve_V1_HoldRoom {
     id = request.id.rawValue
     shape = request.shape.rawValue
     suggestedNode = request.suggestedNode?.rawValue ?? 0
-    takes = request.takes.map { take in
+    takes = request.reclaimLimits.map { take in
       var wire = Reeve_V1_HoldTake()
       wire.role = take.role.rawValue
-      wire.most = Reeve_V1_Resources(take.most)
+      wire.most = Reeve_V1_Resources(take.limit)
       return wire
     }
     guard let requestedPreemption = request.preemption else { return }
@@ -24,10 +24,10 @@ extension ReservationRequest {
       id: ReservationID(try check("id", number: wire.id)),
       shape: ShapeNumber(wire.shape),
       suggestedNode: wire.suggestedNode == 0 ? nil : NodeNumber(wire.suggestedNode),
-      takes: try parts("takes", wire.takes) { take throws(WireError) in
-        Take(
+      reclaimLimits: try parts("takes", wire.takes) { take throws(WireError) in
+        ReclaimLimit(
           role: RoleNumber(take.role),
-          most: try Resources("most", wire: take.most, in: Limits.amounts)
+          limit: try Resources("most", wire: take.limit, in: Limits.amounts)
         )
       },
       preemption: wire.hasPreemption

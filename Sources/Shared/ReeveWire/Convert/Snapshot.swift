@@ -141,7 +141,7 @@ extension Reeve_V1_SnapshotNode {
     placed.node = node.node.number.rawValue
     placed.name = node.node.name
     placed.rack = node.rack.rawValue
-    if node.node.since != .none { placed.since = Reeve_V1_Generation(node.node.since) }
+    if node.node.lowestGeneration != .none { placed.since = Reeve_V1_Generation(node.node.lowestGeneration) }
     kept = node.isKept
     lost = node.isLost
     lostBefore = node.lostBefore.rawValue

@@ -44,7 +44,7 @@ import Testing
     #expect(story.reported.data.stored == [a])
     launch(1, reading: "a", at: 2)
     #expect(story.spawned == [1])
-    #expect(story.reported.data.wanted == [])
+    #expect(story.reported.data.missingInputs == [])
   }
 
   @Test
@@ -74,7 +74,7 @@ import Testing
     story.at(1, .stored([HeldData(a, isCopy: false)]))
     launch(1, reading: "a", "b", "c", at: 2)
     #expect(story.spawned == [])
-    #expect(story.reported.data.wanted == [b.name, DataItem.file("c").name])
+    #expect(story.reported.data.missingInputs == [b.name, DataItem.file("c").name])
     locate(b, "n-8:1", "n-9:1", at: 3)
     #expect(fetched == ["b n-8:1"])
     locate(.file("c"), "n-9:1", at: 4)
@@ -149,9 +149,9 @@ import Testing
     story.at(3, .fetchFailed(b, from: "n-8:1", "its checksum is another"))
     #expect(fetched == ["b n-9:1"])
     story.at(4, .fetchFailed(b, from: "n-9:1", "it ended after 10 of 50 bytes"))
-    #expect(fetched == [] && story.reported.data.wanted == [])
+    #expect(fetched == [] && story.reported.data.missingInputs == [])
     story.at(1_004)
-    #expect(story.reported.data.wanted == [b.name])
+    #expect(story.reported.data.missingInputs == [b.name])
   }
 
   @Test mutating func `an input that no node has for 30 s ends the attempt with its name`() {
@@ -210,7 +210,7 @@ import Testing
       return
     }
     story.at(2, .dataLost([b.name]), .inputsLost(spawn))
-    #expect(story.reported.data.wanted == [b.name] && story.spawned == [])
+    #expect(story.reported.data.missingInputs == [b.name] && story.spawned == [])
     locate(b, "n-8:1", at: 3)
     story.at(4, .fetched(b))
     #expect(story.spawned == [1])
@@ -293,7 +293,7 @@ import Testing
     var template = TaskTemplate(command: ["run"], resources: .cores(1))
     template.inputs = ["%{task}.in"]
     story.at(1, .rackOrdered(1, .launch(.of([5], as: 1, carrying: [template.numbered(1)]))))
-    #expect(story.reported.data.wanted.map(\.path) == ["task-5.in"])
+    #expect(story.reported.data.missingInputs.map(\.path) == ["task-5.in"])
   }
 }
 
@@ -301,7 +301,7 @@ extension AgentSettings {
   fileprivate static let ofData = AgentSettings(
     startsWait: .zero,
     startsInterval: .zero,
-    gatherInterval: .milliseconds(10),
+    batchInterval: .milliseconds(10),
     launchesWait: .milliseconds(100),
     cacheBytes: 1_000,
     fetchesMax: 2,

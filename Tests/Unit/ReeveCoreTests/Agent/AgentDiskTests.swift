@@ -21,7 +21,7 @@ import Testing
   /// A measurement in GiB, with a reserve of 8 GiB.
   private func measured(free: Int64, _ uses: [AttemptID: Int64] = [:]) -> AgentEvent {
     .diskMeasured(
-      DiskSample(available: free << 30, reserve: 8 << 30, uses: uses.mapValues { DiskUse(bytes: $0 << 30) })
+      DiskSample(available: free << 30, reserve: 8 << 30, usageByAttempt: uses.mapValues { DiskUse(bytes: $0 << 30) })
     )
   }
 
@@ -53,7 +53,7 @@ import Testing
     var story = agent(requests: 0)
     story.at(
       1,
-      .diskMeasured(DiskSample(available: 0, reserve: 1 << 30, uses: [1: DiskUse(bytes: 100 << 20)]))
+      .diskMeasured(DiskSample(available: 0, reserve: 1 << 30, usageByAttempt: [1: DiskUse(bytes: 100 << 20)]))
     )
     #expect(kills(story) == [])
   }
@@ -61,7 +61,7 @@ import Testing
   @Test func `without inodes, the attempt with the most files is stopped`() {
     var story = agent(requests: 0, 0)
     let uses: [AttemptID: DiskUse] = [1: DiskUse(bytes: 1 << 40, files: 1), 2: DiskUse(bytes: 0, files: 900)]
-    story.at(1, .diskMeasured(DiskSample(available: 1 << 40, exhaustedInodes: 1_000, uses: uses)))
+    story.at(1, .diskMeasured(DiskSample(available: 1 << 40, exhaustedInodes: 1_000, usageByAttempt: uses)))
     #expect(kills(story) == [.kill(2, .outOfDisk, grace: .seconds(1))])
   }
 

@@ -14,7 +14,7 @@ import Testing
     #expect(attributes == ["driver=docker", "driver=jail", "images=registry"])
     #expect(story.at(1, .failed("docker")) == [])
     story.at(2, .failed("docker"))
-    #expect(attributes == ["driver=jail", "images=registry"] && story.core.health.isWell)
+    #expect(attributes == ["driver=jail", "images=registry"] && story.core.health.isHealthy)
     story.at(3, .passed("jail", "2.0\nimages: sif directory\n"))
     #expect(attributes == ["driver=jail", "images=directory", "images=sif"])
     story.at(4, .passed("docker", "1.0\ndefault: no"))

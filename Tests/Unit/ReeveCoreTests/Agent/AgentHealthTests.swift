@@ -38,7 +38,7 @@ import Testing
     #expect(story.reported.health == NodeHealth(problem: "no licence server"))
     story.at(5, .checked(.probe, problem: nil))
     story.at(6, .checked(.probe, problem: nil))
-    #expect(story.reported.health == .well)
+    #expect(story.reported.health == .healthy)
   }
 
   @Test mutating func `a silent supervisor makes the node unhealthy until it answers`() {
@@ -46,7 +46,7 @@ import Testing
     story.at(2, .checked(.supervisor, problem: "stopped"))
     #expect(story.reported.health == NodeHealth(problem: "stopped"))
     story.at(3, .checked(.supervisor, problem: nil))
-    #expect(story.reported.health == .well)
+    #expect(story.reported.health == .healthy)
   }
 
   @Test mutating func `an unhealthy node returns launches, and its running tasks continue`() {
@@ -80,8 +80,8 @@ import Testing
 
   @Test func `an empty problem still counts, and a long one is shortened`() {
     var record = HealthTracker()
-    let isNews = record.note(.probe, problem: "", AgentSettings())
-    #expect(isNews && !record.health.isWell)
+    let isWorthReporting = record.recordCheck(.probe, problem: "", AgentSettings())
+    #expect(isWorthReporting && !record.health.isHealthy)
     let long = NodeHealth(problem: String(repeating: "ä", count: 500))
     #expect(long.problem.utf8.count <= NodeHealth.problemMax && long.problem.hasSuffix("…"))
   }

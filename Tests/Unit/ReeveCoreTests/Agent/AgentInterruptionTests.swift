@@ -124,6 +124,6 @@ import Testing
     run()
     story.at(10_000, notice(120))
     story.at(20_000, .interruptionWithdrawn)
-    #expect(story.reported.health == .well && story.core.nextDeadline == nil)
+    #expect(story.reported.health == .healthy && story.core.nextDeadline == nil)
   }
 }

@@ -58,7 +58,7 @@ extension AgentSettings {
   static let ofStories = AgentSettings(
     startsWait: .zero,
     startsInterval: .zero,
-    gatherInterval: .milliseconds(10),
+    batchInterval: .milliseconds(10),
     launchesWait: .milliseconds(100)
   )
 }

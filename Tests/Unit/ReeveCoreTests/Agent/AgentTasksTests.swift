@@ -111,7 +111,7 @@ import Testing
     }
     story.at(1, .rackOrdered(1, commands))
     #expect(story.spawned == [1])
-    #expect(story.effects.last == .tell([TaskMessage(to: 1, [5]), TaskMessage(to: 1, [4])]))
+    #expect(story.effects.last == .notify([TaskMessage(to: 1, [5]), TaskMessage(to: 1, [4])]))
   }
 }
 

@@ -75,12 +75,12 @@ import Testing
   @Test func `after a power cut, the node accepts no tasks until the master has recorded it`() {
     var story = agent(new.reopened(in: "b", results: []))
     let stated = story.effects.compactMap { if case .state(_, let all) = $0 { all } else { nil } }
-    #expect(stated.map(\.writes?.lost) == [epochs(10, 11)] && stated.map(\.health.isWell) == [false])
+    #expect(stated.map(\.writes?.lost) == [epochs(10, 11)] && stated.map(\.health.isHealthy) == [false])
     var commands = NodeCommands()
     commands.recordedPowerCut = WriteEpoch(9)
     #expect(story.at(1, .rackOrdered(1, commands)) == [])
     commands.recordedPowerCut = WriteEpoch(11)
     story.at(2, .rackOrdered(1, commands))
-    #expect(story.reported.health == .well && story.reported.writes == NodeWrites(unsynced: epochs(12, 13)))
+    #expect(story.reported.health == .healthy && story.reported.writes == NodeWrites(unsynced: epochs(12, 13)))
   }
 }

@@ -12,9 +12,9 @@ import Testing
 
   @Test func `cores are measured since the previous sample`() {
     var history = UsageHistory()
-    history.note([look(1, cpu: 500, memory: 7)], at: at(2_000))
+    history.recordSamples([look(1, cpu: 500, memory: 7)], at: at(2_000))
     #expect(history[1]?.live == LiveUse(cpuMillis: [], memory: [7], processes: 2))
-    history.note([look(1, cpu: 3_500, memory: 8), look(2, cpu: 1)], at: at(4_000))
+    history.recordSamples([look(1, cpu: 3_500, memory: 8), look(2, cpu: 1)], at: at(4_000))
     #expect(history[1]?.live == LiveUse(cpuMillis: [1_500], memory: [7, 8], processes: 2))
     #expect(history[1]?.total.cpu == .milliseconds(3_500))
     #expect(history[2]?.live.cpuMillis == [])
@@ -23,11 +23,11 @@ import Testing
   @Test func `samples are kept for a minute, and dropped when the attempt ends`() {
     var history = UsageHistory()
     for i in 1...100 {
-      history.note([look(1, cpu: Int64(i) * 2_000, memory: Int64(i))], at: at(Int64(i) * 2_000))
+      history.recordSamples([look(1, cpu: Int64(i) * 2_000, memory: Int64(i))], at: at(Int64(i) * 2_000))
     }
     #expect(history[1]?.live.memory == Array(71...100))
     #expect(history[1]?.live.cpuMillis == Array(repeating: 1_000, count: 30))
-    history.note([], at: at(300_000))
+    history.recordSamples([], at: at(300_000))
     #expect(history[1] == nil)
   }
 }

@@ -24,7 +24,7 @@ import Testing
         job: job
       )
       queue.add(run, shape: shape, ResourceSet(resources), of: user, limit: nil)
-      added.append((run.place, shape))
+      added.append((run.position, shape))
     }
     return added.sorted { $0.position < $1.position }
   }

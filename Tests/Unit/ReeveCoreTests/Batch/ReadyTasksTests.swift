@@ -15,7 +15,7 @@ import Testing
     var positions: [QueuePosition] = []
     while let run = queue.pop(most, before: nil) {
       for i in 0..<UInt64(run.count) {
-        positions.append(Self.run(run.rank, run.first.rawValue + i).place)
+        positions.append(Self.run(run.rank, run.first.rawValue + i).position)
       }
     }
     return positions
@@ -50,13 +50,13 @@ import Testing
     for run in runs {
       queue.push(run)
       for i in 0..<UInt64(run.count) {
-        expected.append(Self.run(run.rank, run.first.rawValue + i).place)
+        expected.append(Self.run(run.rank, run.first.rawValue + i).position)
       }
     }
     #expect(queue.count == expected.count)
     expected.sort()
     for position in expected { #expect(queue.count(before: position) == expected.firstIndex(of: position)) }
-    #expect(queue.first(7).map(\.place).prefix(1) == expected.prefix(1))
+    #expect(queue.first(7).map(\.position).prefix(1) == expected.prefix(1))
     #expect(Self.drain(&queue, by: Int.random(in: 1...4, using: &dice)) == expected)
     #expect(queue.isEmpty && queue.count == 0)
   }
@@ -72,7 +72,7 @@ import Testing
       let run = Self.run(rank, first, UInt32.random(in: 1...9, using: &dice))
       queue.push(run)
       for i in 0..<UInt64(run.count) {
-        expected.append(Self.run(rank, first + i).place)
+        expected.append(Self.run(rank, first + i).position)
       }
     }
     var gone: [TaskRange] = []
@@ -101,12 +101,12 @@ import Testing
         )
         queue.push(run)
         for i in 0..<8 as Range<UInt64> {
-          expected.append(Self.run(run.rank, run.first.rawValue + i).place)
+          expected.append(Self.run(run.rank, run.first.rawValue + i).position)
         }
         expected.sort()
       } else if let run = queue.pop(1, before: nil) {
-        left.append(run.place)
-        #expect(expected.removeFirst() == run.place)
+        left.append(run.position)
+        #expect(expected.removeFirst() == run.position)
       }
     }
     #expect(Self.drain(&queue) == expected && !left.isEmpty)
@@ -115,7 +115,7 @@ import Testing
   @Test func `only tasks before the limit are taken, and a range is split there`() {
     var queue = ReadyTasks()
     queue.push(Self.run(0, 10, 10))
-    let limit = Self.run(0, 13).place
+    let limit = Self.run(0, 13).position
     #expect(queue.pop(100, before: limit) == Self.run(0, 10, 3))
     #expect(queue.pop(100, before: limit) == nil)
     #expect(queue.pop(2, before: nil) == Self.run(0, 13, 2))

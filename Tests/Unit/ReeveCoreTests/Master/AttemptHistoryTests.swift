@@ -26,7 +26,7 @@ import Testing
 
   private var attempts: [AttemptView] {
     mutating get {
-      let filter = Query.TaskFilter(what: TaskSelector(job: "j", task: "t0"), details: true)
+      let filter = Query.TaskFilter(selector: TaskSelector(job: "j", task: "t0"), details: true)
       master.turn(.asked(master.request(), .tasks(filter)))
       guard case .answered(_, .tasks(let views, _))? = master.sent.first else { return [] }
       return views.first?.details?.attempts ?? []
@@ -54,8 +54,8 @@ import Testing
       return #expect(Bool(false), "\(master.newEntries)")
     }
     #expect(ends[0].placement == why && ends[0].earlier == 2)
-    #expect(ends[0].detail?.past.map(\.reason) == [.exitCode, .nodeLost])
-    #expect(ends[0].detail?.past.map(\.placement) == [why, why])
+    #expect(ends[0].detail?.pastAttempts.map(\.reason) == [.exitCode, .nodeLost])
+    #expect(ends[0].detail?.pastAttempts.map(\.placement) == [why, why])
     #expect(master.replayed == master.core.state)
   }
 
@@ -63,7 +63,7 @@ import Testing
     start()
     master.report { [end = master.end(1, .signal)] in $0.ends = [end] }
     var next = MasterStory(after: master.entries)
-    let filter = Query.TaskFilter(what: TaskSelector(job: "j", task: "t0"), details: true)
+    let filter = Query.TaskFilter(selector: TaskSelector(job: "j", task: "t0"), details: true)
     next.turn(.asked(next.request(), .tasks(filter)))
     guard case .answered(_, .tasks(let views, _))? = next.sent.first else { return #expect(Bool(false)) }
     #expect(views.first?.details?.attempts == attempts)
@@ -73,8 +73,8 @@ import Testing
   @Test func `only the last attempts are kept`() {
     var retryState = RetryState()
     for i in 1...40 as ClosedRange<UInt64> {
-      retryState.note(PastAttempt(attempt: AttemptID(i), node: 1, rack: 1, reason: .preempted))
+      retryState.recordAttempt(PastAttempt(attempt: AttemptID(i), node: 1, rack: 1, reason: .preempted))
     }
-    #expect(retryState.past.count == PastAttempt.rememberedMax && retryState.past.last?.attempt == 40)
+    #expect(retryState.pastAttempts.count == PastAttempt.rememberedMax && retryState.pastAttempts.last?.attempt == 40)
   }
 }

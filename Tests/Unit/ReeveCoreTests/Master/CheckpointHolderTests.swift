@@ -118,7 +118,7 @@ import Testing
     begin(40, 40)
     master.submit(.of(2))
     #expect(ask(1, for: "n0-0")?.keptFor == nil)
-    #expect(ask(1, for: "n0-0")?.mayHaveSome == false)
+    #expect(ask(1, for: "n0-0")?.mayHaveCopies == false)
     #expect(ask(3, for: "n0-0")?.keptFor == nil, "it may be of a master that has lost its data")
     master.order(.cancel, "j/t1")
     #expect(ask(2, for: "n0-0")?.keptFor == .seconds(7 * 86_400))
@@ -130,13 +130,13 @@ import Testing
     var end = master.end(1, .preempted)
     end.node = node
     master.report(on: session(0)) { [end] in $0.ends = [end] }
-    #expect(names(1, for: "n1-0") == asked + [far] && ask(1, for: "n1-0")?.mayHaveSome == true)
+    #expect(names(1, for: "n1-0") == asked + [far] && ask(1, for: "n1-0")?.mayHaveCopies == true)
     master.offer(.cores(1), on: session(0))
     master.report(on: session(0)) { [end = master.end(1)] in $0.ends = [end] }
     #expect(ask(1, for: "n0-0")?.keptFor == .zero)
     // A retried task may have checkpoints of earlier attempts.
-    #expect(ask(2, for: "n0-0")?.mayHaveSome == false)
+    #expect(ask(2, for: "n0-0")?.mayHaveCopies == false)
     master.order(.retry(alsoCancelled: true), "j")
-    #expect(ask(2, for: "n0-0")?.mayHaveSome == true)
+    #expect(ask(2, for: "n0-0")?.mayHaveCopies == true)
   }
 }

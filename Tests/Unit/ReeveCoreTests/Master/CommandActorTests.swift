@@ -21,7 +21,7 @@ import Testing
   }
 
   private mutating func cancellers() -> [String] {
-    master.turn(.asked(master.request(), .tasks(.init(what: TaskSelector(job: "j"), details: true))))
+    master.turn(.asked(master.request(), .tasks(.init(selector: TaskSelector(job: "j"), details: true))))
     for case .answered(_, .tasks(let views, _)) in master.sent {
       return views.map { $0.details?.cancelledBy ?? "?" }
     }
@@ -40,7 +40,7 @@ import Testing
     give(.cancel, by: "bob")
     #expect(cancellers() == ["bob", "bob", "ada", "bob"])
     var restoration = Restoration()
-    for part in master.core.state.parts(tasks: 2) { try restoration.take(part) }
+    for part in master.core.state.parts(tasks: 2) { try restoration.restore(part) }
     #expect(try restoration.finish().state == master.core.state)
     #expect(master.replayed == master.core.state)
   }

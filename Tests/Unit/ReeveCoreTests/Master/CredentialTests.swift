@@ -37,7 +37,7 @@ import Testing
 
   private func expectDurable() throws {
     var restoration = Restoration()
-    for part in master.core.state.parts() { try restoration.take(part) }
+    for part in master.core.state.parts() { try restoration.restore(part) }
     #expect(try restoration.finish().state == master.core.state)
     #expect(master.replayed == master.core.state)
     #expect(master.core.violations() == [])

@@ -16,7 +16,7 @@ import Testing
     master.report { [start = master.start(1)] in $0.started = [start] }
   }
 
-  private mutating func say(_ state: NodeStatus.Liveness, _ health: NodeHealth = .well) {
+  private mutating func say(_ state: NodeStatus.Liveness, _ health: NodeHealth = .healthy) {
     master.report {
       var status = NodeStatus(number: NodeNumber(1), name: "n1", state: state, total: .cores(4, memory: 64))
       status.health = health

@@ -23,7 +23,7 @@ import Testing
 
   private func restored() throws -> ClusterState {
     var restoration = Restoration()
-    try master.core.state.forEachPart(at: .ms(0)) { try restoration.take($0) }
+    try master.core.state.forEachPart(at: .ms(0)) { try restoration.restore($0) }
     return try restoration.finish().state
   }
 
@@ -43,7 +43,7 @@ import Testing
     var spec = JobSpec.of(2, id: "")
     spec.key = "k"
     let first = try #require(submit(spec)).get()
-    #expect(first == Submission(id: "1", tasks: 2, known: false))
+    #expect(first == Submission(id: "1", tasks: 2, isDuplicate: false))
     #expect(id() == "2")
     #expect(try #require(submit(spec)).get() == first)
     #expect(master.newEntries == [])
@@ -55,10 +55,10 @@ import Testing
   @Test mutating func `a repeated call with a chosen ID differs from another call`() throws {
     var spec = JobSpec.of(2, id: "nightly")
     spec.key = "k"
-    #expect(try #require(submit(spec)).get().known == false)
-    #expect(try #require(submit(spec)).get().known == false)
+    #expect(try #require(submit(spec)).get().isDuplicate == false)
+    #expect(try #require(submit(spec)).get().isDuplicate == false)
     spec.key = "other"
-    #expect(try #require(submit(spec)).get().known)
+    #expect(try #require(submit(spec)).get().isDuplicate)
     #expect(master.core.state.jobs.jobs.count == 1)
   }
 
@@ -89,7 +89,7 @@ import Testing
     try master.core.state.forEachPart(at: .ms(0)) { part in
       guard case .head(var head) = part else { return }
       (head.jobCount, head.taskCount) = (0, 0)
-      try restoration.take(.head(head))
+      try restoration.restore(.head(head))
     }
     #expect(try restoration.finish().state.jobs.ids.next == "3")
   }

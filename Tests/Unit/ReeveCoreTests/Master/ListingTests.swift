@@ -18,7 +18,7 @@ import Testing
     limit: Int,
     meanwhile: (inout MasterStory) -> Void = { _ in }
   ) -> [[String]] {
-    var filter = Query.TaskFilter(what: what, limit: limit)
+    var filter = Query.TaskFilter(selector: what, limit: limit)
     var pages: [[String]] = []
     repeat {
       let page = page(filter)
@@ -75,7 +75,7 @@ import Testing
     large.templates[0].labels = [label]
     master.submit(large)
     master.submit(.of(1, id: "small"))
-    #expect(page(Query.TaskFilter(what: TaskSelector(job: ""), limit: 1_000_000)).names.count == 5_000)
+    #expect(page(Query.TaskFilter(selector: TaskSelector(job: ""), limit: 1_000_000)).names.count == 5_000)
     #expect(pages(TaskSelector(job: "large", state: "failed", label: label), limit: 10) == [[], [], []])
     // A page examines many more tasks if only their states matter.
     #expect(pages(TaskSelector(job: "large", state: "failed"), limit: 10) == [[]])
@@ -133,13 +133,13 @@ import Testing
     (alike.id, alike.templates) = (JobID("k"), [spec.templates[0]])
     alike.taskTemplates = Array(repeating: 0, count: 10)
     master.submit(alike)
-    #expect(page(Query.TaskFilter(what: TaskSelector(job: "k"))).names.count == 10)
+    #expect(page(Query.TaskFilter(selector: TaskSelector(job: "k"))).names.count == 10)
   }
 
   @Test mutating func `unknown jobs and tasks are refused on any page`() {
     master.submit(.of(1))
     for (job, task) in [("other", nil), ("j", "t7")] as [(String, String?)] {
-      let filter = Query.TaskFilter(what: TaskSelector(job: job, task: task), after: 1)
+      let filter = Query.TaskFilter(selector: TaskSelector(job: job, task: task), after: 1)
       master.turn(.asked(master.request(), .tasks(filter)))
       guard case .answered(_, .refused(let refusal))? = master.sent.first else {
         Issue.record("\(master.sent)")

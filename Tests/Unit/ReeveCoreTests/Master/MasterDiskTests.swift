@@ -37,15 +37,15 @@ import Testing
     story.turn(.submitted(story.request(), .of(1, id: "large"), hasRoom: false))
     #expect(answer == nil && story.newEntries.isEmpty)
     story.turn(.submitted(story.request(), .of(3), hasRoom: false))
-    #expect(answer?.known == true)
+    #expect(answer?.isDuplicate == true)
     story.turn(.submitted(story.request(), .of(1, id: "small")))
-    #expect(answer?.known == false)
+    #expect(answer?.isDuplicate == false)
   }
 
   @Test mutating func `known jobs are still recognised`() {
     let request = story.request()
     story.turn(.submitted(request, .of(3)))
-    #expect(answer?.known == true && answer?.tasks == 3)
+    #expect(answer?.isDuplicate == true && answer?.tasks == 3)
   }
 
   @Test mutating func `nothing is assigned, but starts, ends and cancels continue`() {
@@ -71,6 +71,6 @@ import Testing
     #expect(story.launches.map(\.task) == [1, 2, 3])
     let request = story.request()
     story.turn(.submitted(request, .of(1, id: "new")))
-    #expect(answer?.known == false && answer?.id == "new")
+    #expect(answer?.isDuplicate == false && answer?.id == "new")
   }
 }

@@ -33,7 +33,7 @@ import Testing
     master.turn(
       .asked(
         master.request(),
-        .tasks(Query.TaskFilter(what: TaskSelector(job: master.core.state.jobs.jobs[0].spec.id)))
+        .tasks(Query.TaskFilter(selector: TaskSelector(job: master.core.state.jobs.jobs[0].spec.id)))
       )
     )
     guard case .answered(_, .tasks(let views, _)) = master.sent.last else { return nil }

@@ -39,7 +39,7 @@ import Testing
     move()
     let since = Generation(term: 1, number: 3)
     #expect(commands(on: 1).departures == [1])
-    #expect(commands(on: 2).arrivals == [RegisteredNode(number: 1, name: "n1", since: since)])
+    #expect(commands(on: 2).arrivals == [RegisteredNode(number: 1, name: "n1", lowestGeneration: since)])
     #expect(master.core.state.active[1]?.rack == 2 && master.core.state.registry.racks[1].runningCount == 2)
     // Task 3 hasn't started yet, so it still belongs to the first rack.
     #expect(master.core.state.registry.racks[0].waitingCount == 1)
@@ -168,7 +168,7 @@ import Testing
     up(1, on: 3)
     #expect(commands(on: 3).departures == [1])
     let since = Generation(term: 1, number: 5)
-    #expect(commands(on: 2).arrivals == [RegisteredNode(number: 1, name: "n1", since: since)])
+    #expect(commands(on: 2).arrivals == [RegisteredNode(number: 1, name: "n1", lowestGeneration: since)])
     up(1, on: 3)
     #expect(commands(on: 2).arrivals == [], "once is enough")
     #expect(master.core.state.registry[1].rack == 2 && master.replayed == master.core.state)

@@ -39,7 +39,7 @@ import Testing
 
   private func isTaken(_ tasks: Int, known: Bool) -> Bool {
     guard case .success(let submission) = submitted else { return false }
-    return submission.id == "j" && submission.tasks == tasks && submission.known == known
+    return submission.id == "j" && submission.tasks == tasks && submission.isDuplicate == known
   }
 
   private func refusal(_ code: Refusal.Code, _ field: String) -> Bool {
@@ -81,7 +81,7 @@ import Testing
     #expect(progress().locality == LocalityCounts(rackLocal: 1, remote: 1, remoteBytes: 75))
     check()
     var restoration = Restoration()
-    for part in master.core.state.parts() { try restoration.take(part) }
+    for part in master.core.state.parts() { try restoration.restore(part) }
     #expect(try restoration.finish().state == master.core.state)
   }
 

@@ -133,7 +133,7 @@ import Testing
     begin(job(("fetch", [], []), ("slow", [], []), ("use", ["%{fetch.rows}"], [0, 1])))
     end(1, .none, ("rows", "1042"))
     var restoration = Restoration()
-    for part in master.core.state.parts() { try restoration.take(part) }
+    for part in master.core.state.parts() { try restoration.restore(part) }
     #expect(try restoration.finish().state == master.core.state)
     master = MasterStory(after: master.entries)
     master.connect(

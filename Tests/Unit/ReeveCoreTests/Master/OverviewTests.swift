@@ -46,7 +46,7 @@ import Testing
     master.offer(Resources(cpuMillis: 3_000))
     master.report { [start = master.start(2, on: node)] in $0.started = [start] }
     func names(on node: String) -> [String]? {
-      master.turn(.asked(master.request(), .tasks(Query.TaskFilter(what: TaskSelector(job: ""), node: node))))
+      master.turn(.asked(master.request(), .tasks(Query.TaskFilter(selector: TaskSelector(job: ""), node: node))))
       guard case .answered(_, .tasks(let views, _))? = master.sent.first else { return nil }
       return views.map(\.name)
     }
@@ -74,7 +74,7 @@ import Testing
 
   @Test mutating func `jobs are copied by ID, by task number and by job number`() {
     for id in ["a", "b", "c"] { master.submit(.of(2, id: id)) }
-    func ids(_ wanted: JobCopy.Wanted) -> [String] {
+    func ids(_ wanted: JobCopy.Selection) -> [String] {
       master.turn(.copiesWanted(master.request(), wanted))
       guard case .copied(_, let copies)? = master.sent.first else { return [] }
       return copies.map(\.spec.id.text)

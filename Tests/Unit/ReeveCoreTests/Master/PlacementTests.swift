@@ -48,7 +48,7 @@ import Testing
     spec.templates[0].placement.rule = .spread
     master.submit(spec)
     #expect(master.definedShapes[1]?.map(\.shape.placement) == [PlacementRequest(rule: .spread)])
-    master.turn(.asked(master.request(), .tasks(Query.TaskFilter(what: TaskSelector(job: spec.id)))))
+    master.turn(.asked(master.request(), .tasks(Query.TaskFilter(selector: TaskSelector(job: spec.id)))))
     let views = master.sent.compactMap { effect -> [TaskView]? in
       if case .answered(_, .tasks(let views, _)) = effect { views } else { nil }
     }

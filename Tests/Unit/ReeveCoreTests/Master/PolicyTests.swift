@@ -57,7 +57,7 @@ import Testing
     finish(2, after: 20)
     #expect(master.replayed == master.core.state)
     var restoration = Restoration()
-    for part in master.core.state.parts() { try restoration.take(part) }
+    for part in master.core.state.parts() { try restoration.restore(part) }
     #expect(try restoration.finish().state == master.core.state)
     master.offer(.cores(8, memory: 64))
     #expect(master.launches.map(\.task) == [1, 2, 5, 6, 3, 4])

@@ -143,7 +143,7 @@ import Testing
       master.core.state.templates.map(\.constraints.words) == ["\"time-left=10m\"", "\"time-left=55m\""]
     )
     var restoration = Restoration()
-    for part in master.core.state.parts() { try restoration.take(part) }
+    for part in master.core.state.parts() { try restoration.restore(part) }
     #expect(try restoration.finish().state == master.core.state)
   }
 
@@ -185,7 +185,7 @@ import Testing
     wait(120)
     #expect(phases == [.running] && keptBecause() == "has outputs of job \"j\"")
     var restoration = Restoration()
-    for part in master.core.state.parts() { try restoration.take(part) }
+    for part in master.core.state.parts() { try restoration.restore(part) }
     #expect(try restoration.finish().state == master.core.state)
     master.order(.deleteFiles, "j")
     wait(2)

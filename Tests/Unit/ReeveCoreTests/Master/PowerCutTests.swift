@@ -59,14 +59,14 @@ import Testing
 
   private mutating func view(_ job: String) throws -> TaskView {
     let request = master.request()
-    master.turn(.asked(request, .tasks(Query.TaskFilter(what: TaskSelector(job: job), details: true))))
+    master.turn(.asked(request, .tasks(Query.TaskFilter(selector: TaskSelector(job: job), details: true))))
     let views = master.sent.compactMap { if case .answered(_, .tasks(let all, _)) = $0 { all } else { nil } }
     return try #require(views.first?.first)
   }
 
   private func check() throws {
     var restoration = Restoration()
-    for part in master.core.state.parts() { try restoration.take(part) }
+    for part in master.core.state.parts() { try restoration.restore(part) }
     #expect(try restoration.finish().state == master.core.state)
     #expect(master.core.violations() == [] && master.replayed == master.core.state)
   }

@@ -59,9 +59,9 @@ import Testing
     master.report { $0.preempted = victims }
     master.report {
       $0.ends = ends
-      $0.held = [GrantedReservation(id: 1, node: 1)]
+      $0.grantedReservations = [GrantedReservation(id: 1, node: 1)]
     }
-    #expect(ordered.flatMap(\.uses) == [ReservationClaim(attempt: master.attempt(5), reservation: 1)])
+    #expect(ordered.flatMap(\.reservationClaims) == [ReservationClaim(attempt: master.attempt(5), reservation: 1)])
     // A preempted task waits in the rack's backlog, behind the reservation.
     #expect((3...5).map { master.state($0) } == [.assigned, .queued, .assigned])
     let retryState = master.core.state.retryStates[4]
@@ -174,9 +174,9 @@ import Testing
     #expect(ordered.flatMap(\.releases) == [1])
     master.report {
       $0.ends = [end]
-      $0.held = [GrantedReservation(id: 1, node: 1)]
+      $0.grantedReservations = [GrantedReservation(id: 1, node: 1)]
     }
-    #expect(ordered.flatMap(\.uses) == [])
+    #expect(ordered.flatMap(\.reservationClaims) == [])
     #expect(master.core.violations() == [])
   }
 
@@ -202,8 +202,8 @@ import Testing
     var registration = RackReport()
     registration.started = starts
     master.connect(on: 2, registering: registration)
-    #expect(ordered.flatMap(\.known).map(\.priority) == [2, 2, 2, 2])
+    #expect(ordered.flatMap(\.attemptFacts).map(\.priority) == [2, 2, 2, 2])
     master.order(.priority(7), "low/t1")
-    #expect(ordered.flatMap(\.known).map(\.priority) == [7])
+    #expect(ordered.flatMap(\.attemptFacts).map(\.priority) == [7])
   }
 }

@@ -6,7 +6,7 @@ import Testing
 @Suite("Master: snapshots") struct RestorationTests {
   private func restore(_ parts: [SnapshotPart]) throws(SnapshotFlaw) -> ClusterState {
     var restoration = Restoration()
-    for part in parts { try restoration.take(part) }
+    for part in parts { try restoration.restore(part) }
     return try restoration.finish().state
   }
 
@@ -38,7 +38,7 @@ import Testing
       let state = history.story.core.state
       awaiting += state.awaited.count
       forgotten += state.registry.nodes.count { $0.isForgotten }
-      ordered += state.active.values.count { $0.ordered != .none }
+      ordered += state.active.values.count { $0.killReason != .none }
       losses += state.retryStates.values.count { $0.losses > 0 }
       retries += state.retryStates.values.count { $0.retries > 0 }
       orders.insert(state.policy.order)

@@ -31,9 +31,9 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
 
   @Test mutating func `a repeated submission is recognised`() throws {
     let first = try #require(submit(.of(2))).get()
-    #expect(first.tasks == 2 && !first.known)
+    #expect(first.tasks == 2 && !first.isDuplicate)
     let second = try #require(submit(.of(2))).get()
-    #expect(second.tasks == 2 && second.known)
+    #expect(second.tasks == 2 && second.isDuplicate)
     #expect(master.newEntries == [])
     #expect(master.core.state.jobs.jobs.count == 1)
   }
@@ -47,7 +47,7 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
       return job
     }
     _ = submit(job("/bin", "/home"))
-    #expect(try #require(submit(job("/usr/bin", "/home"))).get().known)
+    #expect(try #require(submit(job("/usr/bin", "/home"))).get().isDuplicate)
     #expect(code(submit(job("/bin", "/tmp"))) == .conflict)
   }
 
@@ -71,9 +71,9 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     }
     _ = submit(job("stored", .bytes([1])))
     #expect(code(submit(job("stored", .bytes([2])))) == .conflict)
-    #expect(try #require(submit(job("stored", .stream))).get().known)
+    #expect(try #require(submit(job("stored", .stream))).get().isDuplicate)
     _ = submit(job("sent", .stream))
-    #expect(try #require(submit(job("sent", .bytes([1])))).get().known)
+    #expect(try #require(submit(job("sent", .bytes([1])))).get().isDuplicate)
   }
 
   @Test mutating func `another job with the same ID is refused`() {

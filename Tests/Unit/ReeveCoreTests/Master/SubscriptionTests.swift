@@ -110,8 +110,8 @@ private let room = Resources(cpuMillis: 4_000)
       return (views.map(\.name), next)
     }
     end(1)
-    #expect(page(Query.TaskFilter(what: TaskSelector(job: "j"), limit: 1)) == (["t0"], 1))
-    #expect(page(Query.TaskFilter(what: TaskSelector(job: "j"), after: 1, limit: 1)) == (["t1"], 0))
-    #expect(page(Query.TaskFilter(what: TaskSelector(job: "j", state: "completed"))) == (["t0"], 0))
+    #expect(page(Query.TaskFilter(selector: TaskSelector(job: "j"), limit: 1)) == (["t0"], 1))
+    #expect(page(Query.TaskFilter(selector: TaskSelector(job: "j"), after: 1, limit: 1)) == (["t1"], 0))
+    #expect(page(Query.TaskFilter(selector: TaskSelector(job: "j", state: "completed"))) == (["t0"], 0))
   }
 }

@@ -23,7 +23,7 @@ import Testing
   }
 
   private mutating func details(_ task: String, of job: String = "j") -> TaskView.Details? {
-    let filter = Query.TaskFilter(what: TaskSelector(job: job, task: task), details: true)
+    let filter = Query.TaskFilter(selector: TaskSelector(job: job, task: task), details: true)
     master.turn(.asked(master.request(), .tasks(filter)))
     guard case .answered(_, .tasks(let views, _))? = master.sent.first else { return nil }
     return views.first?.details

@@ -55,7 +55,7 @@ import Testing
     mutating func step() {
       switch Int.random(in: 0..<10, using: &random) {
       case 0...4: push()
-      case 5: comeBack()
+      case 5: scheduleRestart()
       case 6: removeOne()
       case 7: takeLast()
       default: round()
@@ -74,7 +74,7 @@ import Testing
 
     private mutating func randomShape() -> RackShape { RackShape(.cores(.random(in: 1...4, using: &random))) }
 
-    mutating func comeBack() {
+    mutating func scheduleRestart() {
       guard let item = away.popLast() else { return }
       backlog.push(Int(item.sequence), sequence: item.sequence, shape: item.shape)
       list.append(item)
@@ -103,11 +103,11 @@ import Testing
       backlog.beginRound()
       while let head = backlog.next() {
         guard head.shape.resources.cpuMillis <= room else { continue }
-        while head.shape.resources.cpuMillis <= room, let index = backlog.take(head) {
+        while head.shape.resources.cpuMillis <= room, let index = backlog.takeLaunch(head) {
           taken.append(UInt64(index))
           room -= head.shape.resources.cpuMillis
         }
-        backlog.keep(head)
+        backlog.returnToPass(head)
       }
       var expected: [UInt64] = []
       for item in list where item.shape.resources.cpuMillis <= left {

@@ -47,7 +47,7 @@ import Testing
 
   @Test mutating func `after five failures in a row, a node gets no tasks, and its status says why`() {
     #expect(swallow(5, on: 1, from: 10).count == 5)
-    #expect(state(1)?.doubt == "5 tasks in a row failed only on this node: exit-code 1")
+    #expect(state(1)?.trialReason == "5 tasks in a row failed only on this node: exit-code 1")
     #expect(story.core.distrustedNodes == 1)
     #expect(Set(launch(4, at: 100).values) == [2])
   }
@@ -60,7 +60,7 @@ import Testing
     let trials = launch(3, at: 1_060)
     #expect(Array(trials.values) == [1])
     end(trials.keys.first ?? 0, on: 1, .none, at: 1_080)
-    #expect(state(1)?.doubt == "" && story.core.distrustedNodes == 0)
+    #expect(state(1)?.trialReason == "" && story.core.distrustedNodes == 0)
     #expect(story.launched[1]?.count == 2)
   }
 
@@ -198,7 +198,7 @@ import Testing
 
 extension RackSettings {
   fileprivate static let quickTrials = RackSettings(
-    gatherInterval: .zero,
+    batchInterval: .zero,
     acknowledgeWithin: .zero,
     trialAfter: .seconds(1),
     trialAfterMax: .seconds(4),
@@ -212,10 +212,10 @@ extension RackSettings {
   @Test func `only failures within a short time form a long streak`() {
     var ledger = FailureTracker()
     for i in 0..<10 as Range<Int64> { ledger.failed(TaskNumber(UInt64(i)), 1, on: 3, at: time(i * 20)) }
-    #expect(ledger.telling(against: 3) == 4)
+    #expect(ledger.blamedFailureCount(against: 3) == 4)
     for i in 0..<10 as Range<Int64> { ledger.failed(TaskNumber(UInt64(i)), 1, on: 3, at: time(300 + i)) }
-    #expect(ledger.telling(against: 3) == FailureTracker.streakMax)
-    #expect(ledger.telling(against: 0) == 0 && ledger.telling(against: 99) == 0)
+    #expect(ledger.blamedFailureCount(against: 3) == FailureTracker.streakMax)
+    #expect(ledger.blamedFailureCount(against: 0) == 0 && ledger.blamedFailureCount(against: 99) == 0)
   }
 
   @Test func `failures count only if similar tasks rarely fail elsewhere`() {
@@ -226,7 +226,7 @@ extension RackSettings {
       ledger.failed(1, 1, on: 0, at: time(2))
       for _ in 0..<good { _ = ledger.succeeded(1, on: 1, sent: time(2)) }
       for task in 2...5 as ClosedRange<UInt64> { ledger.failed(TaskNumber(task), 1, on: 0, at: time(3)) }
-      #expect(ledger.telling(against: 0) == telling, "\(good) good and \(bad) bad elsewhere")
+      #expect(ledger.blamedFailureCount(against: 0) == telling, "\(good) good and \(bad) bad elsewhere")
     }
   }
 
@@ -235,11 +235,11 @@ extension RackSettings {
     for kind in 1...5 as ClosedRange<UInt32> {
       ledger.failed(TaskNumber(UInt64(kind)), kind, on: 0, at: time(1))
     }
-    #expect(ledger.telling(against: 0) == 5)
+    #expect(ledger.blamedFailureCount(against: 0) == 5)
     for kind in 6...8 as ClosedRange<UInt32> {
       ledger.failed(TaskNumber(UInt64(kind)), kind, on: 1, at: time(2))
     }
-    #expect(ledger.telling(against: 0) == 0)
+    #expect(ledger.blamedFailureCount(against: 0) == 0)
   }
 
   @Test func `a success of a task that was sent before the failures doesn't end the streak`() {
@@ -255,10 +255,10 @@ extension RackSettings {
   @Test func `failures of an unknown kind don't count, those of many kinds do`() {
     var ledger = FailureTracker()
     for task in 1...5 as ClosedRange<UInt64> { ledger.failed(TaskNumber(task), 0, on: 0, at: time(1)) }
-    #expect(ledger.telling(against: 0) == 0)
+    #expect(ledger.blamedFailureCount(against: 0) == 0)
     for kind in 1...1_000 as ClosedRange<UInt32> {
       ledger.failed(TaskNumber(UInt64(kind)), kind, on: 1, at: time(Int64(kind) * 10))
     }
-    #expect(ledger.telling(against: 1) == FailureTracker.streakMax)
+    #expect(ledger.blamedFailureCount(against: 1) == FailureTracker.streakMax)
   }
 }

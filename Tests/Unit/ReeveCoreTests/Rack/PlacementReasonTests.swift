@@ -35,11 +35,11 @@ import Testing
         ReservationRequest(id: id, shape: 0, preemption: preempts ? .init(role: 1, below: 1) : nil)
       ]
       story.at(Int64(10 * id.rawValue), .masterOrdered(1, order))
-      let node = story.report.held.first?.node ?? 0
+      let node = story.report.grantedReservations.first?.node ?? 0
       let template = TaskTemplate.needing(.cores(8)).numbered(8)
       let attempt = AttemptID(20 + id.rawValue)
       var use = RackCommands.launch(id.rawValue, .of([attempt], as: 8, carrying: [template]))
-      use.uses = [ReservationClaim(attempt: attempt, reservation: id)]
+      use.reservationClaims = [ReservationClaim(attempt: attempt, reservation: id)]
       use.releases = [id]
       story.at(Int64(10 * id.rawValue + 5), .masterOrdered(1, use))
       #expect(story.launched == [node: [attempt]])

@@ -67,7 +67,7 @@ import Testing
     hold(1, of: 0, at: 20_000)
     #expect(killed == [1])
     story.at(20_001, .nodeReported(1, 1, NodeReport(ends: [AttemptID(1).end(on: 1, .preempted)])))
-    #expect(story.report.held == [GrantedReservation(id: 1, node: 1)])
+    #expect(story.report.grantedReservations == [GrantedReservation(id: 1, node: 1)])
   }
 
   @Test mutating func `for an exclusive node, all attempts on one node are preempted`() {
@@ -88,7 +88,7 @@ import Testing
       20_003,
       .nodeReported(1, 1, NodeReport(ends: (5...7).map { AttemptID($0).end(on: 1, .preempted) }))
     )
-    #expect(story.report.held == [GrantedReservation(id: 1, node: 1)])
+    #expect(story.report.grantedReservations == [GrantedReservation(id: 1, node: 1)])
     #expect(killed == [])
   }
 }

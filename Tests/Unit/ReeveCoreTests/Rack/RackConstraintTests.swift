@@ -104,15 +104,15 @@ import Testing
 
   @Test func `numbers of unused constraints are reused`() {
     var table = ConstraintTable()
-    table.note(0, name: "n", attributes: .named(["zone": "a"]))
+    table.recordNode(0, name: "n", attributes: .named(["zone": "a"]))
     let first = table.number(of: ["zone=a"])
     let second = table.number(of: ["zone=b"])
     #expect(table.number(of: ["zone=a"]) == first && table.number(of: []) == .none)
     table.keep(only: [second])
     #expect(table.number(of: ["zone!=a"]) == first)
-    table.note(1, name: "m", attributes: .named(["zone": "b"]))
+    table.recordNode(1, name: "m", attributes: .named(["zone": "b"]))
     #expect(table.isMet(first) == [false, true] && table.isMet(second) == [false, true])
-    table.note(0, name: "n", attributes: [])
+    table.recordNode(0, name: "n", attributes: [])
     #expect(table.isMet(first) == [true, true] && table.isMet(second, by: 0) == false)
   }
 }

@@ -31,7 +31,7 @@ import Testing
     #expect(story.core.nextDeadline == Now.ms(10_500).boot)
     story.at(10_500)
     let reason = "not connected within 10s after its rack scheduler started"
-    #expect(story.registration?.nodes == [NodeStatus(number: 1, name: "n-1", state: .lost, doubt: reason)])
+    #expect(story.registration?.nodes == [NodeStatus(number: 1, name: "n-1", state: .lost, trialReason: reason)])
   }
 
   @Test mutating func `after 10 s, the registration is sent without silent nodes`() {
@@ -49,7 +49,7 @@ import Testing
     story.wait(until: 30_000)
     story.at(30_000, .nodeBeat(1, 1))
     #expect(story.report.nodes.map(\.state) == [.lost])
-    #expect(story.report.nodes.first?.doubt.contains("30s") == true)
+    #expect(story.report.nodes.first?.trialReason.contains("30s") == true)
   }
 
   /// The node has asked a master for its rack again. The registration must contain launches that the node

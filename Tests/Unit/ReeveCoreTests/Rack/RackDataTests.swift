@@ -15,7 +15,7 @@ import Testing
 
   private mutating func want(_ item: DataItem, on node: NodeNumber, at time: Int64) {
     var report = NodeReport()
-    report.data.wanted = [item.name]
+    report.data.missingInputs = [item.name]
     story.at(time, .nodeReported(SessionNumber(UInt64(node.rawValue)), node, report))
   }
 
@@ -34,7 +34,7 @@ import Testing
 
   @Test mutating func `a file that no node has is sought in other racks, and its address is passed on`() {
     want(a, on: 3, at: 1)
-    #expect(story.report.data.sought == [a.name])
+    #expect(story.report.data.soughtNames == [a.name])
     var commands = RackCommands()
     commands.data.located = [DataLocation(a, at: ["far:1"])]
     story.at(2, .masterOrdered(1, commands))
@@ -50,7 +50,7 @@ import Testing
   @Test mutating func `requests of other racks are answered only for existing files`() {
     store(a, on: 1, at: 1)
     var commands = RackCommands()
-    commands.data.sought = [a.name, DataItem.file("b").name]
+    commands.data.soughtNames = [a.name, DataItem.file("b").name]
     story.at(2, .masterOrdered(1, commands))
     #expect(story.report.data.located == [DataLocation(a, at: ["n-1:1"])])
   }
@@ -100,6 +100,6 @@ import Testing
     store(a, on: 1, at: 1)
     story.at(2, .nodeConnected(11, .node(1, .cores(8), serial: 2)))
     want(a, on: 3, at: 3)
-    #expect(located(3) == [] && story.report.data.sought == [a.name])
+    #expect(located(3) == [] && story.report.data.soughtNames == [a.name])
   }
 }

@@ -56,12 +56,12 @@ import Testing
     var order = RackCommands()
     order.reservations = [ReservationRequest(id: 1, shape: 0)]
     story.at(2, .masterOrdered(1, order))
-    let node = story.report.held.first?.node ?? 0
+    let node = story.report.grantedReservations.first?.node ?? 0
     story.at(20, .masterOrdered(1, services(node, true)))
     #expect(story.report.unheld == [1])
     order.reservations = [ReservationRequest(id: 2, shape: 0)]
     story.at(40, .masterOrdered(1, order))
-    #expect(story.report.held.map(\.node) == [3 - node.rawValue].map { NodeNumber($0) })
+    #expect(story.report.grantedReservations.map(\.node) == [3 - node.rawValue].map { NodeNumber($0) })
   }
 
   @Test mutating func `drained nodes in an assignment count even before they connect`() {

@@ -15,9 +15,9 @@ import Testing
     #expect(story.report.nodes.map(\.health) == [ill] && story.report.nodes.map(\.state) == [.up])
     story.at(21, .masterOrdered(1, .launch(1, .of([11, 12], as: 5, carrying: [whole]))))
     #expect(story.launched == [2: [11]])
-    story.at(22, .nodeReported(1, 1, NodeReport(health: .well)))
+    story.at(22, .nodeReported(1, 1, NodeReport(health: .healthy)))
     #expect(story.launched == [1: [12]])
-    #expect(story.report.nodes.map(\.health) == [.well])
+    #expect(story.report.nodes.map(\.health) == [.healthy])
   }
 
   @Test mutating func `launches refused by an unhealthy node move, and its running tasks continue`() {
@@ -39,7 +39,7 @@ import Testing
     var order = RackCommands()
     order.reservations = [ReservationRequest(id: 1, shape: 0)]
     story.at(2, .masterOrdered(1, order))
-    let node = story.report.held.first?.node ?? 0
+    let node = story.report.grantedReservations.first?.node ?? 0
     let session = SessionNumber(UInt64(node.rawValue))
     story.at(20, .nodeReported(session, node, NodeReport(health: ill)))
     #expect(story.report.unheld == [1])

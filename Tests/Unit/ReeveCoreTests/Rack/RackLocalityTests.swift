@@ -186,7 +186,7 @@ import Testing
 extension RackSettings {
   fileprivate static let ofLocality = RackSettings(
     figuresInterval: .zero,
-    gatherInterval: .zero,
+    batchInterval: .zero,
     acknowledgeWithin: .zero,
     localityWait: .seconds(1)
   )

@@ -49,7 +49,7 @@ import Testing
   @Test mutating func `an arriving node is welcomed with its own higher generation`() {
     let since = Generation(term: 1, number: 9)
     var commands = RackCommands()
-    commands.arrivals = [RegisteredNode(number: 3, name: "n-3", since: since)]
+    commands.arrivals = [RegisteredNode(number: 3, name: "n-3", lowestGeneration: since)]
     story.at(1, .masterOrdered(1, commands))
     story.at(2, .nodeConnected(3, .node(3, .cores(4), running: [AttemptID(5).held(on: 3, .cores(1))])))
     #expect(story.effects.contains(.welcome(3, 3, since)))
@@ -62,14 +62,14 @@ import Testing
     story.at(1, .nodeConnected(3, .node(3, .cores(4))))
     #expect(story.effects.contains(.welcome(3, 3, Generation(term: 1, number: 1))))
     var commands = RackCommands()
-    commands.arrivals = [RegisteredNode(number: 3, name: "n-3", since: since)]
+    commands.arrivals = [RegisteredNode(number: 3, name: "n-3", lowestGeneration: since)]
     story.at(2, .masterOrdered(1, commands))
     #expect(story.effects.contains(.welcome(3, 3, since)))
   }
 
   @Test mutating func `the rack still has a deadline after an expected node never arrived`() {
     var commands = RackCommands()
-    commands.arrivals = [RegisteredNode(number: 3, name: "n-3", since: Generation(term: 1, number: 9))]
+    commands.arrivals = [RegisteredNode(number: 3, name: "n-3", lowestGeneration: Generation(term: 1, number: 9))]
     story.at(1, .masterOrdered(1, commands))
     for second in 1...11 as ClosedRange<Int64> { story.at(1_000 * second, .nodeBeat(1, 1), .nodeBeat(2, 2)) }
     story.at(12_000)

@@ -52,7 +52,7 @@ import Testing
     #expect(killed == [8])
     #expect(story.report.preempted == [PreemptedAttempt(attempt: 8, for: 1)])
     story.at(20_001, .nodeReported(2, 2, NodeReport(ends: [AttemptID(8).end(on: 2, .preempted)])))
-    #expect(story.report.held == [GrantedReservation(id: 1, node: 2)])
+    #expect(story.report.grantedReservations == [GrantedReservation(id: 1, node: 2)])
   }
 
   @Test mutating func `resources freed by preemption go to the preemptor`() {
@@ -63,7 +63,7 @@ import Testing
     story.at(20_002, .nodeReported(2, 2, NodeReport(ends: [AttemptID(8).end(on: 2, .preempted)])))
     #expect(story.launched == [:], "half of the room is there, and kept")
     story.at(20_003, .nodeReported(2, 2, NodeReport(ends: [AttemptID(7).end(on: 2, .preempted)])))
-    #expect(story.report.held == [GrantedReservation(id: 1, node: 2)])
+    #expect(story.report.grantedReservations == [GrantedReservation(id: 1, node: 2)])
     #expect(story.launched == [:])
     var commands = RackCommands()
     commands.releases = [1]
@@ -103,7 +103,7 @@ import Testing
   @Test mutating func `a changed priority of a running attempt counts`() {
     run([0, 0, 0, 0, 0, 0, 0, 0])
     var commands = RackCommands()
-    commands.known = [
+    commands.attemptFacts = [
       AttemptFacts(attempt: 8, role: 1, priority: 7), AttemptFacts(attempt: 7, role: 1, priority: 7),
     ]
     story.at(10, .masterOrdered(1, commands))

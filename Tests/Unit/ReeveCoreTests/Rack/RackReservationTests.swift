@@ -18,7 +18,7 @@ import Testing
       )
       if i == 2 {
         story.at(2, .masterOrdered(1, .hold(99, of: 2)))
-        (commands.uses, commands.releases) = ([ReservationClaim(attempt: 2, reservation: 99)], [99])
+        (commands.reservationClaims, commands.releases) = ([ReservationClaim(attempt: 2, reservation: 99)], [99])
       }
       story.at(2, .masterOrdered(1, commands))
       let node = NodeNumber(UInt32(i))
@@ -30,7 +30,7 @@ import Testing
   @Test mutating func `a reservation that fits is granted at once, and its resources aren't offered`() {
     story.at(1, .masterOrdered(1, .ask([.cores(6)])))
     story.at(2, .masterOrdered(1, .hold(1, of: 0)))
-    #expect(story.report.held == [GrantedReservation(id: 1, node: 1)])
+    #expect(story.report.grantedReservations == [GrantedReservation(id: 1, node: 1)])
     #expect(story.offered == [1: .cores(2)])
     story.at(20, .masterOrdered(1, .release([1])))
     #expect(story.offered == [1: .cores(8)])
@@ -46,9 +46,9 @@ import Testing
     story.at(1, .masterOrdered(1, .ask([.cores(6)])))
     story.at(2, .masterOrdered(1, .hold(1, of: 0)))
     story.at(3, .masterOrdered(1, .hold(2, of: 0)))
-    #expect(story.report.held == [GrantedReservation(id: 2, node: 2)])
+    #expect(story.report.grantedReservations == [GrantedReservation(id: 2, node: 2)])
     var commands = RackCommands.launch(1, .of([1], as: 1, carrying: [oneCore]))
-    commands.uses = [ReservationClaim(attempt: 1, reservation: 2)]
+    commands.reservationClaims = [ReservationClaim(attempt: 1, reservation: 2)]
     commands.releases = [2]
     story.at(4, .masterOrdered(1, commands))
     #expect(story.launched == [2: [1]])
@@ -59,7 +59,7 @@ import Testing
   @Test mutating func `a lost node ends its reservations`() {
     fillHalf()
     story.at(10, .masterOrdered(1, .hold(1, of: 0)))
-    #expect(story.report.held == [GrantedReservation(id: 1, node: 1)])
+    #expect(story.report.grantedReservations == [GrantedReservation(id: 1, node: 1)])
     story.at(12, .nodeDisconnected(1, 1))
     for second in 1...10 as ClosedRange<Int64> { story.at(20 + 1_000 * second, .nodeBeat(2, 2)) }
     #expect(story.report.unheld == [1])
@@ -89,18 +89,18 @@ import Testing
     story.at(3, .masterOrdered(1, .hold(1, of: 0)))
     #expect(story.commands[1]?.kills == nil)
     // Three cores aren't enough, so no attempt is preempted.
-    story.at(4, .masterOrdered(1, .hold(1, of: 0, takes: [.init(role: 1, most: .cores(3))])))
+    story.at(4, .masterOrdered(1, .hold(1, of: 0, takes: [.init(role: 1, limit: .cores(3))])))
     #expect(story.commands[1]?.kills == nil)
-    story.at(5, .masterOrdered(1, .hold(1, of: 0, takes: [.init(role: 1, most: .cores(4))])))
+    story.at(5, .masterOrdered(1, .hold(1, of: 0, takes: [.init(role: 1, limit: .cores(4))])))
     #expect(
       story.commands[1]?.kills
         == [2, 3, 4, 5].map { KillCommand(attempt: AttemptID($0), reason: .preempted) }.reversed()
     )
     // Repeating the command changes nothing.
-    story.at(6, .masterOrdered(1, .hold(1, of: 0, takes: [.init(role: 1, most: .cores(4))])))
+    story.at(6, .masterOrdered(1, .hold(1, of: 0, takes: [.init(role: 1, limit: .cores(4))])))
     #expect(story.commands[1]?.kills == nil)
     story.at(7, .nodeReported(1, 1, NodeReport(ends: (2...5).map { AttemptID($0).end(on: 1, .preempted) })))
-    #expect(story.report.held == [GrantedReservation(id: 1, node: 1)])
+    #expect(story.report.grantedReservations == [GrantedReservation(id: 1, node: 1)])
   }
 
   @Test mutating func `the master can add roles to attempts that a node has registered`() {
@@ -112,10 +112,10 @@ import Testing
       .nodeConnected(1, .node(1, .cores(8), running: [held]))
     )
     story.at(1, .masterOrdered(1, .ask([.cores(8)])))
-    var commands = RackCommands.hold(1, of: 0, takes: [.init(role: 3, most: .cores(8))])
+    var commands = RackCommands.hold(1, of: 0, takes: [.init(role: 3, limit: .cores(8))])
     story.at(2, .masterOrdered(1, commands))
     #expect(story.commands[1]?.kills == nil)
-    commands.known = [AttemptFacts(attempt: 7, role: 3)]
+    commands.attemptFacts = [AttemptFacts(attempt: 7, role: 3)]
     story.at(3, .masterOrdered(1, commands))
     #expect(story.commands[1]?.kills == [KillCommand(attempt: 7, reason: .preempted)])
   }
@@ -134,11 +134,11 @@ extension RackCommands {
     _ id: UInt64,
     of shape: ShapeNumber,
     count: UInt64 = 1,
-    takes: [ReservationRequest.Take] = []
+    takes: [ReservationRequest.ReclaimLimit] = []
   ) -> RackCommands {
     var commands = RackCommands()
     commands.reservations = (id..<id + count).map {
-      ReservationRequest(id: ReservationID($0), shape: shape, takes: takes)
+      ReservationRequest(id: ReservationID($0), shape: shape, reclaimLimits: takes)
     }
     return commands
   }

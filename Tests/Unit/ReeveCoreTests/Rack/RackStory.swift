@@ -62,5 +62,5 @@ let fourCores = TaskTemplate.needing(.cores(4)).numbered(4)
 
 extension RackSettings {
   /// Settings without delays, so that a story sees the effects of each event at once.
-  static let prompt = RackSettings(gatherInterval: .zero, acknowledgeWithin: .zero)
+  static let prompt = RackSettings(batchInterval: .zero, acknowledgeWithin: .zero)
 }

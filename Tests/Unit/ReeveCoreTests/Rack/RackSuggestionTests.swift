@@ -54,6 +54,6 @@ import Testing
     ]
     story.at(1, reserve([1, 2]), .masterOrdered(1, commands))
     #expect(story.report.unheld == [1])
-    #expect(story.report.held == [GrantedReservation(id: 2, node: 2)])
+    #expect(story.report.grantedReservations == [GrantedReservation(id: 2, node: 2)])
   }
 }

@@ -8,9 +8,9 @@ import Testing
 
   @Test mutating func `a template outlives its session while a launch needs it`() {
     let own = table.admit(oneCore)
-    table.use(own)
+    table.retain(own)
     table.beginSession()
-    #expect(table.own(1) == nil)
+    #expect(table.localNumber(1) == nil)
     #expect(table[own].template == oneCore.template)
     table.release(own)
     #expect(table.count == 0)
@@ -18,10 +18,10 @@ import Testing
 
   @Test mutating func `the master can reuse a number, and earlier launches keep their template`() {
     let old = table.admit(oneCore)
-    table.use(old)
+    table.retain(old)
     let new = table.admit(fourCores.template.numbered(1))
     #expect(old != new)
-    #expect(table.own(1) == new)
+    #expect(table.localNumber(1) == new)
     #expect(table.shape(of: old) == RackShape(.cores(1)))
     table.release(old)
     #expect(table.count == 1)
@@ -38,11 +38,11 @@ import Testing
     let new = table.admit(fourCores)
     outbox.redefine(new)
     #expect(new == old)
-    let first = outbox.take(0, at: Now.ms(0).boot, acknowledgeWithin: .zero)
+    let first = outbox.takeCommands(0, at: Now.ms(0).boot, acknowledgeWithin: .zero)
     #expect(first?.launches.newTemplates == [oneCore.template.numbered(old)])
     outbox.launch(.init(batchIndex: load, line: 1, template: new), from: &loads, sharing: table, on: 0)
-    let second = outbox.take(0, at: Now.ms(0).boot, acknowledgeWithin: .zero)
-    let third = outbox.take(0, at: Now.ms(0).boot, acknowledgeWithin: .zero)
+    let second = outbox.takeCommands(0, at: Now.ms(0).boot, acknowledgeWithin: .zero)
+    let third = outbox.takeCommands(0, at: Now.ms(0).boot, acknowledgeWithin: .zero)
     #expect(second?.launches.newTemplates == [fourCores.template.numbered(new)])
     #expect(third == nil)
   }
@@ -67,11 +67,11 @@ import Testing
   @Test func `only a delay beyond the tolerance is a gap`() {
     var clock = SuspensionDetector()
     #expect(clock.gap(at: Now.ms(90_000).boot, tolerance: .seconds(2)) == .zero)
-    clock.want(Now.ms(1_000).boot)
+    clock.expectTurn(Now.ms(1_000).boot)
     #expect(clock.gap(at: Now.ms(500).boot, tolerance: .seconds(2)) == .zero)
     #expect(clock.gap(at: Now.ms(3_000).boot, tolerance: .seconds(2)) == .zero)
     #expect(clock.gap(at: Now.ms(3_001).boot, tolerance: .seconds(2)) == .milliseconds(2_001))
-    clock.want(nil)
+    clock.expectTurn(nil)
     #expect(clock.gap(at: Now.ms(90_000).boot, tolerance: .seconds(2)) == .zero)
   }
 }

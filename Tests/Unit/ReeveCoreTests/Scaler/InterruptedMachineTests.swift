@@ -56,7 +56,7 @@ import Testing
   }
 
   @Test mutating func `a machine whose notice is withdrawn counts again`() {
-    scaler.observation.nodes[0].status.health = .well
+    scaler.observation.nodes[0].status.health = .healthy
     scaler.wait()
     #expect(scaler.view?.running == 1 && scaler.view?.interruptions == 0)
   }

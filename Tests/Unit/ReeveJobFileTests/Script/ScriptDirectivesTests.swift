@@ -24,19 +24,19 @@ import Testing
       """
     )
     #expect(
-      read.own.map(\.value) == [
+      read.reeveLines.map(\.value) == [
         ["--cpus", "4", "--time=10m"],
         ["--env", "A=b c", "--label", "x=\\y", "--env", "B=\"q\"", "--name", ""], [],
       ]
     )
-    #expect(read.own.map(\.line) == [3, 4, 6] && !read.isForSlurm && read.notices.isEmpty)
+    #expect(read.reeveLines.map(\.line) == [3, 4, 6] && !read.isForSlurm && read.notices.isEmpty)
   }
 
   @Test func `options after the first command are ignored with a notice`() throws {
     let read = try read(
       "#SBATCH -c 2\n ## SBATCH\n##SBATCH -c 3\n#SBATCHER\n #SBATCH -c 4\necho\n#SBATCH -c 5\n#REEVE x"
     )
-    #expect(read.allocation.cpuMillis == 2_000 && read.own.isEmpty)
+    #expect(read.allocation.cpuMillis == 2_000 && read.reeveLines.isEmpty)
     #expect(
       read.notices.map { "\($0.line): \($0.value)" } == [
         "8: the #SBATCH line is ignored, because it comes after the first command",
@@ -63,7 +63,7 @@ import Testing
     #expect(long.allocation.memoryBytes(cpuMillis: 4_000) == 4 << 30)
     #expect(long.time?.value == .seconds(36 * 3_600) && long.priority?.value == -50)
     #expect(long.onNodeLoss?.value == .fail && long.directory?.value == "/data" && long.directory?.line == 3)
-    #expect(long.exports?.value.all == true && long.exports?.value.names == ["MODE=fast", "HOME"])
+    #expect(long.exports?.value.exportsAll == true && long.exports?.value.names == ["MODE=fast", "HOME"])
     let short = try slurm("-J train -c4 -t 90 -D /data -n 1 -N1 -H")
     #expect(short.name?.value == "train" && short.allocation.cpuMillis == 4_000 && short.isHeld)
     #expect(short.time?.value == .seconds(5_400) && short.notices.isEmpty)

@@ -6,7 +6,7 @@ import Testing
   private let node = NodeAttributes(
     node: "n7",
     rack: "r1",
-    own: .named(["gpu": "a100", "image": "a=b", "zone": "east"])
+    reported: .named(["gpu": "a100", "image": "a=b", "zone": "east"])
   )
 
   @Test(
@@ -35,7 +35,7 @@ import Testing
       .normalisedAttributes
     try own.validateAttributes(field: "f")
     #expect(own.joinedByName == .named(["driver": "docker,podman"]))
-    #expect(constraint.isMet(by: NodeAttributes(node: "n", rack: "r", own: own)) == isMet)
+    #expect(constraint.isMet(by: NodeAttributes(node: "n", rack: "r", reported: own)) == isMet)
   }
 
   @Test func `constraints are equal regardless of order and repetition`() {

@@ -6,20 +6,20 @@ import Testing
     var learnt = ObservedRunTimes()
     let kind = TaskKind(hash: 1)
     #expect(learnt[kind] == nil)
-    learnt.learn(.seconds(100), of: kind)
+    learnt.recordRunTime(.seconds(100), of: kind)
     #expect(learnt[kind] == .seconds(100))
     // The estimate changes in steps, so a mean close to it doesn't change it.
-    learnt.learn(.seconds(110), of: kind)
+    learnt.recordRunTime(.seconds(110), of: kind)
     #expect(learnt[kind] == .seconds(100))
-    for _ in 0..<100 { learnt.learn(.seconds(10), of: kind) }
+    for _ in 0..<100 { learnt.recordRunTime(.seconds(10), of: kind) }
     #expect((learnt[kind] ?? .zero) >= .seconds(10) && (learnt[kind] ?? .zero) <= .seconds(13))
   }
 
   @Test func `kinds not seen recently are forgotten, others are kept`() {
     var learnt = ObservedRunTimes()
     for hash in 1...20_000 as ClosedRange<UInt64> {
-      learnt.learn(.seconds(1), of: TaskKind(hash: hash))
-      learnt.learn(.seconds(7), of: TaskKind(hash: 0))
+      learnt.recordRunTime(.seconds(1), of: TaskKind(hash: hash))
+      learnt.recordRunTime(.seconds(7), of: TaskKind(hash: 0))
     }
     #expect(learnt[TaskKind(hash: 0)] == .seconds(7) && learnt[TaskKind(hash: 20_000)] == .seconds(1))
     #expect(learnt[TaskKind(hash: 1)] == nil)

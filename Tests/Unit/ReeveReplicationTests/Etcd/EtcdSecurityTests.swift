@@ -23,7 +23,7 @@ import Testing
 
     let store = try etcd.store(user: "reeve:s3:cret@", options: etcd.security)
     #expect(try await store.cluster(orElse: 7, token: "t") == 7)
-    let lease = try await EtcdLease.stand(at: "127.0.0.1:1", in: store)
+    let lease = try await EtcdLease.registerStandby(at: "127.0.0.1:1", in: store)
     #expect(try await lease.lead())
     let log = EtcdLog(store, cluster: 7) { _ in }
     try await log.append([1], at: 1, under: lease)

@@ -19,7 +19,7 @@ import Testing
   }
 
   private func master(_ port: Int) async throws -> EtcdLease {
-    try await EtcdLease.stand(at: "127.0.0.1:\(port)", in: store)
+    try await EtcdLease.registerStandby(at: "127.0.0.1:\(port)", in: store)
   }
 
   /// Random bytes, which can't be compressed.
@@ -64,7 +64,7 @@ import Testing
     let log = log(store)
     try await log.append([1], at: 1, under: first)
     var masters = try await store.masters()
-    #expect(masters.leader?.address == "" && masters.others.map(\.address) == ["127.0.0.1:2"])
+    #expect(masters.leader?.address == "" && masters.standbys.map(\.address) == ["127.0.0.1:2"])
     #expect(masters.mayLead("127.0.0.1:1"))
     await onThread { first.listens(at: "127.0.0.1:1", http: "127.0.0.1:2") }
     masters = try await store.masters()
@@ -80,12 +80,12 @@ import Testing
     try await log.append([2], at: 2, under: second)
     #expect(try await Self.all(log) == [[1], [2]])
     masters = try await store.masters()
-    #expect(masters.leader?.successor == "127.0.0.1:2" && masters.others.isEmpty)
+    #expect(masters.leader?.successor == "127.0.0.1:2" && masters.standbys.isEmpty)
   }
 
   @Test func `a snapshot without enough space is refused, and the journal stays complete`() async throws {
     let store = try etcd.store(options: "?quota=1KiB")
-    let lease = try await EtcdLease.stand(at: "127.0.0.1:1", in: store)
+    let lease = try await EtcdLease.registerStandby(at: "127.0.0.1:1", in: store)
     #expect(try await lease.lead())
     let log = log(store)
     for position in 1...3 as ClosedRange<UInt64> { try await log.append([1], at: position, under: lease) }
@@ -94,7 +94,7 @@ import Testing
     let journal = EtcdJournal(log, under: lease, position: 3)
     #expect(await onThread { journal.shortage }?.code == .diskFull)
     let kept = await onThread {
-      Result { try journal.keep(made, of: snapshots, needless: 1) { $0.flatMap(\.self) } }
+      Result { try journal.storeSnapshot(made, of: snapshots, needless: 1) { $0.flatMap(\.self) } }
     }
     let error = #expect(throws: JournalError.self) { try kept.get() }
     #expect(error?.code == .diskFull)
@@ -122,7 +122,7 @@ import Testing
       Result {
         try checkLease { address in
           try wait {
-            let lease = try await EtcdLease.stand(at: address, in: store)
+            let lease = try await EtcdLease.registerStandby(at: address, in: store)
             return try await lease.lead() ? lease : nil
           }
         }
@@ -160,7 +160,7 @@ import Testing
     let made = try snapshots.write(position: 5) { add in for part in parts { try add(part) } }
     let journal = EtcdJournal(log, under: lease, position: 6)
     let kept = await onThread {
-      Result { try journal.keep(made, of: snapshots, needless: 4) { $0.flatMap(\.self) } }
+      Result { try journal.storeSnapshot(made, of: snapshots, needless: 4) { $0.flatMap(\.self) } }
     }
     try kept.get()
     #expect(await onThread { journal.shortage } == nil)

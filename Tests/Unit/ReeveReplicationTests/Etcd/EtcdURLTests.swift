@@ -11,7 +11,7 @@ import Testing
     #expect(url.endpoints.map(\.description) == ["10.0.0.1:2379", "10.0.0.2:2379"])
     #expect(url.prefix == "/a/b/")
     #expect(url.user?.name == "reeve" && url.user?.password == "s3:cret")
-    #expect(url.security?.authority == "/ca.pem" && url.security?.own?.key == "/own.key")
+    #expect(url.security?.authority == "/ca.pem" && url.security?.clientIdentity?.key == "/own.key")
     let plain = try EtcdURL(parsing: "etcd://localhost:2379")
     #expect(plain.prefix == "/reeve/" && plain.quota == 2 << 30 && plain.security == nil)
     let large = try EtcdURL(parsing: "etcd://localhost:2379?quota=8GiB")

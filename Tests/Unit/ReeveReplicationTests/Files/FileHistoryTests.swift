@@ -58,9 +58,9 @@ import Testing
     var ends = [end(1), end(2)]
     ends[0].detail = TaskEnd.Detail(outputs: outputs)
     let past = PastAttempt(attempt: AttemptID(7), node: NodeNumber(1), rack: RackNumber(1), reason: .signal)
-    ends[1].detail = TaskEnd.Detail(message: "m", stdoutTail: [1], past: [past], outputs: outputs)
+    ends[1].detail = TaskEnd.Detail(message: "m", stdoutTail: [1], pastAttempts: [past], outputs: outputs)
     let history = try FileHistory(directory: directory)
-    history.note(Self.roster + [.ended(ends)])
+    history.remember(Self.roster + [.ended(ends)])
     for (task, attempts) in [(1, 1), (2, 2)] as [(UInt64, Int)] {
       var filled = view(task)
       try history.fill(&filled)
@@ -76,10 +76,10 @@ import Testing
     }
     past[0].image = images[0]
     var last = end(1)
-    last.detail = TaskEnd.Detail(past: past, outputs: outputs)
+    last.detail = TaskEnd.Detail(pastAttempts: past, outputs: outputs)
     last.detail?.image = images[2]
     let history = try FileHistory(directory: directory)
-    history.note(Self.roster + [.ended([last])])
+    history.remember(Self.roster + [.ended([last])])
     var filled = view(1)
     try history.fill(&filled)
     #expect(filled.details?.attempts.map(\.image) == images)
@@ -105,15 +105,15 @@ import Testing
       ),
       PastAttempt(attempt: AttemptID(12), node: NodeNumber(9), rack: RackNumber(1), reason: .nodeLost),
     ]
-    last.detail = TaskEnd.Detail(past: past)
+    last.detail = TaskEnd.Detail(pastAttempts: past)
     do {
       let history = try FileHistory(directory: directory)
-      history.note(Self.roster + [.ended([last])])
+      history.remember(Self.roster + [.ended([last])])
       try history.sync()
     }
     let history = try FileHistory(directory: directory)
     // The replay writes the result again, but it must appear once.
-    history.note(Self.roster + [.ended([last])], isReplay: true)
+    history.remember(Self.roster + [.ended([last])], isReplay: true)
     var filled = view(1)
     try history.fill(&filled)
     let attempts = try #require(filled.details?.attempts)
@@ -131,18 +131,18 @@ import Testing
     let ends = [end(1), end(2, .exitCode), end(3), end(900_000, .signal), end(7)]
     do {
       let history = try FileHistory(directory: directory)
-      history.note(Self.roster + [.ended(ends)])
+      history.remember(Self.roster + [.ended(ends)])
       for end in ends { try check(history, end.task.rawValue, end.reason) }
       try history.sync()
     }
     let next = try FileHistory(directory: directory)
-    next.note(Self.roster)
+    next.remember(Self.roster)
     for end in ends { try check(next, end.task.rawValue, end.reason) }
   }
 
   @Test func `a later result replaces an earlier one, as after a new round`() throws {
     let history = try FileHistory(directory: directory)
-    history.note(Self.roster + [.ended([end(1, .exitCode)]), .ended([end(1)])])
+    history.remember(Self.roster + [.ended([end(1, .exitCode)]), .ended([end(1)])])
     try check(history, 1)
   }
 
@@ -157,13 +157,13 @@ import Testing
       Self.roster + [.ended([end(1, .exitCode), end(2, .exitCode), end(3)]), .ended([second])]
     do {
       let history = try FileHistory(directory: directory)
-      history.note(entries)
+      history.remember(entries)
       try history.sync()
     }
     let bytes = try detailBytes()
     for _ in 0..<3 {
       let history = try FileHistory(directory: directory)
-      history.note(entries, isReplay: true)
+      history.remember(entries, isReplay: true)
       try history.sync()
       try check(history, 1, .exitCode)
       try check(history, 3)
@@ -176,19 +176,19 @@ import Testing
 
   @Test func `results lost in a crash are written again by the replay`() throws {
     let entries: [JournalEntry] = Self.roster + [.ended([end(1, .exitCode), end(2, .exitCode)])]
-    do { try FileHistory(directory: directory).note(entries) }
+    do { try FileHistory(directory: directory).remember(entries) }
     let details = try #require(FileHandle(forUpdatingAtPath: directory + "/history/details"))
     try details.truncate(atOffset: try detailBytes() - 4)
     let ends = try #require(FileHandle(forUpdatingAtPath: directory + "/history/ends"))
     try ends.write(contentsOf: [UInt8](repeating: 0, count: 96))
     let history = try FileHistory(directory: directory)
-    history.note(entries, isReplay: true)
+    history.remember(entries, isReplay: true)
     for task in [1, 2] as [UInt64] { try check(history, task, .exitCode) }
   }
 
   @Test func `missing and damaged results are left out`() throws {
     let history = try FileHistory(directory: directory)
-    history.note(Self.roster + [.ended([end(1), end(2), end(3, .exitCode)])])
+    history.remember(Self.roster + [.ended([end(1), end(2), end(3, .exitCode)])])
     let file = try #require(FileHandle(forUpdatingAtPath: directory + "/history/ends"))
     try file.seek(toOffset: 50)
     try file.write(contentsOf: [0xff])
@@ -208,7 +208,7 @@ import Testing
   @Test func `a page of tasks is filled in any order, across gaps and unknown tasks`() throws {
     let history = try FileHistory(directory: directory)
     let known = Array(1...2_500) + [2_510, 2_600, 9_000] as [UInt64]
-    history.note(Self.roster + [.ended(known.map { end($0, $0 % 7 == 0 ? .exitCode : .none) })])
+    history.remember(Self.roster + [.ended(known.map { end($0, $0 % 7 == 0 ? .exitCode : .none) })])
     let asked = Array(1...2_520) + [2_599, 2_600, 2_601, 9_000, 9_001, 3, 70, 69, 70] as [UInt64]
     var views = asked.map { view($0, details: $0 % 2 == 0) }
     views[4].state = .running

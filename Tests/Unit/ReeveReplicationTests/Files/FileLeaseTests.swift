@@ -9,26 +9,26 @@ import Testing
   init() throws { files = try TemporaryJournal() }
 
   @Test func `the file lease obeys the laws of leases`() throws {
-    try checkLease { _ in try FileLease.take(directory) }
+    try checkLease { _ in try FileLease.acquire(directory) }
   }
 
   @Test func `only one master holds the lease, until it is gone`() throws {
-    var first = try FileLease.take(directory)
+    var first = try FileLease.acquire(directory)
     #expect(first != nil)
-    #expect(try FileLease.take(directory) == nil)
+    #expect(try FileLease.acquire(directory) == nil)
     let error = #expect(throws: JournalError.self) { try FileLease(taking: directory) }
     #expect(error?.code == .locked)
     first = nil
-    #expect(try FileLease.take(directory) != nil)
+    #expect(try FileLease.acquire(directory) != nil)
   }
 
   @Test func `the leader's record has its address, a counter and its successor`() throws {
     let lease = try FileLease(taking: directory)
     let before = try #require(FileLease.holder(of: directory))
-    #expect(before.process == .own && before.process.isAlive && before.address.isEmpty)
+    #expect(before.process == .current && before.process.isAlive && before.address.isEmpty)
     lease.listens(at: "[::1]:7070", http: "[::1]:7071")
     lease.renew()
-    lease.leave(to: "127.0.0.1:7071")
+    lease.handOver(to: "127.0.0.1:7071")
     let after = try #require(FileLease.holder(of: directory))
     #expect(after.address == "[::1]:7070" && after.successor == "127.0.0.1:7071")
     #expect(after.count == before.count + 1)
@@ -36,7 +36,7 @@ import Testing
 
   @Test func `a standby is listed until it is gone`() throws {
     var record: StandbyRecord? = try StandbyRecord(in: directory, at: "127.0.0.1:7071")
-    record?.has(12)
+    record?.publishPosition(12)
     #expect(StandbyRecord.all(in: directory).map(\.address) == ["127.0.0.1:7071"])
     #expect(StandbyRecord.all(in: directory).map(\.count) == [12])
     // The highest process ID is 2^22, so this process can't exist.
@@ -48,9 +48,9 @@ import Testing
   }
 
   @Test func `a leader without progress has stopped, but the time that the standby slept doesn't count`() {
-    var watch = LivenessCheck(lease: .seconds(3), longestLook: .milliseconds(40))
+    var watch = LivenessCheck(lease: .seconds(3), checkGapMax: .milliseconds(40))
     var leader = MasterRecord(address: "127.0.0.1:7070")
-    func hasStopped(after time: Duration) -> Bool { watch.look(leader, after: time) }
+    func hasStopped(after time: Duration) -> Bool { watch.check(leader, after: time) }
     #expect(!hasStopped(after: .zero))
     // Two minutes of sleep count as one look.
     #expect(!hasStopped(after: .seconds(120)))

@@ -23,11 +23,11 @@ final class TemporarySnapshots {
     try open().write(position: position) { add in for part in parts { try add(part) } }
   }
 
-  func list() throws -> [UInt64] { try open().list { warnings.append($0) }.found.map(\.position) }
+  func list() throws -> [UInt64] { try open().list { warnings.append($0) }.complete.map(\.position) }
 
   func parts(of position: UInt64) throws -> [[UInt8]] {
     let snapshots = try open()
-    let manifest = try #require(try snapshots.list { _ in }.found.first { $0.position == position })
+    let manifest = try #require(try snapshots.list { _ in }.complete.first { $0.position == position })
     var parts: [[UInt8]] = []
     try snapshots.read(manifest) { parts.append($0) }
     return parts
@@ -80,7 +80,7 @@ final class TemporarySnapshots {
     try snapshots.write(8)
     try snapshots.makeUnreadable(8, "manifest")
     let list = try snapshots.open().list { #expect($0.contains("position 8 is skipped")) }
-    #expect(list.found.map(\.position) == [3] && list.unreadable == 8)
+    #expect(list.complete.map(\.position) == [3] && list.unreadable == 8)
     try snapshots.open().removeUnfinished()
     #expect(try snapshots.names().count == 2)
   }

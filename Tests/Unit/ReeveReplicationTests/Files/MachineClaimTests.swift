@@ -62,7 +62,7 @@ private final class Beat: Sendable {
   @Test func `a master on another machine counts as long as its record changes`() {
     var watch = MachineWatch(silence: .seconds(20))
     func look(_ record: MasterRecord?, _ seconds: Int = 1) -> MachineWatch.Verdict {
-      watch.look(record, from: "own", after: .seconds(seconds))
+      watch.check(record, from: "own", after: .seconds(seconds))
     }
     #expect(look(nil) == .isFree)
     // On the same machine, the lock is enough. A master that has ended leaves an empty record.

@@ -28,7 +28,7 @@ final class TemporaryJournal {
       under: FileLease(taking: directory),
       segmentBytes: segmentBytes,
       warn: { warnings.append($0) },
-      expecting: JournalExpectation(cluster: cluster, after: position, reaches: later)
+      expecting: JournalExpectation(cluster: cluster, after: position, lastPositionMin: later)
     )
   }
 

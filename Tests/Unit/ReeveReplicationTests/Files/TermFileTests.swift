@@ -12,7 +12,7 @@ import Testing
     try FileJournal(
       under: FileLease(taking: directory),
       warn: { _ in },
-      expecting: JournalExpectation(cluster: 7, after: position, known: known)
+      expecting: JournalExpectation(cluster: 7, after: position, termRecord: known)
     )
   }
 

@@ -9,7 +9,7 @@ struct NamePager {
   private let size: Int
   private let tokens: PageTokens
   /// The last name of the previous page. `nil`: this is the first page.
-  private let after: String?
+  private let lastName: String?
 
   /// - Parameters:
   ///   - list: Describes the list with its filters and its order. Tokens of other lists are rejected.
@@ -20,7 +20,7 @@ struct NamePager {
   init(_ list: String, size: Int32, token: String, for call: UserCall) throws(Refusal) {
     self.size = try ListLimits.pageSize(size)
     tokens = PageTokens(listing: Array(list.utf8), cluster: call.runtime.cluster)
-    after = try tokens.text(of: token, at: BootClock().now().wall)
+    lastName = try tokens.text(of: token, at: BootClock().now().wall)
   }
 
   /// Sorts the items by name, and returns the page with the token of the next one.
@@ -33,7 +33,7 @@ struct NamePager {
       return byName(a, b) || !byName(b, a) && a < b
     }
     let namedItems = items.map { (name: name($0), item: $0) }
-      .filter { namedItem in after.map { precedes($0, namedItem.name) } ?? true }
+      .filter { namedItem in lastName.map { precedes($0, namedItem.name) } ?? true }
       .sorted { precedes($0.name, $1.name) }
     let page = namedItems.prefix(size).map(\.item)
     guard namedItems.count > size else { return (page, "") }

@@ -8,13 +8,13 @@ extension Reeve_Api_V1_Node {
     let status = node.status
     (name, rack, address) = (status.name, node.rack, status.address)
     state = Reeve_Api_V1_NodeState(node)
-    problem = status.health.isWell || status.state == .lost ? status.doubt : status.health.problem
+    problem = status.health.isHealthy || status.state == .lost ? status.trialReason : status.health.problem
     drained = node.drain != nil
     if let end = node.drain?.endsAt { drainDeadlineTime = Google_Protobuf_Timestamp(end) }
     runningTaskCount = Int32(clamping: status.running)
     (total, free) = (Reeve_Api_V1_Resources(status.total), Reeve_Api_V1_Resources(status.free))
     attributes = status.attributes.joinedByName.byName
-    if let nodeUsage = status.use { usage = Reeve_Api_V1_NodeUsage(nodeUsage) }
+    if let nodeUsage = status.usage { usage = Reeve_Api_V1_NodeUsage(nodeUsage) }
     data = Reeve_Api_V1_NodeDataStats(status.data)
     freeGpus = Double(status.freeGPUMillis) / 1_000
     for unit in status.units {
@@ -32,8 +32,8 @@ extension Reeve_Api_V1_NodeState {
     case .unknown: self = .unknown
     case .up where node.status.health.interruption != nil: self = .interrupted
     case .up where node.drain != nil: self = node.status.running > 0 ? .draining : .drained
-    case .up where !node.status.health.isWell: self = .unhealthy
-    case .up: self = node.status.doubt.isEmpty ? .up : .failing
+    case .up where !node.status.health.isHealthy: self = .unhealthy
+    case .up: self = node.status.trialReason.isEmpty ? .up : .failing
     }
   }
 }

@@ -113,7 +113,7 @@ enum NodeMethods {
   {
     guard request.rack.isEmpty == request.asLabelled else {
       throw request.asLabelled
-        ? Refusal.both("as_labelled", and: "rack")
+        ? Refusal.mutuallyExclusive("as_labelled", and: "rack")
         : Refusal.missing("rack", hint: "name a rack, or set as_labelled")
     }
     let movedCount = try await call.perform(.moveNodes(request.nodes, to: request.asLabelled ? nil : request.rack))

@@ -34,7 +34,7 @@ extension OperatorCommand {
     for user in policy.userShares.keys where user.isEmpty || user.utf8.contains(0) {
       throw Refusal(.invalid, field: "user_shares", "invalid user name \(user.quoted)", hint: "name a user")
     }
-    if policy.equalRanks, !terms.isEmpty { throw .both("equal_ranks", and: "terms") }
+    if policy.equalRanks, !terms.isEmpty { throw .mutuallyExclusive("equal_ranks", and: "terms") }
     let criteria = PriorityCriteria(
       terms: terms.isEmpty && !policy.equalRanks ? PriorityCriteria.plain.terms : terms,
       shares: policy.userShares.sorted { $0.key < $1.key }.map {

@@ -151,7 +151,7 @@ extension Reeve_Api_V1_DemandStatus {
     (count, offeredCount, declineCount) = (
       Int64(view.count), Int64(view.offered), Int32(clamping: view.declines)
     )
-    if view.rests > .zero { remainingDelay = Google_Protobuf_Duration(view.rests) }
+    if view.remainingPause > .zero { remainingDelay = Google_Protobuf_Duration(view.remainingPause) }
   }
 }
 

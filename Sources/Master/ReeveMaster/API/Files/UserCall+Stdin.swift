@@ -46,7 +46,7 @@ extension UserCall {
 
 extension MasterRuntime {
   /// How long a client waits for the start of a task.
-  private static let patience = Duration.seconds(5)
+  private static let taskStartTimeout = Duration.seconds(5)
 
   /// Waits until a task runs.
   /// - Returns: the task and the address of its node. `nil`: it hasn't started in time, or has ended.
@@ -55,7 +55,7 @@ extension MasterRuntime {
     try task.validateNamed()
     let (number, outbox) = listen(follows) { .followOpened($0, task) }
     let clock = Task {
-      try await Task.sleep(for: Self.patience)
+      try await Task.sleep(for: Self.taskStartTimeout)
       outbox.close()
     }
     defer {

@@ -26,7 +26,7 @@ enum BatchJobMethods {
   {
     // All queries are posted first, so that they share a turn of the core. Jobs have no private data.
     let answers = try ids(of: request, limit: ListLimits.defaultPageSize).map { id in
-      call.runtime.look(call.runtime.answers) { .asked($0, .jobs(Query.JobFilter(job: id))) }
+      call.runtime.queryCore(call.runtime.answers) { .asked($0, .jobs(Query.JobFilter(job: id))) }
     }
     var response = Reeve_Api_V1_BatchGetJobsResponse()
     for answer in answers {
@@ -56,7 +56,7 @@ enum BatchJobMethods {
   {
     let selectors = try ids(of: request).map { TaskSelector(job: $0) }
     do throws(Refusal) {
-      let count = try await call.cluster.order(command, selectors)
+      let count = try await call.cluster.execute(command, selectors)
       return .with { $0.taskCount = Int64(count) }
     } catch { throw withRequestField(error) }
   }

@@ -55,7 +55,7 @@ struct JobListing: ListScan {
 
   func batch(
     after cursor: UInt64,
-    wanted: Int
+    limit: Int
   ) async throws(Refusal) -> (items: [(number: JobNumber, progress: JobProgress)], next: UInt64?) {
     var cursor = cursor
     // The core skips old jobs much faster than it copies them.

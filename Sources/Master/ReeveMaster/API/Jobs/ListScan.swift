@@ -8,13 +8,13 @@ protocol ListScan: Sendable {
   /// The order in which `batch` returns the items.
   static var naturalOrder: ListOrder { get }
 
-  /// Reads the next items. A batch may be empty, or have more items than `wanted`.
+  /// Reads the next items. A batch may be empty, or have more items than `limit`.
   /// - Parameters:
   ///   - cursor: the number of the last item that was examined. 0: none.
-  ///   - wanted: the number of items that the caller needs.
+  ///   - limit: the number of items that the caller needs.
   /// - Returns: the items, and the next cursor. `nil`: no more items follow.
   /// - Throws: if a filter names a job, task or node that doesn't exist.
-  func batch(after cursor: UInt64, wanted: Int) async throws(Refusal) -> (items: [Listed], next: UInt64?)
+  func batch(after cursor: UInt64, limit: Int) async throws(Refusal) -> (items: [Listed], next: UInt64?)
 
   func position(of item: Listed, in order: ListOrder) -> ListPosition
 }
@@ -80,7 +80,7 @@ extension ListScan {
       var cursor: UInt64? = start?.number ?? 0
       for _ in 0..<ListLimits.batchesMax {
         guard let currentCursor = cursor, items.count < size else { break }
-        let listedBatch = try await batch(after: currentCursor, wanted: size - items.count)
+        let listedBatch = try await batch(after: currentCursor, limit: size - items.count)
         items += listedBatch.items
         cursor = listedBatch.next
       }
@@ -105,7 +105,7 @@ extension ListScan {
     }
     var (cursor, total) = (UInt64?.some(0), 0)
     while let currentCursor = cursor {
-      let listedBatch = try await batch(after: currentCursor, wanted: ListLimits.pageSizeMax)
+      let listedBatch = try await batch(after: currentCursor, limit: ListLimits.pageSizeMax)
       cursor = listedBatch.next
       total += listedBatch.items.count
       guard total <= ListLimits.sortedMax else {

@@ -20,7 +20,7 @@ final class RecentCommands: Sendable {
   ///
   /// A rejected command is forgotten, because it has changed nothing.
   /// - Throws: `conflict` if the earlier call had another `fingerprint`, and the errors of `command`.
-  func once(
+  func runOnce(
     _ key: String,
     by user: String,
     fingerprint: Int,

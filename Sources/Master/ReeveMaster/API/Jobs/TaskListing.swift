@@ -34,7 +34,7 @@ struct TaskListing: Sendable {
       guard !request.jobID.isEmpty else {
         throw Refusal.missing("job_id", hint: "set it, or leave start_position out")
       }
-      guard order == TaskScan.naturalOrder else { throw Refusal.both("start_position", and: "order_by") }
+      guard order == TaskScan.naturalOrder else { throw Refusal.mutuallyExclusive("start_position", and: "order_by") }
     }
     (hasDetails, hasSettings) = (request.includeDetails, request.includeSettings)
     size = min(try ListLimits.pageSize(request.pageSize), hasDetails ? Self.detailedMax : .max)
@@ -96,7 +96,7 @@ extension UserCall {
       let (laterViews, first) = (views[page.count...], views[page.count].number.rawValue)
       let count = zip(laterViews, first...).prefix { $0.number.rawValue == $1 }.count
       let filter = Query.TaskFilter(
-        what: TaskSelector(job: ""),
+        selector: TaskSelector(job: ""),
         after: first - 1,
         limit: count,
         details: true

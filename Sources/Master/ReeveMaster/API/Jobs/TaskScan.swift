@@ -41,7 +41,7 @@ struct TaskScan: ListScan {
       label: try TaskTemplate.Variable.label(parsing: request.label),
       user: request.user.isEmpty ? nil : request.user
     )
-    filter = Query.TaskFilter(what: selector, node: request.node.isEmpty ? nil : request.node)
+    filter = Query.TaskFilter(selector: selector, node: request.node.isEmpty ? nil : request.node)
     do throws(Refusal) { try Query.tasks(filter).validate() } catch { throw error.withRequestField }
     search = request.text.isEmpty ? nil : TextSearch(request.text, selector, by: call.caller)
     isExact = request.states.count <= 1 && reasons.isEmpty && !request.hasSince
@@ -56,7 +56,7 @@ struct TaskScan: ListScan {
   }
 
   private func rejectContradictions() throws(Refusal) {
-    if search != nil, filter.what.task != nil { throw .both("text", and: "task_id") }
+    if search != nil, filter.selector.task != nil { throw .mutuallyExclusive("text", and: "task_id") }
     if !reasons.isEmpty, states == [.succeeded] {
       throw Refusal(
         .invalid,
@@ -84,10 +84,10 @@ struct TaskScan: ListScan {
     order.position(number: item.number.rawValue, started: item.started, ended: item.ended)
   }
 
-  func batch(after cursor: UInt64, wanted: Int) async throws(Refusal) -> (items: [TaskView], next: UInt64?) {
+  func batch(after cursor: UInt64, limit: Int) async throws(Refusal) -> (items: [TaskView], next: UInt64?) {
     var filter = filter
     filter.after = cursor
-    filter.limit = isExact ? min(wanted, Self.batchSize) : Self.batchSize
+    filter.limit = isExact ? min(limit, Self.batchSize) : Self.batchSize
     var (views, next) = if let search { try await find(search, filter) } else { try await call.tasks(filter) }
     // Later tasks were submitted later.
     if let last = views.last, last.submitted >= period.upperBound { next = nil }
@@ -100,7 +100,7 @@ struct TaskScan: ListScan {
     _ search: TextSearch,
     _ filter: Query.TaskFilter
   ) async throws(Refusal) -> (views: [TaskView], next: UInt64?) {
-    let job = filter.what.job
+    let job = filter.selector.job
     if !job.isEmpty { _ = try await call.job(job) }
     let copies = await call.cluster.copies(
       job.isEmpty ? .after(TaskNumber(filter.after), limit: Self.batchSize) : .job(JobID(job))

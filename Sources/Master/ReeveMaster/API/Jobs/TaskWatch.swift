@@ -19,7 +19,7 @@ struct TaskWatch {
   /// The numbers of the watched tasks, ascending. `nil`: all tasks of the job.
   private var selection: [Range<UInt64>]?
   /// The states that were last seen, for each part of the job.
-  private var known: [JobNumber: TaskStates] = [:]
+  private var lastStates: [JobNumber: TaskStates] = [:]
   private var hasWritten = false
 
   init(
@@ -47,7 +47,7 @@ struct TaskWatch {
   }
 
   private func selectedNumbers() async throws(Refusal) -> [Range<UInt64>] {
-    var filter = Query.TaskFilter(what: TaskSelector(job: request.jobID, task: request.taskID))
+    var filter = Query.TaskFilter(selector: TaskSelector(job: request.jobID, task: request.taskID))
     var ranges: [Range<UInt64>] = []
     while true {
       let (views, next) = try await call.tasks(filter)
@@ -69,12 +69,12 @@ struct TaskWatch {
   }
 
   private func hasEnded(_ part: JobCopy) -> Bool {
-    let seenStates = known[part.number] ?? part.states
+    let seenStates = lastStates[part.number] ?? part.states
     return indices(in: part).allSatisfy { $0.allSatisfy { seenStates[$0].isTerminal } }
   }
 
   private mutating func sendChanges(of part: JobCopy) async throws {
-    let oldStates = known.updateValue(part.states, forKey: part.number)
+    let oldStates = lastStates.updateValue(part.states, forKey: part.number)
     var batch: [TaskNumber] = []
     for range in indices(in: part) {
       for index in part.states.changes(in: range, since: oldStates, to: states).joined() {
@@ -96,8 +96,8 @@ struct TaskWatch {
       // The views can be newer than the copy. Without this, the next comparison would send them again.
       for view in page {
         let index = Int(view.number.rawValue - part.firstTask.rawValue)
-        known[part.number]?[index] = view.state
-        known[part.number]?.setHeld(view.isHeld, at: index..<index + 1)
+        lastStates[part.number]?[index] = view.state
+        lastStates[part.number]?.setHeld(view.isHeld, at: index..<index + 1)
       }
       let matchingViews = page.filter { [states] in states.contains($0.state) }
       if !matchingViews.isEmpty { try await send(matchingViews) }

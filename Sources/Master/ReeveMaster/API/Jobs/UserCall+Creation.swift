@@ -15,10 +15,10 @@ extension UserCall {
 
   func createJob(_ request: Reeve_Api_V1_CreateJobRequest) async throws(Refusal) -> Reeve_Api_V1_Job {
     guard request.hasSpec == request.jobFile.isEmpty else {
-      throw request.hasSpec ? .both("job_file", and: "spec") : .missing("spec", hint: "set spec or job_file")
+      throw request.hasSpec ? .mutuallyExclusive("job_file", and: "spec") : .missing("spec", hint: "set spec or job_file")
     }
     let key = try creationKey(jobID: request.jobID, requestID: request.requestID)
-    if request.hasSpec, request.hasSubmitter { throw .both("submitter", and: "spec") }
+    if request.hasSpec, request.hasSubmitter { throw .mutuallyExclusive("submitter", and: "spec") }
     let submitter = request.hasSubmitter ? try SubmitterContext(request.submitter) : nil
     let uploads = try DataName.uploads(request.submitter.uploads, field: "submitter.uploads")
     let source: JobSource =
@@ -38,7 +38,7 @@ extension UserCall {
     if request.jobFile.isEmpty {
       guard !request.tasks.isEmpty else { throw .missing("tasks", hint: "set tasks or job_file") }
     } else if message != Reeve_Api_V1_JobSpec() {
-      throw .both("job_file", and: "tasks, defaults, hold or allow_pending")
+      throw .mutuallyExclusive("job_file", and: "tasks, defaults, hold or allow_pending")
     }
     let addition =
       request.requestID.isEmpty ? String(UInt64.random(in: 0 ... .max), radix: 36) : request.requestID

@@ -28,7 +28,7 @@ extension UserCall {
 
   /// Returns one task. The name of an array with several tasks is rejected.
   func task(_ selector: TaskSelector, details: Bool) async throws(Refusal) -> TaskView {
-    let views = try await tasks(Query.TaskFilter(what: selector, limit: 2, details: details)).views
+    let views = try await tasks(Query.TaskFilter(selector: selector, limit: 2, details: details)).views
     guard let task = views.first else { throw .unexpectedAnswer }
     guard views.count == 1 else {
       throw Refusal(
@@ -102,12 +102,12 @@ extension UserCall {
     to selectors: [TaskSelector],
     requestID: String
   ) async throws(Refusal) -> Int {
-    guard let key = try key(ofRequest: requestID) else { return try await cluster.order(command, selectors) }
+    guard let key = try key(ofRequest: requestID) else { return try await cluster.execute(command, selectors) }
     var hasher = Hasher()
     hasher.combine(command)
     hasher.combine(selectors)
-    return try await runtime.recentCommands.once(key, by: caller.user, fingerprint: hasher.finalize()) {
-      () async throws(Refusal) in try await cluster.order(command, selectors)
+    return try await runtime.recentCommands.runOnce(key, by: caller.user, fingerprint: hasher.finalize()) {
+      () async throws(Refusal) in try await cluster.execute(command, selectors)
     }
   }
 

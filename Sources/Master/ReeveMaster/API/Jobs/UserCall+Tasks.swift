@@ -97,9 +97,9 @@ extension UserCall {
     (logRequest.stdout, logRequest.stderr) = (request.stream != .stderr, request.stream != .stdout)
     logRequest.tail.lines = UInt64(try Refusal.check(request.tailLines, in: 0...Int32.max, field: "tail_lines"))
     logRequest.tail.bytes = UInt64(try Refusal.check(request.tailBytes, in: 0...Int64.max, field: "tail_bytes"))
-    if request.tailBytes > 0, request.tailLines > 0 { throw Refusal.both("tail_bytes", and: "tail_lines") }
+    if request.tailBytes > 0, request.tailLines > 0 { throw Refusal.mutuallyExclusive("tail_bytes", and: "tail_lines") }
     logRequest.attempt = try AttemptID(requested: request.attemptID)
-    let relay = LogRelay(runtime: runtime, wanted: logRequest, follows: request.follow) {
+    let relay = LogRelay(runtime: runtime, logRequest: logRequest, follows: request.follow) {
       try await writer.write(Reeve_Api_V1_StreamLogsResponse($0))
     }
     do { try await relay.run() } catch let refusal as Refusal { throw refusal.withRequestField }
@@ -154,7 +154,7 @@ extension TaskSelector {
 extension ResourceChange {
   fileprivate init(_ request: Reeve_Api_V1_ResizeTaskRequest) throws(Refusal) {
     func amount(_ field: String, to value: Int64?, by added: Int64?) throws(Refusal) -> Amount? {
-      if value != nil, added != nil { throw .both("added_\(field)", and: field) }
+      if value != nil, added != nil { throw .mutuallyExclusive("added_\(field)", and: field) }
       if let added { return .by(try Refusal.check(added, in: Limits.freeAmounts, field: "added_\(field)")) }
       guard let value else { return nil }
       return .to(try Refusal.check(value, in: Limits.amounts, field: field))
@@ -182,10 +182,10 @@ extension ResourceChange {
 }
 
 extension Reeve_Api_V1_StreamLogsResponse {
-  fileprivate init(_ event: LogNews) {
+  fileprivate init(_ event: LogUpdate) {
     self.init()
     switch event {
-    case .pulse: break
+    case .heartbeat: break
     case .output(let isStderr, let piece):
       data = Data(piece.bytes)
       stream = isStderr ? .stderr : .stdout

@@ -103,7 +103,7 @@ package struct JobSpecBuilder: Sendable {
 
   private mutating func append(_ task: Reeve_Api_V1_TaskSpec, as entry: Int) throws(Refusal) {
     guard task.command.isEmpty || task.shellCommand.isEmpty else {
-      throw .both("shell_command", and: "command")
+      throw .mutuallyExclusive("shell_command", and: "command")
     }
     var command = (shared: Array(task.command.prefix(1)), own: Array(task.command.dropFirst()))
     if !task.shellCommand.isEmpty {
@@ -172,11 +172,11 @@ extension TaskArray {
       }
       parsed.runs = [IndexRun(first: 0, count: count > 0 ? UInt32(count) : UInt32(spec.values.count))]
     } else {
-      guard count == 0 else { throw .both("array.indices", and: "array.count") }
+      guard count == 0 else { throw .mutuallyExclusive("array.indices", and: "array.count") }
       parsed = try Self.parse(spec.indices, field: "array.indices")
     }
     guard parsed.parallel == 0 || parallel == 0 else {
-      throw .both("array.max_parallel", and: "% in array.indices")
+      throw .mutuallyExclusive("array.max_parallel", and: "% in array.indices")
     }
     let limit = max(UInt32(parallel), parsed.parallel)
     self.init(entry: entry, runs: parsed.runs, parallel: limit, values: PackedStrings(spec.values))

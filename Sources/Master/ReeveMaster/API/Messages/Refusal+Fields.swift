@@ -17,7 +17,7 @@ extension Refusal {
   }
 
   /// Rejects two fields that exclude each other. The first one is blamed.
-  static func both(_ field: String, and other: String) -> Refusal {
+  static func mutuallyExclusive(_ field: String, and other: String) -> Refusal {
     Refusal(.invalid, field: field, "\(field) can't be combined with \(other)", hint: "set only one of them")
   }
 

@@ -108,7 +108,7 @@ extension TaskTemplate {
   private mutating func applyFiles(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {
     if spec.hasDirectory { directory = spec.directory.isEmpty ? nil : spec.directory }
     if spec.streamStdin {
-      guard !spec.hasStdin else { throw .both("stream_stdin", and: "stdin") }
+      guard !spec.hasStdin else { throw .mutuallyExclusive("stream_stdin", and: "stdin") }
       standardInput = .stream
     } else if spec.hasStreamStdin, standardInput == .stream {
       standardInput = .empty

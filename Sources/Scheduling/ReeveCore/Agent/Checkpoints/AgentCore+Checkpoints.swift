@@ -3,15 +3,15 @@ import ReeveModel
 extension AgentCore {
   /// Stops an attempt. If its task continues elsewhere, a last checkpoint is saved first.
   mutating func end(_ command: KillCommand, at now: Instant, into effects: inout [AgentEffect]) {
-    let goesOn = command.reason.leavesUnfinished
+    let shouldContinue = command.reason.leavesUnfinished
     guard let grace = attempts.kill(command.attempt, command.reason) else {
       // The task won't continue, so that its state isn't needed.
-      if !goesOn, checkpoints.stopWaiting(command.attempt) {
+      if !shouldContinue, checkpoints.stopWaiting(command.attempt) {
         end(command.attempt, for: command.reason, at: now, &effects)
       }
       return
     }
-    guard goesOn, checkpoints.has(command.attempt) else {
+    guard shouldContinue, checkpoints.has(command.attempt) else {
       return effects.append(.kill(command.attempt, command.reason, grace: self.grace(grace, at: now)))
     }
     if let signal = checkpoints.close(command.attempt, at: now) {

@@ -49,7 +49,7 @@ package struct CheckpointSchedule: Sendable {
 
   package mutating func end(_ attempt: AttemptID) {
     guard rows.removeValue(forKey: attempt) != nil else { return }
-    deadlines.keep(rows.count) { rows[$0] != nil }
+    deadlines.prune(rows.count) { rows[$0] != nil }
   }
 
   /// Saves a checkpoint now, because the program has written its state.
@@ -89,7 +89,7 @@ package struct CheckpointSchedule: Sendable {
   }
 
   /// Limits the delay of a stop: the last save begins by `saveBy`, and the attempt is stopped by `endBy`.
-  mutating func hurry(_ attempt: AttemptID, saveBy: Instant, endBy: Instant) {
+  mutating func limitStopDelay(_ attempt: AttemptID, saveBy: Instant, endBy: Instant) {
     guard let row = rows[attempt], let end = row.endDue else { return }
     rows[attempt]?.endDue = min(end, endBy)
     deadlines.insert(attempt, at: min(end, endBy))

@@ -28,7 +28,7 @@ extension AgentCore {
       }
       spawn.inputs = spawn.inputs.filter { !$0.isObject } + objects.keys.sorted()
     }
-    if spawn.inputsSoughtAt == nil { spawn.inputsSoughtAt = files.cache.uses }
+    if spawn.inputsSoughtAt == nil { spawn.inputsSoughtAt = files.cache.useClock }
     let missingInputs = files.cache.pin(spawn.inputs)
     if missingInputs.isEmpty {
       spawnPrepared(spawn)
@@ -89,7 +89,7 @@ extension AgentCore {
       abandon(abandoned.spawn, abandoned.reason, abandoned.message, at: now)
       startWaiting(at: now)
     }
-    for (item, address) in files.staging.takeReady(most: settings.fetchesMax) {
+    for (item, address) in files.staging.takeReady(limit: settings.fetchesMax) {
       turn.dropped += files.cache.makeRoom(for: item.size)
       turn.fetches.append(.fetch(item, from: address))
     }

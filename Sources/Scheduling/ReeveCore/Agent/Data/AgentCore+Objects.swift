@@ -11,7 +11,7 @@ extension AgentCore {
     turn.fetches.append(.findObjects(spawn.attempt, names))
   }
 
-  mutating func found(_ result: ObjectSearchResult, for attempt: AttemptID, at now: Now) {
+  mutating func finishObjectSearch(_ result: ObjectSearchResult, for attempt: AttemptID, at now: Now) {
     guard var spawn = files.findingObjects.removeValue(forKey: attempt) else { return }
     switch result {
     case .found(let sizes):

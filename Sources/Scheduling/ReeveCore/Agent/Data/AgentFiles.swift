@@ -30,7 +30,7 @@ struct AgentFiles: Sendable {
 
   /// The time at which the next report is due. Changed figures alone wait for `figuresInterval`.
   func reportDue(figuresInterval: TimeSpan) -> Instant? {
-    if cache.hasNews || images.isUnreported || imageStaging.isUnreported {
+    if cache.hasChanges || images.isUnreported || imageStaging.isUnreported {
       return Instant(microseconds: .min)
     }
     let nextQuestion = staging.nextQuestion
@@ -46,9 +46,9 @@ struct AgentFiles: Sendable {
 
   mutating func takeReport(at now: Instant) -> NodeData {
     var data = NodeData()
-    cache.takeNews(into: &data)
+    cache.takeChanges(into: &data)
     data.images = images.takeReport()
-    data.wanted = staging.takeWanted(at: now)
+    data.missingInputs = staging.takeWanted(at: now)
     if cache.figures != reportedFigures {
       (reportedFigures, figuresReportedAt) = (cache.figures, now)
       data.figures = cache.figures

@@ -11,7 +11,7 @@ package struct DataCache: Sendable {
   /// Files with changes to report to the rack scheduler.
   private var unreported = OrderedSet<DataName>()
   /// A logical clock that advances when a file is added or pinned.
-  private(set) var uses: UInt64 = 0
+  private(set) var useClock: UInt64 = 0
   /// Counts of files and bytes, in total and for fetched copies, and of the traffic.
   package private(set) var figures = DataFigures()
 
@@ -48,8 +48,8 @@ package struct DataCache: Sendable {
     if let storedItem = rows[name]?.held.item, storedItem.supersedes(heldData.item) { return false }
     let heldData = heldData.replacing(rows[name]?.held)
     let pins = remove(name)?.pins ?? 0
-    uses += 1
-    rows[name] = CacheRow(held: heldData, pins: pins, usedAt: uses, addedAt: uses, source: source)
+    useClock += 1
+    rows[name] = CacheRow(held: heldData, pins: pins, usedAt: useClock, addedAt: useClock, source: source)
     count(heldData, 1)
     unreported.append(name)
     return true
@@ -85,9 +85,9 @@ package struct DataCache: Sendable {
   }
 
   package mutating func pin(_ name: DataName) {
-    uses += 1
+    useClock += 1
     rows[name]?.pins += 1
-    rows[name]?.usedAt = uses
+    rows[name]?.usedAt = useClock
   }
 
   /// Unpins the inputs of a launch.
@@ -163,16 +163,16 @@ package struct DataCache: Sendable {
   /// Marks all files as unreported, because a new session begins.
   package mutating func beginSession() { unreported = OrderedSet(names) }
 
-  package var hasNews: Bool { !unreported.isEmpty }
+  package var hasChanges: Bool { !unreported.isEmpty }
 
   /// The maximum number of names in a message.
-  private static let newsMax = 4_096
+  private static let namesPerReportMax = 4_096
 
-  package mutating func takeNews(into data: inout NodeData) {
-    for name in unreported.prefix(Self.newsMax) {
+  package mutating func takeChanges(into data: inout NodeData) {
+    for name in unreported.prefix(Self.namesPerReportMax) {
       if let item = rows[name]?.held.item { data.stored.append(item) } else { data.dropped.append(name) }
     }
-    unreported.removeFirst(min(unreported.count, Self.newsMax))
+    unreported.removeFirst(min(unreported.count, Self.namesPerReportMax))
   }
 
   package func violations() -> [String] {

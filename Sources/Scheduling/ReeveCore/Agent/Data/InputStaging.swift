@@ -49,10 +49,10 @@ package struct InputStaging: Sendable {
 
   package mutating func add(_ spawn: AgentEffect.Spawn, missing: [DataName], at now: Instant) {
     waiting[spawn.attempt] = WaitingSpawn(spawn: spawn, missing: Set(missing))
-    for name in missing { want(name, for: spawn.attempt, at: now) }
+    for name in missing { requestInput(name, for: spawn.attempt, at: now) }
   }
 
-  private mutating func want(_ name: DataName, for attempt: AttemptID, at now: Instant) {
+  private mutating func requestInput(_ name: DataName, for attempt: AttemptID, at now: Instant) {
     fetches[name, default: Fetch(missingSince: now, askAt: now)].attempts.append(attempt)
     // Objects always come from S3.
     guard let size = waiting[attempt]?.spawn.objects?[name] else { return }
@@ -73,7 +73,7 @@ package struct InputStaging: Sendable {
   /// Notes that a file of the store is lost. Waiting launches that need it wait for another copy.
   package mutating func lose(_ name: DataName, at now: Instant) {
     for attempt in attempts where waiting[attempt]?.spawn.inputs.contains(name) == true {
-      if waiting[attempt]?.missing.insert(name).inserted == true { want(name, for: attempt, at: now) }
+      if waiting[attempt]?.missing.insert(name).inserted == true { requestInput(name, for: attempt, at: now) }
     }
   }
 
@@ -103,10 +103,10 @@ package struct InputStaging: Sendable {
   }
 
   /// Starts the next fetches.
-  /// - Parameter most: the maximum number of fetches in progress.
+  /// - Parameter limit: the maximum number of fetches in progress.
   /// - Returns: the files to fetch, with their addresses.
-  package mutating func takeReady(most: Int) -> [(item: DataItem, address: String)] {
-    var room = most - fetches.values.count { $0.isUnderWay }
+  package mutating func takeReady(limit: Int) -> [(item: DataItem, address: String)] {
+    var room = limit - fetches.values.count { $0.isUnderWay }
     guard room > 0 else { return [] }
     var ready: [(item: DataItem, address: String)] = []
     for name in fetches.keys where room > 0 {

@@ -6,7 +6,7 @@ extension AgentCore {
   private static let graceOnFullDisk = TimeSpan.seconds(1)
 
   mutating func measured(_ sample: DiskSample, at now: Now) {
-    var victims = sample.uses.filter { attempt, usage in
+    var victims = sample.usageByAttempt.filter { attempt, usage in
       attempts[attempt].map { $0.resources.disk > 0 && usage.bytes > $0.resources.disk } ?? false
     }.keys.sorted()
     // An attempt stays the largest consumer until it has ended, so that only one at a time is stopped.
@@ -17,7 +17,7 @@ extension AgentCore {
     for attempt in victims where attempts[attempt]?.kill == FailureReason.none {
       turn.kills.append(KillCommand(attempt: attempt, reason: .outOfDisk))
     }
-    files.disk.note(sample, attempts)
+    files.disk.recordSample(sample, attempts)
     updateUsableDisk()
     startWaiting(at: now)
   }
@@ -26,6 +26,6 @@ extension AgentCore {
     let usable = files.disk.usableBytes(for: attempts)
     guard usable != attempts.usableDisk else { return }
     attempts.limitDisk(to: usable)
-    outbox.note(usableDisk: usable)
+    outbox.enqueue(usableDisk: usable)
   }
 }

@@ -9,7 +9,7 @@ package struct DiskSample: Hashable, Sendable {
   /// The number of files that the disk can have, if all are in use. `nil`: more can be created.
   package var exhaustedInodes: Int64?
   /// The attempts that were measured: those with a request, and all others while space is low.
-  package var uses: [AttemptID: DiskUse]
+  package var usageByAttempt: [AttemptID: DiskUse]
 
   /// Without a reserve, the disk is low when it is full.
   private static let leastAmount: Int64 = 1 << 20
@@ -21,10 +21,10 @@ package struct DiskSample: Hashable, Sendable {
     available: Int64,
     reserve: Int64 = 0,
     exhaustedInodes: Int64? = nil,
-    uses: [AttemptID: DiskUse] = [:]
+    usageByAttempt: [AttemptID: DiskUse] = [:]
   ) {
     (self.available, self.reserve) = (available, reserve)
-    (self.exhaustedInodes, self.uses) = (exhaustedInodes, uses)
+    (self.exhaustedInodes, self.usageByAttempt) = (exhaustedInodes, usageByAttempt)
   }
 
   /// Whether an attempt should make room.
@@ -40,7 +40,7 @@ package struct DiskSample: Hashable, Sendable {
 
   /// The attempt with the most blame. `request` returns its requested bytes, or `nil` if it has ended.
   package func largestConsumer(request: (AttemptID) -> Int64?) -> AttemptID? {
-    let blamed = uses.compactMap { attempt, usage in
+    let blamed = usageByAttempt.compactMap { attempt, usage in
       request(attempt).flatMap { blame(for: usage, requesting: $0) }.map { ($0, attempt) }
     }
     return blamed.max { $0 < $1 }?.1

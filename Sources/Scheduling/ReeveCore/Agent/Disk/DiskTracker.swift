@@ -13,9 +13,9 @@ struct DiskTracker: Sendable {
   /// - Parameters:
   ///   - sample: the measurement.
   ///   - attempts: the attempts with their requests.
-  mutating func note(_ sample: DiskSample, _ attempts: AttemptTable) {
+  mutating func recordSample(_ sample: DiskSample, _ attempts: AttemptTable) {
     spare = sample.available - sample.reserve
-    for (attempt, usage) in sample.uses {
+    for (attempt, usage) in sample.usageByAttempt {
       guard let request = attempts[attempt]?.resources.disk, request > 0 else { continue }
       filled[attempt] = min(request, usage.bytes)
     }

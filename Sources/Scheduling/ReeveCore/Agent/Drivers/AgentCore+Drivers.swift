@@ -2,12 +2,12 @@ import ReeveModel
 
 // Drivers: a launch with a container gets a driver, and waits until that has the image.
 extension AgentCore {
-  mutating func take(_ event: DriverEvent, at now: Now) {
+  mutating func handleDriverEvent(_ event: DriverEvent, at now: Now) {
     switch event {
     case .checked(let name, let abilities):
       let previousAttributes = identity.announced
-      identity.drivers.note(abilities, of: name, failuresMax: settings.healthFailures)
-      if identity.announced != previousAttributes { outbox.note(attributes: identity.announced) }
+      identity.drivers.recordCheck(abilities, of: name, failuresMax: settings.healthFailures)
+      if identity.announced != previousAttributes { outbox.enqueue(attributes: identity.announced) }
       removeImages(at: now)
     case .fetched(let key, let fetchedImage): fetched(key, fetchedImage, at: now)
     case .fetchFailed(let key, let reason, let message): fetchFailed(key, reason, message, at: now)
@@ -62,7 +62,7 @@ extension AgentCore {
       || !files.images.isClosed(fetchedImage, of: key.driver, to: fetch.user)
     {
       files.images.add(fetchedImage, as: key, for: fetch.user, job: fetch.job, at: now.wall)
-      let servedLaunches = files.imageStaging.take(key) {
+      let servedLaunches = files.imageStaging.takeLaunches(key) {
         $0.user == fetch.user && ($0.pull != .always || fetch.pull == .always)
       }
       for spawn in servedLaunches { prepare(spawn, with: imageUse, at: now) }
@@ -96,7 +96,7 @@ extension AgentCore {
     _ message: String,
     at now: Now
   ) {
-    let failed = files.imageStaging.take(key) { $0.user == fetch.user && $0.pull == fetch.pull }
+    let failed = files.imageStaging.takeLaunches(key) { $0.user == fetch.user && $0.pull == fetch.pull }
     for spawn in failed { abandon(spawn, reason, message, at: now) }
   }
 

@@ -31,7 +31,7 @@ package struct CachedImage: Hashable, Sendable {
   /// The owners of jobs for which the driver has fetched this version.
   package var users: [String]
 
-  var use: ImageUse { ImageUse(driver: key.driver, digest: digest) }
+  var imageUse: ImageUse { ImageUse(driver: key.driver, digest: digest) }
 
   /// The image as a line of the table on disk.
   package var line: String {

@@ -13,7 +13,7 @@ struct DriverTable: Sendable {
     var failures = 0
     var isHealthy = false
 
-    func takes(_ container: ContainerSpec) -> Bool {
+    func supports(_ container: ContainerSpec) -> Bool {
       guard let abilities else { return false }
       if let driver = container.driver { return driver == name }
       return abilities.isDefault && abilities.kinds.contains(ImageKind(of: container.image))
@@ -42,7 +42,7 @@ struct DriverTable: Sendable {
   }
 
   /// Notes the result of a check. `nil`: it has failed.
-  mutating func note(_ abilities: DriverAbilities?, of name: String, failuresMax: Int) {
+  mutating func recordCheck(_ abilities: DriverAbilities?, of name: String, failuresMax: Int) {
     guard let i = rows.firstIndex(where: { $0.name == name }) else { return }
     if let abilities {
       rows[i] = DriverHealth(name: name, abilities: abilities, isHealthy: true)
@@ -54,7 +54,7 @@ struct DriverTable: Sendable {
 
   /// Chooses the driver of a task. If several could run it, one that has the image is preferred.
   func choose(for container: ContainerSpec, hasImage: (String) -> Bool) -> DriverChoice {
-    let capableDrivers = rows.filter { $0.takes(container) }
+    let capableDrivers = rows.filter { $0.supports(container) }
     guard !capableDrivers.isEmpty else {
       let missingText = container.driver.map { "working driver \($0.quoted)" } ?? "driver for this image"
       return .impossible(

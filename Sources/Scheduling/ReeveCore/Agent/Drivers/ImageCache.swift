@@ -36,7 +36,7 @@ struct ImageCache: Sendable {
     guard let row = rows[key], let confirmed = row.confirmedFor, row.image.isFetched || confirmed == job,
       row.image.users.contains(user)
     else { return nil }
-    return row.image.use
+    return row.image.imageUse
   }
 
   /// Whether Reeve has pulled an image into a shared engine, but never with the logins of this user.
@@ -87,13 +87,13 @@ struct ImageCache: Sendable {
 
   /// Lets the next task fetch an image again, because it may have been removed by hand.
   mutating func distrust(_ imageUse: ImageUse) {
-    for (key, row) in rows where row.image.use == imageUse { rows[key]?.confirmedFor = nil }
+    for (key, row) in rows where row.image.imageUse == imageUse { rows[key]?.confirmedFor = nil }
   }
 
   /// Counts the images of attempts as used, and forgets the attempts that have ended.
   mutating func refreshPins(at now: WallTime, isHeld: (AttemptID) -> Bool) {
     let pinnedImages = Set(pins.values)
-    for (key, row) in rows where pinnedImages.contains(row.image.use) { touch(key, at: now) }
+    for (key, row) in rows where pinnedImages.contains(row.image.imageUse) { touch(key, at: now) }
     pins = pins.filter { isHeld($0.key) }
   }
 
@@ -116,7 +116,7 @@ struct ImageCache: Sendable {
     let fetched = sorted.map(\.image).filter(\.isFetched)
     var (bytes, count) = (fetched.reduce(0.0) { $0 + Double($1.bytes) }, rows.count)
     var removals: [ImageKey] = []
-    for row in sorted where !pinnedImages.contains(row.image.use) && row.keptUntil.map({ $0 <= now.boot }) ?? true {
+    for row in sorted where !pinnedImages.contains(row.image.imageUse) && row.keptUntil.map({ $0 <= now.boot }) ?? true {
       let image = row.image
       let isOld = now.wall.microseconds - image.lastUsed.microseconds >= settings.imageLifetime.microseconds
       // The newest image stays. Otherwise each task would fetch an image that exceeds the limit by itself.

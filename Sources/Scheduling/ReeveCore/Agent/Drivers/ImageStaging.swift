@@ -68,19 +68,19 @@ struct ImageStaging: Sendable {
   mutating func endRemoval(_ key: ImageKey) { removals.remove(key) }
 
   /// Removes and returns some of the launches that wait for an image.
-  mutating func take(_ key: ImageKey, where isMeant: (WaitingLaunch) -> Bool) -> [AgentEffect.Spawn] {
+  mutating func takeLaunches(_ key: ImageKey, where isSelected: (WaitingLaunch) -> Bool) -> [AgentEffect.Spawn] {
     let waitingLaunches = waiting[key] ?? []
-    let stillWaiting = waitingLaunches.filter { !isMeant($0) }
+    let stillWaiting = waitingLaunches.filter { !isSelected($0) }
     waiting[key] = stillWaiting.isEmpty ? nil : stillWaiting
     if stillWaiting.count < waitingLaunches.count { isUnreported = true }
-    return waitingLaunches.filter(isMeant).map(\.spawn)
+    return waitingLaunches.filter(isSelected).map(\.spawn)
   }
 
   mutating func remove(_ attempt: AttemptID) -> AgentEffect.Spawn? {
     guard let key = waiting.first(where: { $0.value.contains { $0.spawn.attempt == attempt } })?.key else {
       return nil
     }
-    return take(key) { $0.spawn.attempt == attempt }.first
+    return takeLaunches(key) { $0.spawn.attempt == attempt }.first
   }
 
   /// Notes that the rack knows of no waiting launches.

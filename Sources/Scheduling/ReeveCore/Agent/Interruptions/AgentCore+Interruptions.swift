@@ -48,7 +48,7 @@ extension AgentCore {
     for attempt in schedule.stops.takeDue(at: now, where: { attempts[$0] != nil }) {
       end(KillCommand(attempt: attempt, reason: .interrupted), at: now, into: &effects)
       let stop = schedule.stopBy(grace: attempts[attempt]?.grace ?? .zero)
-      checkpoints.hurry(attempt, saveBy: schedule.saveBy, endBy: stop)
+      checkpoints.limitStopDelay(attempt, saveBy: schedule.saveBy, endBy: stop)
     }
     if attempts.count == 0 {
       schedule.step = .handingOver

@@ -9,7 +9,7 @@ extension AgentCore {
   package mutating func trackWrites(from storedRecord: WriteRecord, at now: Now) {
     files.writes = WriteTracker(storedRecord, at: now.boot)
     guard storedRecord.writes.lost != nil else { return }
-    _ = record.note(.powerCut, problem: "waiting for the master to record a power cut", settings)
+    _ = record.recordCheck(.powerCut, problem: "waiting for the master to record a power cut", settings)
   }
 
   mutating func synced(_ storedRecord: WriteRecord) {
@@ -20,11 +20,11 @@ extension AgentCore {
   mutating func acknowledgePowerCut(_ epoch: WriteEpoch) {
     guard files.writes?.acknowledge(epoch) == true else { return }
     reportWrites()
-    if record.note(.powerCut, problem: nil, settings) { healthChanged() }
+    if record.recordCheck(.powerCut, problem: nil, settings) { healthChanged() }
   }
 
   private mutating func reportWrites() {
-    if let writes = files.writes?.record.writes { outbox.note(writes) }
+    if let writes = files.writes?.record.writes { outbox.enqueue(writes) }
   }
 
   mutating func syncWrites(at now: Instant, into effects: inout [AgentEffect]) {

@@ -20,7 +20,7 @@ package struct WriteTracker: Sendable {
   /// The last epoch of the power cut that this agent has found. Doubted results belong to it.
   private let lastLost: WriteEpoch?
   /// When the next sync is due. `nil`: no attempt has ended in the current epoch.
-  private var due: Instant?
+  private var nextSyncAt: Instant?
   private var isSyncing = false
   private var isClosing = false
 
@@ -28,14 +28,14 @@ package struct WriteTracker: Sendable {
     self.record = record
     lastLost = record.writes.lost?.upperBound
     current = WriteEpoch(record.writes.unsynced.upperBound.rawValue - 1)
-    due = record.isFresh ? nil : now + Self.delay
+    nextSyncAt = record.isFresh ? nil : now + Self.delay
   }
 
-  var nextDeadline: Instant? { isSyncing || record.isClosed ? nil : due }
+  var nextDeadline: Instant? { isSyncing || record.isClosed ? nil : nextSyncAt }
 
   /// Notes the end of an attempt, and returns its epoch.
   mutating func noteEnd(of attempt: AttemptID, at now: Instant) -> WriteEpoch {
-    due = due ?? now + Self.delay
+    nextSyncAt = nextSyncAt ?? now + Self.delay
     if let lastLost, record.doubtedResults.contains(attempt) { return lastLost }
     return current
   }
@@ -44,13 +44,13 @@ package struct WriteTracker: Sendable {
 
   /// Begins a sync if one is due. `results`: the unacknowledged ones.
   mutating func takeSync(at now: Instant, results: @autoclosure () -> [AttemptID]) -> Sync? {
-    guard !isSyncing, !record.isClosed, isClosing || due.map({ $0 <= now }) ?? false else { return nil }
+    guard !isSyncing, !record.isClosed, isClosing || nextSyncAt.map({ $0 <= now }) ?? false else { return nil }
     current = current.next
     var next = record
     next.writes.unsynced = current...current.next
     (next.isClosed, next.syncedResults) = (isClosing, results())
-    defer { (due, isSyncing) = (nil, true) }
-    return Sync(record: next, hasFiles: due != nil)
+    defer { (nextSyncAt, isSyncing) = (nil, true) }
+    return Sync(record: next, hasFiles: nextSyncAt != nil)
   }
 
   mutating func synced(_ storedRecord: WriteRecord) {

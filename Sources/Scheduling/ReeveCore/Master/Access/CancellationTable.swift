@@ -21,7 +21,7 @@ struct CancellationTable: Equatable, Sendable {
   /// Sets the user of tasks. `nil`: the tasks begin a new round.
   mutating func set(_ user: String?, of tasks: [TaskRange], in jobs: JobTable) {
     guard user != nil || !isEmpty else { return }
-    for (job, indices) in jobs.places(of: tasks) {
+    for (job, indices) in jobs.taskIndices(of: tasks) {
       users[job, default: RunLengthMap()].set(indices, to: user)
       if users[job]?.isEmpty == true { users[job] = nil }
     }

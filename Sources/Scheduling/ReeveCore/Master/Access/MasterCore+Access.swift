@@ -185,6 +185,6 @@ extension MasterCore {
     // A removed node has no record any more, and reports of it may still be in transit.
     guard cluster.state.registry.has(node) else { return cluster.state.registry.wasRemoved(node) }
     return cluster.state.credentials.record(ofNode: cluster.state.registry[node].name) != nil
-      && (activeTask.hasStarted || cluster.state.registry[node].since == .none)
+      && (activeTask.hasStarted || cluster.state.registry[node].lowestGeneration == .none)
   }
 }

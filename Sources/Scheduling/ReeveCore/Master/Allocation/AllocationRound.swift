@@ -5,7 +5,7 @@ struct AllocationRequest: Sendable {
   /// Identifies a request from round to round.
   struct RequestKey: Hashable, Sendable {
     var name: StarvationTable.Name
-    var lane: ReadyQueue.LanePlace?
+    var lane: ReadyQueue.LaneIndex?
 
     var owner: RequestOwner { RequestOwner(framework: name.framework, userQueue: lane?.queue) }
   }
@@ -22,7 +22,7 @@ struct AllocationRequest: Sendable {
   /// The only racks that the tasks may use. Empty: all.
   var racks: [RackNumber] = []
 
-  var key: RequestKey { RequestKey(name: name, lane: run?.place) }
+  var key: RequestKey { RequestKey(name: name, lane: run?.laneIndex) }
   var shape: ShapeNumber { name.shape }
 }
 
@@ -96,7 +96,7 @@ struct AllocationRound: Sendable {
   /// Whether a blocked lane of the same user, or with a better rank, may need more reservations.
   func hasUnreservedLane(before run: ReadyQueue.LaneRun) -> Bool {
     unreserved.contains { index in
-      blocked[index].run.map { $0.place.queue == run.place.queue || $0.front.rank < run.front.rank } ?? false
+      blocked[index].run.map { $0.laneIndex.queue == run.laneIndex.queue || $0.front.rank < run.front.rank } ?? false
     }
   }
 

@@ -56,8 +56,8 @@ extension Allocator {
     shares.begin(of: total)
     for (accountIndex, number) in table.live.enumerated() {
       let hasDemand =
-        number == .batch ? queueWants : sessions[number].wants(at: now) || !sessions[number].returned.isEmpty
-      shares.update(accountIndex, use: table[number].used + sessions[number].offered, wants: hasDemand)
+        number == .batch ? queueWants : sessions[number].hasDemand(at: now) || !sessions[number].returned.isEmpty
+      shares.update(accountIndex, usage: table[number].used + sessions[number].offered, hasDemand: hasDemand)
     }
     shares.open()
     return AllocationRound(shares: shares, at: now)
@@ -90,12 +90,12 @@ extension Allocator {
 // Offers that weren't answered in time.
 extension Allocator {
   /// Offers that weren't answered within `offerExpiry`.
-  func expiredOffers(at now: Instant) -> [OfferID] { offers.made(by: now - settings.offerExpiry) }
+  func expiredOffers(at now: Instant) -> [OfferID] { offers.created(by: now - settings.offerExpiry) }
 
-  /// Offers older than `offerPatience`, if another framework waits for resources.
+  /// Offers older than `contestedOfferTimeout`, if another framework waits for resources.
   func hoardedOffers(at now: Instant) -> [OfferID] {
     guard !contenders.isEmpty else { return [] }
-    return offers.made(by: now - settings.offerPatience).filter { id in
+    return offers.created(by: now - settings.contestedOfferTimeout).filter { id in
       guard let row = offers[id] else { return false }
       return contenders.contains { $0 != row.framework }
     }
@@ -103,6 +103,6 @@ extension Allocator {
 
   /// The time at which the oldest offer expires.
   var offersDeadline: Instant? {
-    offers.oldest.map { $0 + (contenders.isEmpty ? settings.offerExpiry : settings.offerPatience) }
+    offers.oldest.map { $0 + (contenders.isEmpty ? settings.offerExpiry : settings.contestedOfferTimeout) }
   }
 }

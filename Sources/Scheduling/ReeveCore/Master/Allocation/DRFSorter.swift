@@ -12,7 +12,7 @@ package struct DRFSorter: Sendable {
 
   private struct RoleAccount: Sendable {
     let role: Role
-    var use = ResourceSet.zero
+    var usage = ResourceSet.zero
     /// The dominant share, divided by the weight.
     var share = 0.0
     var isBelowGuarantee = false
@@ -23,7 +23,7 @@ package struct DRFSorter: Sendable {
   private struct FrameworkShare: Sendable {
     let framework: FrameworkNumber
     let role: Int
-    var use: ResourceSet
+    var usage: ResourceSet
     var share: Double
     var isOpen: Bool
   }
@@ -35,33 +35,33 @@ package struct DRFSorter: Sendable {
   package mutating func add(_ framework: FrameworkNumber, of role: Role) {
     let roleIndex = roles.firstIndex { $0.role.name == role.name } ?? roles.count
     if roleIndex == roles.count { roles.append(RoleAccount(role: role)) }
-    accounts.append(FrameworkShare(framework: framework, role: roleIndex, use: .zero, share: 0, isOpen: false))
+    accounts.append(FrameworkShare(framework: framework, role: roleIndex, usage: .zero, share: 0, isOpen: false))
   }
 
   /// Begins a round without demand.
   package mutating func begin(of total: ResourceSet) {
     self.total = total
-    for i in roles.indices { (roles[i].use, roles[i].openCount) = (.zero, 0) }
+    for i in roles.indices { (roles[i].usage, roles[i].openCount) = (.zero, 0) }
   }
 
   /// Sets the use and demand of a framework. Call `open` after the last update.
-  package mutating func update(_ roleIndex: Int, use: ResourceSet, wants: Bool) {
-    accounts[roleIndex].use = use
-    accounts[roleIndex].share = use.dominantShare(of: total)
-    accounts[roleIndex].isOpen = wants
-    roles[accounts[roleIndex].role].use += use
-    roles[accounts[roleIndex].role].openCount += wants ? 1 : 0
+  package mutating func update(_ roleIndex: Int, usage: ResourceSet, hasDemand: Bool) {
+    accounts[roleIndex].usage = usage
+    accounts[roleIndex].share = usage.dominantShare(of: total)
+    accounts[roleIndex].isOpen = hasDemand
+    roles[accounts[roleIndex].role].usage += usage
+    roles[accounts[roleIndex].role].openCount += hasDemand ? 1 : 0
   }
 
-  package mutating func open() { for i in roles.indices { reckon(i) } }
+  package mutating func open() { for i in roles.indices { recomputeShare(i) } }
 
-  private mutating func reckon(_ roleIndex: Int) {
-    let (role, usage) = (roles[roleIndex].role, roles[roleIndex].use)
+  private mutating func recomputeShare(_ roleIndex: Int) {
+    let (role, usage) = (roles[roleIndex].role, roles[roleIndex].usage)
     roles[roleIndex].share = usage.dominantShare(of: total) / role.weight
     roles[roleIndex].isBelowGuarantee = role.isBelowGuarantee(usage)
   }
 
-  private func place(of framework: FrameworkNumber) -> Int? {
+  private func accountIndex(of framework: FrameworkNumber) -> Int? {
     let accountIndex = accounts.partitioningIndex { $0.framework >= framework }
     return accountIndex < accounts.count && accounts[accountIndex].framework == framework ? accountIndex : nil
   }
@@ -103,10 +103,10 @@ package struct DRFSorter: Sendable {
   ///
   /// The turn ends when its share exceeds the next one. Zero: the role has reached its limit.
   package func allowance(of framework: FrameworkNumber, for shape: ResourceSet) -> Int {
-    guard let account = place(of: framework) else { return 0 }
+    guard let account = accountIndex(of: framework) else { return 0 }
     let roleIndex = accounts[account].role
     let role = roles[roleIndex].role
-    let countMax = role.countWithinLimit(of: shape, use: roles[roleIndex].use)
+    let countMax = role.countWithinLimit(of: shape, usage: roles[roleIndex].usage)
     guard countMax > 0 else { return 0 }
     var turn = Int.max
     if let next = firstAccount(of: roleIndex, besides: account) {
@@ -118,7 +118,7 @@ package struct DRFSorter: Sendable {
     }
     if let next = firstRole(besides: roleIndex) {
       if roles[roleIndex].isBelowGuarantee {
-        turn = min(turn, max(1, role.countWithinGuarantee(of: shape, use: roles[roleIndex].use)))
+        turn = min(turn, max(1, role.countWithinGuarantee(of: shape, usage: roles[roleIndex].usage)))
       } else {
         let step = shape.dominantShare(of: total) / role.weight
         turn = min(turn, Self.count(from: roles[roleIndex].share, past: roles[next].share, step))
@@ -131,9 +131,9 @@ package struct DRFSorter: Sendable {
   ///
   /// The result is at least 1, unless the limit of the role forbids that.
   func lead(of framework: FrameworkNumber, over other: FrameworkNumber, in shape: ResourceSet) -> Int {
-    guard let first = place(of: framework), let second = place(of: other) else { return 0 }
+    guard let first = accountIndex(of: framework), let second = accountIndex(of: other) else { return 0 }
     let (firstRole, secondRole) = (accounts[first].role, accounts[second].role)
-    let countMax = roles[firstRole].role.countWithinLimit(of: shape, use: roles[firstRole].use)
+    let countMax = roles[firstRole].role.countWithinLimit(of: shape, usage: roles[firstRole].usage)
     guard first != second else { return countMax }
     let step = shape.dominantShare(of: total)
     let count =
@@ -151,10 +151,10 @@ package struct DRFSorter: Sendable {
 
   /// The number of tasks that still fit into the guarantee of a framework's role.
   func countWithinGuarantee(of framework: FrameworkNumber, _ shape: ResourceSet) -> Int {
-    guard let role = place(of: framework).map({ roles[accounts[$0].role] }), role.isBelowGuarantee else {
+    guard let role = accountIndex(of: framework).map({ roles[accounts[$0].role] }), role.isBelowGuarantee else {
       return 0
     }
-    return role.role.countWithinGuarantee(of: shape, use: role.use)
+    return role.role.countWithinGuarantee(of: shape, usage: role.usage)
   }
 
   /// The number of steps until `share` exceeds `next`.
@@ -165,17 +165,17 @@ package struct DRFSorter: Sendable {
   }
 
   /// Adds resources to a framework's use.
-  package mutating func take(_ resources: ResourceSet, _ framework: FrameworkNumber) {
-    guard let i = place(of: framework) else { return }
-    accounts[i].use += resources
-    accounts[i].share = accounts[i].use.dominantShare(of: total)
-    roles[accounts[i].role].use += resources
-    reckon(accounts[i].role)
+  package mutating func addUsage(_ resources: ResourceSet, _ framework: FrameworkNumber) {
+    guard let i = accountIndex(of: framework) else { return }
+    accounts[i].usage += resources
+    accounts[i].share = accounts[i].usage.dominantShare(of: total)
+    roles[accounts[i].role].usage += resources
+    recomputeShare(accounts[i].role)
   }
 
   /// Excludes a framework from the rest of the round.
   package mutating func close(_ framework: FrameworkNumber) {
-    guard let i = place(of: framework), accounts[i].isOpen else { return }
+    guard let i = accountIndex(of: framework), accounts[i].isOpen else { return }
     accounts[i].isOpen = false
     roles[accounts[i].role].openCount -= 1
   }

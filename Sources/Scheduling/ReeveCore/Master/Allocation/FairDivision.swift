@@ -9,13 +9,13 @@ package struct FairDivision: Sendable {
   package struct WeightedDemand: Sendable {
     package var weight: Double
     /// The resources that would meet the whole demand.
-    package var wanted: ResourceSet
+    package var demanded: ResourceSet
     /// An upper limit for the dominant share.
     package var shareMax: Double
 
-    package init(weight: Double, wanted: ResourceSet, shareMax: Double = .infinity) {
+    package init(weight: Double, demanded: ResourceSet, shareMax: Double = .infinity) {
       self.weight = weight
-      self.wanted = wanted
+      self.demanded = demanded
       self.shareMax = shareMax
     }
   }
@@ -39,11 +39,11 @@ package struct FairDivision: Sendable {
     let totals = amounts(total)
     // The part of each resource that a claim uses at a dominant share of 1.
     let rates = claims.map { claim in
-      let parts = zip(amounts(claim.wanted), totals).map { $1 > 0 ? $0 / $1 : 0 }
+      let parts = zip(amounts(claim.demanded), totals).map { $1 > 0 ? $0 / $1 : 0 }
       let dominant = parts.max() ?? 0
       return dominant > 0 ? parts.map { $0 / dominant } : parts
     }
-    let limits = claims.map { min($0.wanted.dominantShare(of: total), $0.shareMax) }
+    let limits = claims.map { min($0.demanded.dominantShare(of: total), $0.shareMax) }
     var shares = claims.map { _ in 0.0 }
     var freeShares = zip(amounts(available ?? total), totals).map { $1 > 0 ? $0 / $1 : 0 }
     var growing = claims.indices.filter { limits[$0] > 0 }

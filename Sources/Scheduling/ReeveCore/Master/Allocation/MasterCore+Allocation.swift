@@ -8,17 +8,17 @@ extension MasterCore {
   /// small one that fits.
   mutating func allocate(at now: Now, into effects: inout [MasterEffect]) {
     expireOffers(at: now.boot, into: &effects)
-    giveRound(at: now, into: &effects)
+    runAllocationRound(at: now, into: &effects)
     // Rescinded offers have freed resources that others wait for.
-    if rescindHoarded(at: now.boot, into: &effects) { giveRound(at: now, into: &effects) }
+    if rescindHoarded(at: now.boot, into: &effects) { runAllocationRound(at: now, into: &effects) }
     recallForIdleNodes(at: now.boot)
   }
 
-  private mutating func giveRound(at now: Now, into effects: inout [MasterEffect]) {
+  private mutating func runAllocationRound(at now: Now, into effects: inout [MasterEffect]) {
     cluster.refreshNodes(reserved: allocator.plan.nodes, at: now.boot)
     queue.ready.beginRound()
     data.beginRound(queue.ready, cluster.racks, at: now.boot)
-    placeHeld(at: now, into: &effects)
+    assignToReservations(at: now, into: &effects)
     var round = allocator.beginRound(
       sharing: cluster.total,
       among: cluster.state.frameworks,
@@ -30,8 +30,8 @@ extension MasterCore {
     while let framework = round.shares.next {
       let assignedCount =
         framework == .batch
-        ? giveToQueue(in: &round, at: now, into: &effects)
-        : give(to: framework, in: &round, at: now, into: &effects)
+        ? assignFromQueue(in: &round, at: now, into: &effects)
+        : assignOrOffer(to: framework, in: &round, at: now, into: &effects)
       if !assignedCount { round.shares.close(framework) }
     }
     offer(round.slices, at: now.boot, into: &effects)
@@ -47,7 +47,7 @@ extension MasterCore {
 
   /// Assigns a framework's returned tasks, or sets slices aside for an offer.
   /// - Returns: whether the framework received anything.
-  private mutating func give(
+  private mutating func assignOrOffer(
     to framework: FrameworkNumber,
     in round: inout AllocationRound,
     at now: Now,
@@ -58,21 +58,21 @@ extension MasterCore {
       guard case (var search, let allowance)? = searchNodes(for: name, in: &round) else { continue }
       let (tasks, placements) = takeTasks(allowance, in: &search, &round)
       assign(tasks, of: search.request, to: placements, in: &round, at: now, into: &effects)
-      for task in tasks { frameworks[framework].note(task) }
+      for task in tasks { frameworks[framework].recordChangedTask(task) }
       return true
     }
     for demand in frameworks[framework].demands where demand.isOn(at: now.boot) {
-      let name = StarvationTable.Name(framework: framework, key: demand.wanted.key, shape: demand.shape)
+      let name = StarvationTable.Name(framework: framework, key: demand.declared.key, shape: demand.shape)
       guard
         case (var search, let allowance)? = searchNodes(
           for: name,
-          preferring: demand.wanted.racks,
+          preferring: demand.declared.racks,
           in: &round
         )
       else { continue }
       var remainingCount = min(allowance, demand.open)
       while remainingCount > 0, let (node, room) = bestNode(in: &search, &round) {
-        setAside(min(remainingCount, room), of: demand.wanted, on: node, in: &search, &round)
+        setAside(min(remainingCount, room), of: demand.declared, on: node, in: &search, &round)
         remainingCount -= min(remainingCount, room)
       }
       return true
@@ -90,7 +90,7 @@ extension MasterCore {
   ) {
     let (name, rack) = (search.request.name, cluster.nodes.rows[node].rack)
     let amounts = cluster.shapes.amounts(of: name.shape)
-    round.shares.take(amounts * count, name.framework)
+    round.shares.addUsage(amounts * count, name.framework)
     // A node that was freed for the framework is pinned, too. Otherwise the backlog could take it.
     guard !demand.isPinned, allocator.plan[node]?.request != search.request.key else {
       var row = ReservationTable.MasterReservation(name: name, rack: rack)
@@ -134,13 +134,13 @@ extension MasterCore {
 
   /// A framework's request. It is limited to the preferred racks of its demand while these are worth waiting for.
   func request(for name: StarvationTable.Name, at now: Instant) -> AllocationRequest {
-    guard let demand = frameworks[name.framework].demand(named: name), demand.since + demand.wanted.wait > now
+    guard let demand = frameworks[name.framework].demand(named: name), demand.declaredAt + demand.declared.wait > now
     else {
       return AllocationRequest(name: name)
     }
     return AllocationRequest(
       name: name,
-      racks: demand.wanted.racks.compactMap(cluster.state.registry.rack(named:))
+      racks: demand.declared.racks.compactMap(cluster.state.registry.rack(named:))
     )
   }
 }

@@ -22,7 +22,7 @@ extension MasterCore {
     run.reserveCapacity(tasks.count)
     for task in tasks {
       let next = cluster.state.jobs.job(of: task, guess: job)
-      let taskIndex = cluster.state.jobs[next].place(task)
+      let taskIndex = cluster.state.jobs[next].taskIndex(task)
       let taskTemplate = cluster.state.launchTemplate(of: task, at: taskIndex, in: next, queue.suspicion)
       if taskTemplate != jobTemplate || taskIndex != start + run.count {
         launch(run, from: start, of: job, on: rack, at: now, into: &effects)

@@ -24,14 +24,14 @@ extension MasterCore {
       guard let unreserved = rackWithBacklog(for: run, in: &round) else { return false }
       choice = unreserved
     }
-    let sharingInputs = run.readsData ? data.windows[run.place]?.count(sharingInputsOf: run.front.first) : nil
+    let sharingInputs = run.readsData ? data.windows[run.laneIndex]?.count(sharingInputsOf: run.front.first) : nil
     let tasks = queue.ready.accept(
       run,
       count: min(countMax, choice.room, sharingInputs ?? .max),
       isReady: queue.readiness(as: run.shape, in: cluster).isReady
     )
     guard !tasks.isEmpty else { return true }
-    if sharingInputs != nil { for task in tasks { data.windows[run.place]?.remove(task) } }
+    if sharingInputs != nil { for task in tasks { data.windows[run.laneIndex]?.remove(task) } }
     let charge = NodeCharge(
       owner: .batch(cluster.racks[choice.rack].nextBatch),
       shape: run.shape,
@@ -39,7 +39,7 @@ extension MasterCore {
     )
     cluster.nodes.charge(charge, cluster.shapes.needs(of: run.shape), to: choice.rack)
     assign(tasks, to: choice.rack, at: now, into: &effects)
-    round.shares.take(cluster.shapes.amounts(of: run.shape) * tasks.count, .batch)
+    round.shares.addUsage(cluster.shapes.amounts(of: run.shape) * tasks.count, .batch)
     return true
   }
 
@@ -57,7 +57,7 @@ extension MasterCore {
     for rack in racks where nearRacks?.contains(rack) ?? true {
       let room = backlogRoom(on: rack, at: now)
       guard room > best?.room ?? 0, cluster.racks[rack].mayWait(run.shape, needs, at: now),
-        cluster.mayTake(run.shape, on: rack, besides: allocator.plan.nodes)
+        cluster.hasRoomForTask(run.shape, on: rack, besides: allocator.plan.nodes)
       else { continue }
       best = (rack, room)
     }
@@ -109,10 +109,10 @@ extension MasterCore {
   mutating func noteReturns(_ returned: [TaskAttempt], from rack: RackNumber, at now: Instant) {
     guard !returned.isEmpty else { return }
     let current = returned.compactMap { cluster.state.current($0.task, $0.attempt) }
-    let templates = Set(current.lazy.filter { $0.ordered == .none }.map(\.template))
+    let templates = Set(current.lazy.filter { $0.killReason == .none }.map(\.template))
     guard !templates.isEmpty else { return }
     cluster.racks[rack].noteReturn(
-      of: templates.compactMap { cluster.shapes.known(cluster.state.shape(of: $0)) },
+      of: templates.compactMap { cluster.shapes.existingNumber(cluster.state.shape(of: $0)) },
       at: now
     )
   }

@@ -72,7 +72,7 @@ extension MasterCore {
       var row = ReservationTable.MasterReservation(
         name: request.name,
         rack: cluster.nodes.rows[nodes[site]].rack,
-        lane: run.place,
+        lane: run.laneIndex,
         predictedNode: nodes[site]
       )
       row.victims = victims.indices.map { AttemptID(sites[site].candidates[$0].sequence) }
@@ -91,17 +91,17 @@ extension MasterCore {
   /// The first tasks of a lane that have no reservation yet, as far as the limit of their role allows.
   private func preemptors(in run: ReadyQueue.LaneRun, withPriority priorityMin: Int32) -> [TaskNumber] {
     let countMax = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? Self.preemptorsMax : 1
-    let pending = allocator.reservations.pendingCount(for: run.place)
-    guard pending < min(countMax, queue.ready.count(at: run.place)) else { return [] }
+    let pending = allocator.reservations.pendingCount(for: run.laneIndex)
+    guard pending < min(countMax, queue.ready.count(at: run.laneIndex)) else { return [] }
     let (role, readiness) = (
       cluster.state.frameworks.role(of: .batch), queue.readiness(as: run.shape, in: cluster)
     )
     let allowedCount = role.countWithinLimit(
       of: cluster.shapes.amounts(of: run.shape),
-      use: frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+      usage: frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
     )
     var seenTasks: Set<TaskNumber> = []
-    let tasks = queue.ready.tasks(at: run.place).firstTasks(countMax).filter {
+    let tasks = queue.ready.tasks(at: run.laneIndex).firstTasks(countMax).filter {
       readiness.isReady($0.first, $0) && priority(of: $0.first) >= priorityMin && seenTasks.insert($0.first).inserted
     }
     return tasks.dropFirst(pending).prefix(allowedCount).map(\.first)
@@ -121,7 +121,7 @@ extension MasterCore {
     var (room, candidates) = (cluster.nodes.rooms[node], [VictimSelection.Preemptible]())
     for occupant in cluster.occupants(of: node, at: now) {
       guard let active = cluster.state.active[occupant.name.task] else { continue }
-      if active.ordered != .none || earlierRequests.contains(where: { $0.victims.contains(active.attempt) }) {
+      if active.killReason != .none || earlierRequests.contains(where: { $0.victims.contains(active.attempt) }) {
         room.remove(occupant.needs)
         continue
       }
@@ -130,7 +130,7 @@ extension MasterCore {
         ? preemption.role : cluster.roleNumber(of: active.job)
       let priority = rackPriority(
         of: occupant.name.task,
-        at: cluster.state.jobs[active.job].place(occupant.name.task),
+        at: cluster.state.jobs[active.job].taskIndex(occupant.name.task),
         in: active.job
       )
       guard preemption.allows(role: role, priority: priority) else { continue }
@@ -168,7 +168,7 @@ extension MasterCore {
 
   func priority(of task: TaskNumber) -> Int32 {
     let job = cluster.state.jobs.job(of: task)
-    return urgency(at: cluster.state.jobs[job].place(task), of: job)
+    return urgency(at: cluster.state.jobs[job].taskIndex(task), of: job)
   }
 
   /// Notes the preemptors of the attempts that a rack preempts.
@@ -196,7 +196,7 @@ extension MasterCore {
   /// Reports the priorities of active attempts to their racks, except 0.
   mutating func sendPriorities() {
     for (task, activeTask) in cluster.state.active.sorted(by: { $0.key < $1.key }) {
-      let taskIndex = cluster.state.jobs[activeTask.job].place(task)
+      let taskIndex = cluster.state.jobs[activeTask.job].taskIndex(task)
       if rackPriority(of: task, at: taskIndex, in: activeTask.job) != 0 {
         sendKnownAttempts(task, activeTask, to: activeTask.rack)
       }
@@ -236,7 +236,7 @@ extension MasterCore {
       return "The task was preempted\(times)."
     }
     let job = cluster.state.jobs.job(of: retryState.preemptor)
-    let taskIndex = cluster.state.jobs[job].place(retryState.preemptor)
+    let taskIndex = cluster.state.jobs[job].taskIndex(retryState.preemptor)
     let name = "\(cluster.state.jobs[job].spec.id)/\(cluster.state.jobs[job].name(at: taskIndex))"
     return "The task was preempted for \(name) (priority \(urgency(at: taskIndex, of: job)))\(times)."
   }

@@ -4,7 +4,7 @@ import ReeveModel
 extension MasterCore {
   /// Assigns the next tasks of the queue that can start now, or that can join a backlog.
   /// - Returns: `false` if no task is left that could be assigned in this round.
-  mutating func giveToQueue(in round: inout AllocationRound, at now: Now, into effects: inout [MasterEffect])
+  mutating func assignFromQueue(in round: inout AllocationRound, at now: Now, into effects: inout [MasterEffect])
     -> Bool
   {
     while let run = queue.ready.first {
@@ -21,7 +21,7 @@ extension MasterCore {
           run: run
         )
         // Anti-affinity between racks is read from the state, so each task is committed before the next.
-        let countMax = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? min(allowance, run.most) : 1
+        let countMax = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? min(allowance, run.tasksMax) : 1
         if place(countMax, of: request, run, in: &round, at: now, into: &effects) { return true }
       }
       queue.ready.passOver(run)
@@ -50,7 +50,7 @@ extension MasterCore {
       assign(tasks, of: request, to: placements, in: &round, at: now, into: &effects)
       return true
     }
-    if wait != nil { data.windows[run.place]?.noteFullCluster() }
+    if wait != nil { data.windows[run.laneIndex]?.noteFullCluster() }
     if joinBacklog(countMax, of: request, run, in: &round, at: now, into: &effects) { return true }
     block(request, in: &round)
     return false
@@ -71,7 +71,7 @@ extension MasterCore {
         if let run = request.run {
           queue.ready.accept(run, count: count, isReady: isReady)
         } else {
-          frameworks[request.name.framework].returned.take(count, of: request.shape, isReady: isReady)
+          frameworks[request.name.framework].returned.takeTasks(count, of: request.shape, isReady: isReady)
         }
       guard !takenTasks.isEmpty else { break }
       tasks += takenTasks
@@ -112,6 +112,6 @@ extension MasterCore {
         unassigned = unassigned.dropFirst(placement.count)
       }
     }
-    round.shares.take(cluster.shapes.amounts(of: request.shape) * tasks.count, request.name.framework)
+    round.shares.addUsage(cluster.shapes.amounts(of: request.shape) * tasks.count, request.name.framework)
   }
 }

@@ -9,7 +9,7 @@ extension MasterCore {
       id: allocator.reservations.add(row),
       shape: row.shape,
       suggestedNode: row.predictedNode.map { cluster.nodes.rooms[$0].number },
-      takes: row.takes,
+      reclaimLimits: row.reclaimLimits,
       preemption: row.preemption
     )
     cluster.define(row.shape, on: row.rack)
@@ -34,9 +34,9 @@ extension MasterCore {
     for id in allocator.reservations.all(where: { !$0.isOffered && isVoid($0) }) { drop(id) }
   }
 
-  /// Processes the reservations that a rack has granted (`held`) and those that it can't keep (`unheld`).
+  /// Processes the reservations that a rack has granted (`granted`) and those that it can't keep (`unheld`).
   mutating func handle(
-    held: [GrantedReservation],
+    granted: [GrantedReservation],
     unheld: [ReservationID],
     on rack: RackNumber,
     at now: Instant,
@@ -53,7 +53,7 @@ extension MasterCore {
       }
     }
     var slices: OrderedDictionary<PinnedSlices, [ReservationID]> = [:]
-    for room in held {
+    for room in granted {
       guard let row = allocator.reservations[room.id], row.rack == rack, cluster.state.registry.has(room.node)
       else { continue }
       allocator.reservations.change(room.id) { $0.node = room.node }
@@ -88,14 +88,14 @@ extension MasterCore {
       rack: rack,
       node: slice.node,
       reservations: reservations,
-      made: now
+      createdAt: now
     )
     let offer = makeOffer(row)
     if let session = frameworks[slice.framework].session { effects.append(.offered(session, [offer])) }
   }
 
   /// Assigns ready tasks to the reservations that were granted for them.
-  mutating func placeHeld(at now: Now, into effects: inout [MasterEffect]) {
+  mutating func assignToReservations(at now: Now, into effects: inout [MasterEffect]) {
     for id in allocator.reservations.all(where: { $0.key == nil && $0.node != nil }) {
       guard let row = allocator.reservations[id] else { continue }
       let tasks =
@@ -117,8 +117,8 @@ extension MasterCore {
         queue.ready.accept($0, count: 1, isReady: isReady)
       } ?? []
     }
-    let tasks = frameworks[row.framework].returned.take(1, of: row.shape, isReady: isReady)
-    for task in tasks { frameworks[row.framework].note(task) }
+    let tasks = frameworks[row.framework].returned.takeTasks(1, of: row.shape, isReady: isReady)
+    for task in tasks { frameworks[row.framework].recordChangedTask(task) }
     return tasks
   }
 }
@@ -133,7 +133,7 @@ extension MasterCore {
   mutating func reclaim(after round: AllocationRound) {
     // One reclaim runs at a time. Otherwise the same surplus could be taken twice.
     guard frameworks.hasOthers, round.shares.hasGuarantees,
-      allocator.reservations.pending.allSatisfy(\.takes.isEmpty)
+      allocator.reservations.pending.allSatisfy(\.reclaimLimits.isEmpty)
     else { return }
     var dueRequests: [(request: AllocationRequest, count: Int)] = []
     for request in round.blocked.prefix(Allocator.shallowDepth) {
@@ -157,16 +157,16 @@ extension MasterCore {
       besides: Set(dueRequests.map { cluster.state.frameworks[$0.request.name.framework].info.role })
     )
     let racks = surplus.racks.filter {
-      (request.racks.isEmpty || request.racks.contains($0)) && cluster.mayTake(request.shape, on: $0)
+      (request.racks.isEmpty || request.racks.contains($0)) && cluster.hasRoomForTask(request.shape, on: $0)
     }
     guard !racks.isEmpty else { return }
     var row = ReservationTable.MasterReservation(
       name: request.name,
       rack: racks[turn / dueRequests.count % racks.count],
-      lane: request.run?.place
+      lane: request.run?.laneIndex
     )
-    row.takes = surplus.takes(from: row.rack, &cluster.roleNumbers)
-    for _ in 0..<min(count, cluster.antiAffinityLimit(row.shape, on: row.rack)) where !row.takes.isEmpty {
+    row.reclaimLimits = surplus.reclaimLimits(from: row.rack, &cluster.roleNumbers)
+    for _ in 0..<min(count, cluster.antiAffinityLimit(row.shape, on: row.rack)) where !row.reclaimLimits.isEmpty {
       reserve(row)
     }
   }

@@ -16,7 +16,7 @@ struct OfferTable: Sendable {
     var reservations: [ReservationID] = []
     /// The number of its charges in `OfferedNodes`. `nil`: the slices are pinned.
     var charges: UInt64?
-    var made: Instant
+    var createdAt: Instant
 
     /// The demand that the offer is for.
     var name: StarvationTable.Name { StarvationTable.Name(framework: framework, key: key, shape: shape) }
@@ -24,7 +24,7 @@ struct OfferTable: Sendable {
 
   private(set) var rows: [OfferID: OutstandingOffer] = [:]
   /// All offers since the oldest open one, in the order of their creation. Some may be answered.
-  private var made = Deque<OfferID>()
+  private var creationOrder = Deque<OfferID>()
   private var nextNumber: UInt64 = 1
   private var lastChargeNumber: UInt64 = 0
 
@@ -40,27 +40,27 @@ struct OfferTable: Sendable {
     let id = OfferID(term: term, number: nextNumber)
     nextNumber += 1
     rows[id] = row
-    made.append(id)
+    creationOrder.append(id)
     return id
   }
 
   /// Removes an offer that is answered or void.
   mutating func remove(_ id: OfferID) -> OutstandingOffer? {
     let row = rows.removeValue(forKey: id)
-    while let first = made.first, rows[first] == nil { made.removeFirst() }
+    while let first = creationOrder.first, rows[first] == nil { creationOrder.removeFirst() }
     return row
   }
 
   /// The creation time of the oldest open offer.
-  var oldest: Instant? { made.first.flatMap { rows[$0]?.made } }
+  var oldest: Instant? { creationOrder.first.flatMap { rows[$0]?.createdAt } }
 
   /// Open offers created at `cutoff` or before, the oldest first.
-  func made(by cutoff: Instant) -> [OfferID] {
-    made.lazy.prefix { id in rows[id].map { $0.made <= cutoff } ?? true }.filter { rows[$0] != nil }
+  func created(by cutoff: Instant) -> [OfferID] {
+    creationOrder.lazy.prefix { id in rows[id].map { $0.createdAt <= cutoff } ?? true }.filter { rows[$0] != nil }
   }
 
   /// Open offers that meet a condition, the oldest first.
   func all(where isWanted: (OutstandingOffer) -> Bool) -> [OfferID] {
-    made.filter { id in rows[id].map(isWanted) ?? false }
+    creationOrder.filter { id in rows[id].map(isWanted) ?? false }
   }
 }

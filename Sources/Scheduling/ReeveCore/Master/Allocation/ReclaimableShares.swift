@@ -3,9 +3,9 @@ import ReeveModel
 /// Resources that roles use above their fair share, by rack.
 struct ReclaimableShares: Sendable {
   /// The resources that may still be taken from each role, on all racks together.
-  private var left: [String: Resources] = [:]
+  private var remainingByRole: [String: Resources] = [:]
   private var used: [RackNumber: [String: Resources]] = [:]
-  private var granted: [RackNumber: [ReservationRequest.Take]] = [:]
+  private var granted: [RackNumber: [ReservationRequest.ReclaimLimit]] = [:]
 
   /// Computes the surplus of all roles except `roles`, which reclaim resources.
   init(in cluster: Cluster, besides roles: Set<String>) {
@@ -20,23 +20,23 @@ struct ReclaimableShares: Sendable {
       $0 + (state.frameworks.role(named: $1).guarantee?.finite ?? .zero)
     }
     let claims = names.map {
-      FairDivision.WeightedDemand(weight: state.frameworks.role(named: $0).weight, wanted: usageByRole[$0] ?? .zero)
+      FairDivision.WeightedDemand(weight: state.frameworks.role(named: $0).weight, demanded: usageByRole[$0] ?? .zero)
     }
     let shares = FairDivision.shares(of: total, available: total - guaranteed, among: claims)
     for ((name, claim), share) in zip(zip(names, claims), shares) {
-      let demandedShare = claim.wanted.dominantShare(of: total)
+      let demandedShare = claim.demanded.dominantShare(of: total)
       let guarantee = state.frameworks.role(named: name).guarantee?.finite ?? .zero
       // Racks take standard resources. A guarantee of a custom resource protects the same part of these.
-      let part = claim.wanted.custom.reduce(demandedShare > 0 ? share / demandedShare : 0) {
+      let part = claim.demanded.custom.reduce(demandedShare > 0 ? share / demandedShare : 0) {
         max($0, min(1, Double(guarantee[$1.name]) / Double($1.millis)))
       }
-      let demanded = claim.wanted.standard
-      left[name] = demanded - demanded.scaled(by: part).maximum(guarantee.standard).minimum(demanded)
+      let demanded = claim.demanded.standard
+      remainingByRole[name] = demanded - demanded.scaled(by: part).maximum(guarantee.standard).minimum(demanded)
     }
-    guard left.values.contains(where: { $0 != .zero }) else { return }
+    guard remainingByRole.values.contains(where: { $0 != .zero }) else { return }
     for attempt in state.active.values {
       let role = state.role(ofJob: attempt.job)
-      guard left[role] ?? .zero != .zero else { continue }
+      guard remainingByRole[role] ?? .zero != .zero else { continue }
       used[attempt.rack, default: [:]][role, default: .zero] +=
         state.templates[attempt.template.index].resources
     }
@@ -44,23 +44,23 @@ struct ReclaimableShares: Sendable {
 
   /// Racks with a surplus, the largest in CPU first.
   var racks: [RackNumber] {
-    func most(_ rack: RackNumber) -> Int64 {
-      (used[rack] ?? [:]).reduce(0) { $0 + $1.value.minimum(left[$1.key] ?? .zero).cpuMillis }
+    func reclaimableAmount(_ rack: RackNumber) -> Int64 {
+      (used[rack] ?? [:]).reduce(0) { $0 + $1.value.minimum(remainingByRole[$1.key] ?? .zero).cpuMillis }
     }
-    return used.keys.filter { most($0) > 0 }.sorted { (most($1), $0) < (most($0), $1) }
+    return used.keys.filter { reclaimableAmount($0) > 0 }.sorted { (reclaimableAmount($1), $0) < (reclaimableAmount($0), $1) }
   }
 
   /// The resources to take from each role on a rack.
   ///
   /// All reservations on the rack share this amount. It isn't taken again on another rack.
-  mutating func takes(from rack: RackNumber, _ roles: inout RoleNumbers) -> [ReservationRequest.Take] {
+  mutating func reclaimLimits(from rack: RackNumber, _ roles: inout RoleNumbers) -> [ReservationRequest.ReclaimLimit] {
     if let granted = granted[rack] { return granted }
-    var preemptionLimits: [ReservationRequest.Take] = []
+    var preemptionLimits: [ReservationRequest.ReclaimLimit] = []
     for (role, amount) in (used[rack] ?? [:]).sorted(by: { $0.key < $1.key }) {
-      let preemptible = amount.minimum(left[role] ?? .zero)
+      let preemptible = amount.minimum(remainingByRole[role] ?? .zero)
       guard preemptible.cpuMillis > 0 || preemptible.memory > 0 else { continue }
-      preemptionLimits.append(ReservationRequest.Take(role: roles.number(of: role), most: preemptible))
-      left[role, default: .zero] -= preemptible
+      preemptionLimits.append(ReservationRequest.ReclaimLimit(role: roles.number(of: role), limit: preemptible))
+      remainingByRole[role, default: .zero] -= preemptible
     }
     if !preemptionLimits.isEmpty { granted[rack] = preemptionLimits }
     return preemptionLimits

@@ -8,13 +8,13 @@ struct ReservationTable: Sendable {
     let name: StarvationTable.Name
     var rack: RackNumber
     /// The lane of the tasks, if they are in the queue.
-    var lane: ReadyQueue.LanePlace?
+    var lane: ReadyQueue.LaneIndex?
     /// The index in `OfferedNodes` of the node that the rack is expected to choose.
     var predictedNode: Int?
     /// The attempts that are expected to end for the reservation.
     var victims: [AttemptID] = []
     /// The amounts that the rack may reclaim from other roles.
-    var takes: [ReservationRequest.Take] = []
+    var reclaimLimits: [ReservationRequest.ReclaimLimit] = []
     /// The reserved node. `nil`: the rack hasn't granted the reservation yet.
     var node: NodeNumber?
     /// The reservation is part of an open offer.
@@ -52,11 +52,11 @@ struct ReservationTable: Sendable {
 
   /// The reservations whose racks are preempting attempts.
   var pending: [MasterReservation] {
-    rows.values.filter { $0.node == nil && ($0.preemption != nil || !$0.takes.isEmpty) }
+    rows.values.filter { $0.node == nil && ($0.preemption != nil || !$0.reclaimLimits.isEmpty) }
   }
 
   /// Number of reservations for the tasks of a lane.
-  func pendingCount(for lane: ReadyQueue.LanePlace) -> Int {
+  func pendingCount(for lane: ReadyQueue.LaneIndex) -> Int {
     rows.isEmpty ? 0 : rows.values.count { $0.lane == lane }
   }
 }
@@ -79,21 +79,21 @@ struct StarvationTable: Sendable {
     var shape: ShapeNumber
   }
 
-  private var since: [Name: Instant] = [:]
+  private var starvingSince: [Name: Instant] = [:]
 
-  subscript(name: Name) -> Instant? { since[name] }
+  subscript(name: Name) -> Instant? { starvingSince[name] }
 
   func hasWaited(_ name: Name, for span: TimeSpan, at now: Instant) -> Bool {
-    since[name].map { $0 + span <= now } ?? false
+    starvingSince[name].map { $0 + span <= now } ?? false
   }
 
   /// Adds the blocked requests of a round. If the round has seen all requests, the others are removed.
   mutating func update(blocked: [Name], isComplete: Bool, at now: Instant) {
-    guard !blocked.isEmpty || !since.isEmpty else { return }
+    guard !blocked.isEmpty || !starvingSince.isEmpty else { return }
     if isComplete {
-      since = Dictionary(blocked.map { ($0, since[$0] ?? now) }) { first, _ in first }
+      starvingSince = Dictionary(blocked.map { ($0, starvingSince[$0] ?? now) }) { first, _ in first }
     } else {
-      for name in blocked where since[name] == nil { since[name] = now }
+      for name in blocked where starvingSince[name] == nil { starvingSince[name] = now }
     }
   }
 }

@@ -69,7 +69,7 @@ extension MasterCore {
     guard let run = request.run else {
       return frameworks[request.name.framework].waitingCount(of: request.name)
     }
-    return queue.ready.count(at: run.place) - allocator.reservations.pendingCount(for: run.place)
+    return queue.ready.count(at: run.laneIndex) - allocator.reservations.pendingCount(for: run.laneIndex)
   }
 
   /// Number of tasks of a blocked request that would start before a later request, if they fitted.

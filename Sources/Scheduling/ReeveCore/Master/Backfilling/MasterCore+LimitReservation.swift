@@ -18,15 +18,15 @@ extension MasterCore {
     guard let shape = allocator.limitedShape else { return .max }
     let role = cluster.state.frameworks.role(of: .batch)
     var usage =
-      frameworks.use(ofRole: role.name, in: cluster.state.frameworks) + cluster.shapes.amounts(of: shape)
+      frameworks.usage(ofRole: role.name, in: cluster.state.frameworks) + cluster.shapes.amounts(of: shape)
     // A resource that is used up only stops the tasks that need it.
     usage.standard = usage.standard.minimum(role.limit.standard)
-    return role.countWithinLimit(of: amounts, use: usage)
+    return role.countWithinLimit(of: amounts, usage: usage)
   }
 
   private mutating func reserveLimit(for run: ReadyQueue.LaneRun, at now: Instant) {
     let (role, amounts) = (cluster.state.frameworks.role(of: .batch), cluster.shapes.amounts(of: run.shape))
-    guard cluster.state.policy.backfills, allocator.reservations.pendingCount(for: run.place) == 0,
+    guard cluster.state.policy.backfills, allocator.reservations.pendingCount(for: run.laneIndex) == 0,
       role.allows(.zero, and: amounts), !cluster.suitableNodes(for: run.shape).isEmpty
     else { return }
     if allocator.endlessUse.validUntil <= now {

@@ -34,7 +34,7 @@ struct ReleaseTimeline: Sendable {
   }
 
   /// Whether the end of a single attempt of some jobs frees enough for a task.
-  func hasSlot(for needs: TaskNeeds, heldBy isOwn: (JobNumber) -> Bool) -> Bool {
+  func hasSlot(for needs: TaskNeeds, groupsByNode isOwn: (JobNumber) -> Bool) -> Bool {
     occupants.indices.contains {
       needs.resources.fits(in: occupants[$0].needs.resources)
         && needs.gpuMillis <= occupants[$0].needs.gpuMillis

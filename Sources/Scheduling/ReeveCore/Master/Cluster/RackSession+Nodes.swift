@@ -2,7 +2,7 @@ import ReeveModel
 
 extension RackSession {
   /// Stores the status of a node. Its images stay, unless the status has new ones.
-  mutating func note(_ status: NodeStatus) {
+  mutating func recordStatus(_ status: NodeStatus) {
     var status = status
     if status.images == nil { status.images = nodes[status.number]?.images }
     remove(status.number)

@@ -111,17 +111,17 @@ struct RackSession: Sendable {
   /// With this backlog, freed resources are reused without a round trip to the master. The target is the
   /// number of short tasks that end at the rack in 0.1 s plus two round trips.
   mutating func backlogTarget(at now: Instant) -> Int {
-    let (trips, span) = (2 * roundTrip.seconds, Self.aheadSpan)
-    let ofShort = Double(pace.current(at: now)) * (span + trips) / span
-    let ofLong = Double(longPace.current(at: now)) * (2 * span + trips) / Self.longWindow.seconds
-    return Int(max(ofShort, ofLong))
+    let (trips, span) = (2 * roundTrip.seconds, Self.paceWindow)
+    let shortAttemptEnds = Double(pace.current(at: now)) * (span + trips) / span
+    let longAttemptEnds = Double(longPace.current(at: now)) * (2 * span + trips) / Self.longWindow.seconds
+    return Int(max(shortAttemptEnds, longAttemptEnds))
   }
 
   /// Maximum of a measured round trip, in microseconds. Longer ones mean that a process was suspended or
   /// overloaded, and more backlog wouldn't help.
   private static let tripMax: Int64 = 250_000
   /// Window of `pace`, in seconds.
-  private static let aheadSpan = 0.1
+  private static let paceWindow = 0.1
 
   mutating func store(_ offer: RackOffer, countedIn batch: UInt64, at now: Instant) {
     self.offer = offer
@@ -139,7 +139,7 @@ struct RackSession: Sendable {
   ///   - ends: number of ended attempts.
   ///   - freed: resources of the last one.
   ///   - now: current time.
-  mutating func counted(ends: Int, freeing freed: TaskNeeds, at now: Instant) {
+  mutating func recordShortAttempts(ends: Int, freeing freed: TaskNeeds, at now: Instant) {
     pace.add(ends, at: now)
     longPace.add(ends, at: now)
     lastFreed = freed

@@ -22,7 +22,7 @@ extension RackSessions {
   }
 
   /// Sends values of an attempt that the rack scheduler hasn't launched itself, or that have changed.
-  mutating func send(_ facts: AttemptFacts, to rack: RackNumber) { self[rack].commands.known.append(facts) }
+  mutating func send(_ facts: AttemptFacts, to rack: RackNumber) { self[rack].commands.attemptFacts.append(facts) }
 
   /// Sends a message of a framework to its task.
   /// - Returns: `false` if too many messages are on their way to the rack.
@@ -100,7 +100,7 @@ extension RackSessions {
 
   /// Tells a rack which launches of the same message use a reservation.
   mutating func claim(_ claims: [ReservationClaim], on rack: RackNumber) {
-    self[rack].commands.uses += claims
+    self[rack].commands.reservationClaims += claims
   }
 
   mutating func release(_ reservation: ReservationID, on rack: RackNumber) {
@@ -139,7 +139,7 @@ extension RackSessions {
   }
 
   /// Asks a rack where it has some data.
-  mutating func seek(_ names: [DataName], on rack: RackNumber) { self[rack].commands.data.sought += names }
+  mutating func requestLocation(_ names: [DataName], on rack: RackNumber) { self[rack].commands.data.soughtNames += names }
 
   /// Tells a rack where data is that it asked for.
   mutating func send(_ location: DataLocation, to rack: RackNumber) {

@@ -27,7 +27,7 @@ package struct ShapeTable: Sendable {
   }
 
   /// Number of a shape. `nil`: no task has had this shape in this term.
-  func known(_ shape: Shape) -> ShapeNumber? { numbers[shape] }
+  func existingNumber(_ shape: Shape) -> ShapeNumber? { numbers[shape] }
 
   subscript(number: ShapeNumber) -> Shape { _read { yield shapes[number.index] } }
 

@@ -4,9 +4,9 @@ import ReeveModel
 /// Where the inputs of the next tasks are, and the racks' open lookups of each other's data.
 struct DataLocality: Sendable {
   private var lookups = DataLookupRouter()
-  var windows: [ReadyQueue.LanePlace: InputWindow] = [:]
+  var windows: [ReadyQueue.LaneIndex: InputWindow] = [:]
   /// The lanes of the queries that some rack may still answer, each with its last ID.
-  private var openQueries = Deque<(lastID: UInt64, lane: ReadyQueue.LanePlace, askedAt: Instant)>()
+  private var openQueries = Deque<(lastID: UInt64, lane: ReadyQueue.LaneIndex, askedAt: Instant)>()
   private var lastQuery: UInt64 = 0
   /// All racks have answered the queries up to this ID.
   private var lastAnswered: UInt64 = 0
@@ -38,10 +38,10 @@ struct DataLocality: Sendable {
       windows[openQueries[index].lane]?.addHolder(node, bytes: holder.bytes, of: holder.query)
     }
     cluster.racks[rack].noteAnswers(upTo: exchange.lastAnswered)
-    for name in exchange.sought { lookups.ask(name, for: rack) }
+    for name in exchange.soughtNames { lookups.ask(name, for: rack) }
     for other in cluster.state.registry.rackList
-    where !exchange.sought.isEmpty && other != rack && cluster.racks[other].isSynchronized {
-      cluster.racks.seek(exchange.sought, on: other)
+    where !exchange.soughtNames.isEmpty && other != rack && cluster.racks[other].isSynchronized {
+      cluster.racks.requestLocation(exchange.soughtNames, on: other)
     }
     for location in exchange.located {
       for asker in lookups.answer(location.item.name)
@@ -79,20 +79,20 @@ struct DataLocality: Sendable {
       max(Self.tasksPerNode * cluster.nodes.rows.count, Self.windowSizes.lowerBound),
       Self.windowSizes.upperBound
     )
-    var window = windows.removeValue(forKey: run.place) ?? InputWindow(shape: run.shape)
-    defer { windows[run.place] = window }
-    let (count, lacksFront) = (ready.windowCount(at: run.place), window.groupOf[run.front.first] == nil)
+    var window = windows.removeValue(forKey: run.laneIndex) ?? InputWindow(shape: run.shape)
+    defer { windows[run.laneIndex] = window }
+    let (count, lacksFront) = (ready.windowCount(at: run.laneIndex), window.groupOf[run.front.first] == nil)
     if window.shape != run.shape || window.groupOf.count > 2 * count + 64 || count > 2 * target
-      || lacksFront && ready.isFrontInWindow(at: run.place)
+      || lacksFront && ready.isFrontInWindow(at: run.laneIndex)
     {
-      ready.closeWindow(at: run.place)
+      ready.closeWindow(at: run.laneIndex)
       window = InputWindow(shape: run.shape)
     }
     // The window is refilled in steps, because each step costs a message to every rack.
     guard window.groupOf[run.front.first] == nil || count < target - target / 16 else { return }
     var (queries, names) = ([InputQuery](), InputNames(limit: Self.inputsMax))
     while min(room.inRound, room.inMemory) > 0 || window.groupOf[run.front.first] == nil,
-      let task = ready.extendWindow(at: run.place, to: target)
+      let task = ready.extendWindow(at: run.laneIndex, to: target)
     {
       let (inputs, sizeBefore) = (names.inputs(of: task, in: cluster.state), window.size)
       if window.add(task, reading: inputs, as: lastQuery + 1, at: now) {
@@ -103,7 +103,7 @@ struct DataLocality: Sendable {
     }
     if room.inRound <= 0 { wake(at: now + .microseconds(1)) }
     guard !queries.isEmpty else { return }
-    openQueries.append((lastQuery, run.place, now))
+    openQueries.append((lastQuery, run.laneIndex, now))
     for rack in cluster.state.registry.rackList where cluster.racks[rack].isSynchronized {
       cluster.racks.ask(queries, of: rack)
     }
@@ -117,7 +117,7 @@ struct DataLocality: Sendable {
 
   /// The racks in whose backlog the first task of a run is near its inputs. `nil`: all are alike.
   func racks(near run: ReadyQueue.LaneRun, in cluster: Cluster, at now: Instant) -> Set<RackNumber>? {
-    guard let window = windows[run.place], let id = window.groupOf[run.front.first] else { return nil }
+    guard let window = windows[run.laneIndex], let id = window.groupOf[run.front.first] else { return nil }
     guard isLocated(id, in: window, at: now) else { return [] }
     let nodes = window.groups[id]?.nearNodes ?? []
     return nodes.isEmpty ? nil : Set(nodes.map { cluster.nodes.rows[$0].rack })
@@ -147,7 +147,7 @@ private struct InputNames {
 
   /// Invalid names are left out. The node reports them.
   mutating func inputs(of task: ReadyTaskRange, in state: ClusterState) -> [DataName] {
-    let taskIndex = state.jobs[task.job].place(task.first)
+    let taskIndex = state.jobs[task.job].taskIndex(task.first)
     let number = state.jobs[task.job].template(at: taskIndex)
     if let shared, shared.template == number { return shared.names }
     let (texts, job) = (state.templates[number.index].inputs.prefix(limit), state.jobs[task.job].spec.id)

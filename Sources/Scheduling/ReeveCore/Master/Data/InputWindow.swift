@@ -19,7 +19,7 @@ struct InputWindow: Sendable {
     /// The nodes with most of the inputs.
     var nearNodes: [Int] { holders.compactMap { isNear($0.bytes) ? $0.node : nil } }
 
-    fileprivate func isNear(_ bytes: Int64) -> Bool { NearNodes.isNear(bytes, most: mostBytes) }
+    fileprivate func isNear(_ bytes: Int64) -> Bool { NearNodes.isNear(bytes, mostBytes: mostBytes) }
   }
 
   private struct HeldGroup: Comparable, Sendable {
@@ -36,7 +36,7 @@ struct InputWindow: Sendable {
   private(set) var groupOf: [TaskNumber: UInt64] = [:]
   private var groupByNames: [[DataName]: UInt64] = [:]
   /// The groups of which each node has inputs. Some may be gone.
-  private var heldBy: [Int: Heap<HeldGroup>] = [:]
+  private var groupsByNode: [Int: Heap<HeldGroup>] = [:]
   /// Number of tasks and names, as a measure of the memory.
   private(set) var size = 0
 
@@ -84,18 +84,18 @@ struct InputWindow: Sendable {
     }
     groups.values[index].holders.append((node, bytes))
     groups.values[index].mostBytes = max(groups.values[index].mostBytes, bytes)
-    heldBy[node, default: Heap()].insert(HeldGroup(position: first.place, id: id, bytes: bytes))
+    groupsByNode[node, default: Heap()].insert(HeldGroup(position: first.position, id: id, bytes: bytes))
   }
 
   /// The first task that has most of its inputs on a node.
   mutating func firstTask(near node: Int) -> (task: ReadyTaskRange, group: UInt64)? {
-    while let heldGroup = heldBy[node]?.min {
+    while let heldGroup = groupsByNode[node]?.min {
       guard groups[heldGroup.id]?.isNear(heldGroup.bytes) == true, let task = groups[heldGroup.id]?.tasks.min else {
-        heldBy[node]?.removeMin()
+        groupsByNode[node]?.removeMin()
         continue
       }
-      guard heldGroup.position < task.place else { return (task, heldGroup.id) }
-      heldBy[node]?.replaceMin(with: HeldGroup(position: task.place, id: heldGroup.id, bytes: heldGroup.bytes))
+      guard heldGroup.position < task.position else { return (task, heldGroup.id) }
+      groupsByNode[node]?.replaceMin(with: HeldGroup(position: task.position, id: heldGroup.id, bytes: heldGroup.bytes))
     }
     return nil
   }

@@ -11,7 +11,7 @@ package struct CheckpointHolders: Equatable, Sendable {
   /// Nodes without the one that asked. The next copy should go to the first.
   package var holders: [Holder] = []
   /// Whether copies may exist, because the task had an earlier attempt.
-  package var mayHaveSome = false
+  package var mayHaveCopies = false
   /// Time for which unchanged checkpoints are kept. `nil`: forever, because the task hasn't ended or is
   /// unknown.
   package var keptFor: TimeSpan?
@@ -33,7 +33,7 @@ extension MasterCore {
     let askerNode = cluster.state.registry.node(named: asker)
     let ranked = rankedNodes(for: task)
     // Nodes of earlier attempts are included, because the last checkpoint may not have been copied.
-    let former = (cluster.state.retryStates[task]?.past ?? []).map(\.node).filter { isExpected($0) }
+    let former = (cluster.state.retryStates[task]?.pastAttempts ?? []).map(\.node).filter { isExpected($0) }
     let rack = askerNode.map { cluster.state.registry[$0].rack }
     // Nodes of other racks come first, then the asking node's rack, then drained and interrupted nodes.
     let steps = ranked.map { node in
@@ -50,7 +50,7 @@ extension MasterCore {
           address: cluster.racks[nodeEntry.rack].nodes[node]?.address ?? ""
         )
       },
-      mayHaveSome: cluster.state.retryStates[task] != nil || wasReopened(task),
+      mayHaveCopies: cluster.state.retryStates[task] != nil || wasReopened(task),
       keptFor: keptFor(task)
     )
   }

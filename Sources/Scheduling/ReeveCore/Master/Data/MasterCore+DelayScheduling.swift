@@ -15,7 +15,7 @@ extension MasterCore {
   /// The state of one turn of a lane.
   private struct LaneMatching {
     let run: ReadyQueue.LaneRun
-    let most: Int
+    let tasksMax: Int
     var window: InputWindow
     /// The nodes of the search, as a set and in ascending order. Some may be full by now.
     var isFree = NodeBitset()
@@ -37,8 +37,8 @@ extension MasterCore {
   ) -> Bool {
     var matching = LaneMatching(
       run: run,
-      most: countMax,
-      window: data.windows.removeValue(forKey: run.place) ?? InputWindow(shape: run.shape)
+      tasksMax: countMax,
+      window: data.windows.removeValue(forKey: run.laneIndex) ?? InputWindow(shape: run.shape)
     )
     for node in search.nodes { matching.isFree[node] = true }
     matching.freeNodes = matching.isFree.members()
@@ -49,7 +49,7 @@ extension MasterCore {
       waitingUpTo: allocator.plan.nodes(of: search.request.key).isEmpty ? wait : .zero,
       &round
     )
-    data.windows[run.place] = matching.window
+    data.windows[run.laneIndex] = matching.window
     let placed = matching.placed.sorted {
       cluster.nodes.rows[$0.placement.node].rack < cluster.nodes.rows[$1.placement.node].rack
     }
@@ -66,7 +66,7 @@ extension MasterCore {
     round.postponed.insert(search.request.key)
     // Tasks of the same rank may use the idle nodes, as in the paper. Less urgent ones must not take them.
     if run.nextRank.map({ $0 > run.front.rank || delay?.reason == .locatingData }) ?? false {
-      var count = min(countMax, queue.ready.count(at: run.place))
+      var count = min(countMax, queue.ready.count(at: run.laneIndex))
       while count > 0, let (node, room) = bestNode(in: &search, &round) {
         count -= charge(min(count, room), to: node, for: .round, in: &search).count
       }
@@ -83,8 +83,8 @@ extension MasterCore {
   ) -> (reason: Explanation.ReasonCode, until: Instant)? {
     let (run, readiness) = (matching.run, queue.readiness(as: matching.run.shape, in: cluster))
     var hasPassed = false
-    while matching.placed.count < matching.most, let best = bestNode(in: &search, &round),
-      let frontRange = queue.ready.run(at: run.place)?.front, run.before.map({ frontRange.place < $0 }) ?? true,
+    while matching.placed.count < matching.tasksMax, let best = bestNode(in: &search, &round),
+      let frontRange = queue.ready.run(at: run.laneIndex)?.front, run.endPosition.map({ frontRange.position < $0 }) ?? true,
       let id = matching.window.groupOf[frontRange.first], let askedAt = matching.window.groups[id]?.askedAt
     {
       guard data.isLocated(id, in: matching.window, at: round.now) else {
@@ -126,7 +126,7 @@ extension MasterCore {
     var nodes = matching.freeNodes
     while !nodes.isEmpty {
       nodes = nodes.filter { node in
-        guard matching.placed.count < matching.most, room(on: node, in: &search, &round) > 0,
+        guard matching.placed.count < matching.tasksMax, room(on: node, in: &search, &round) > 0,
           let task = task(near: node, passing: frontRange, in: &matching.window, at: round.now)
         else { return false }
         place(task, on: node, isNear: true, &matching, readiness, in: &search)
@@ -147,9 +147,9 @@ extension MasterCore {
     guard let (task, id) = window.firstTask(near: node), task.rank <= frontRange.rank,
       data.isLocated(id, in: window, at: now)
     else { return nil }
-    guard task.place.order > frontRange.place.order else { return task }
-    let since = window.passed.flatMap { $0.order == frontRange.place.order ? $0.since : nil } ?? now
-    window.passed = (frontRange.place.order, since)
+    guard task.position.tieBreaker > frontRange.position.tieBreaker else { return task }
+    let since = window.passed.flatMap { $0.order == frontRange.position.tieBreaker ? $0.since : nil } ?? now
+    window.passed = (frontRange.position.tieBreaker, since)
     return now < since + Self.passingMax ? task : nil
   }
 

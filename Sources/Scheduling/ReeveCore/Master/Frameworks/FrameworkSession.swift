@@ -10,7 +10,7 @@ struct FrameworkSession: Sendable {
   var disconnectedSince: Instant?
   private(set) var demands: [OpenDemand] = []
   /// The index of each demand in `demands`, by the framework's key.
-  private var places: [UInt32: Int] = [:]
+  private var demandIndexByKey: [UInt32: Int] = [:]
   /// The resources of its open offers and reservations.
   private(set) var offered = ResourceSet.zero
   /// Tasks that racks have returned. They are assigned again without an offer.
@@ -27,46 +27,46 @@ struct FrameworkSession: Sendable {
   static let updatesMax = 4_096
 
   struct OpenDemand: Sendable {
-    var wanted: ShapeDemand
+    var declared: ShapeDemand
     var shape: ShapeNumber
     /// When the demand was first declared.
-    var since: Instant
+    var declaredAt: Instant
     /// The number of slices that are offered.
     var offered = 0
     /// The number of consecutive offers that were declined or expired.
     var declines = 0
     /// The end of the pause after such an offer.
-    var rests: Instant?
+    var pausedUntil: Instant?
 
     /// The number of slices that may still be offered.
-    var open: Int { max(0, wanted.count - offered) }
+    var open: Int { max(0, declared.count - offered) }
 
-    func isOn(at now: Instant) -> Bool { open > 0 && (rests.map { $0 <= now } ?? true) }
+    func isOn(at now: Instant) -> Bool { open > 0 && (pausedUntil.map { $0 <= now } ?? true) }
   }
 
   /// Replaces all demands. An unchanged or smaller demand keeps its pause. A new or larger one has its turn
   /// at once.
   mutating func demand(_ shapes: [(ShapeDemand, ShapeNumber)], at now: Instant) {
     let newDemands = shapes.map { frameworkDemand, shape in
-      var demand = OpenDemand(wanted: frameworkDemand, shape: shape, since: now)
-      guard let demandIndex = place(of: frameworkDemand.key, shape) else { return demand }
+      var demand = OpenDemand(declared: frameworkDemand, shape: shape, declaredAt: now)
+      guard let demandIndex = demandIndex(of: frameworkDemand.key, shape) else { return demand }
       let oldDemand = demands[demandIndex]
-      demand.since = oldDemand.since
+      demand.declaredAt = oldDemand.declaredAt
       demand.offered = oldDemand.offered
-      if frameworkDemand.count <= oldDemand.wanted.count { (demand.declines, demand.rests) = (oldDemand.declines, oldDemand.rests) }
+      if frameworkDemand.count <= oldDemand.declared.count { (demand.declines, demand.pausedUntil) = (oldDemand.declines, oldDemand.pausedUntil) }
       return demand
     }
     demands = newDemands
-    places = Dictionary(newDemands.indices.map { (newDemands[$0].wanted.key, $0) }) { first, _ in first }
+    demandIndexByKey = Dictionary(newDemands.indices.map { (newDemands[$0].declared.key, $0) }) { first, _ in first }
   }
 
-  private func place(of key: UInt32, _ shape: ShapeNumber) -> Int? {
-    guard let demandIndex = places[key], demands[demandIndex].shape == shape else { return nil }
+  private func demandIndex(of key: UInt32, _ shape: ShapeNumber) -> Int? {
+    guard let demandIndex = demandIndexByKey[key], demands[demandIndex].shape == shape else { return nil }
     return demandIndex
   }
 
   func demand(named name: StarvationTable.Name) -> OpenDemand? {
-    name.key.flatMap { place(of: $0, name.shape) }.map { demands[$0] }
+    name.key.flatMap { demandIndex(of: $0, name.shape) }.map { demands[$0] }
   }
 
   /// Number of slices of a demand, or of returned tasks, that need a node.
@@ -75,7 +75,7 @@ struct FrameworkSession: Sendable {
   }
 
   mutating func changeDemand(_ key: UInt32, _ shape: ShapeNumber, _ body: (inout OpenDemand) -> Void) {
-    if let demandIndex = place(of: key, shape) { body(&demands[demandIndex]) }
+    if let demandIndex = demandIndex(of: key, shape) { body(&demands[demandIndex]) }
   }
 
   /// Counts `count` slices of a demand, or of ready tasks without one, as offered. Negative: they are offered
@@ -91,23 +91,23 @@ struct FrameworkSession: Sendable {
   }
 
   /// Whether any demand may get an offer now.
-  func wants(at now: Instant) -> Bool { session != nil && demands.contains { $0.isOn(at: now) } }
+  func hasDemand(at now: Instant) -> Bool { session != nil && demands.contains { $0.isOn(at: now) } }
 
   /// The earliest end of a demand's pause.
   var nextTurn: Instant? {
     guard session != nil else { return nil }
-    return demands.lazy.filter { $0.open > 0 }.compactMap(\.rests).min()
+    return demands.lazy.filter { $0.open > 0 }.compactMap(\.pausedUntil).min()
   }
 
   // MARK: Updates
 
-  mutating func note(_ task: TaskNumber) { changed.append(task) }
+  mutating func recordChangedTask(_ task: TaskNumber) { changed.append(task) }
 
   /// Opens a session. Unacknowledged updates are sent again.
   mutating func beginStream(_ session: SessionNumber) {
     self.session = session
     disconnectedSince = nil
-    (demands, places) = ([], [:])
+    (demands, demandIndexByKey) = ([], [:])
     for (_, task) in inFlight.sorted(by: { $0.key < $1.key }) { changed.append(task) }
     (inFlight, latest) = ([:], [:])
   }
@@ -115,7 +115,7 @@ struct FrameworkSession: Sendable {
   mutating func endStream(at now: Instant) {
     session = nil
     disconnectedSince = now
-    (demands, places) = ([], [:])
+    (demands, demandIndexByKey) = ([], [:])
   }
 
   /// Takes the next tasks to report, each with a number for the update. Numbers differ between leaders.
@@ -159,7 +159,7 @@ struct ReturnedTasks: Sendable {
   }
 
   /// Removes up to `count` tasks of a shape and returns them. Tasks that are no longer ready are dropped.
-  mutating func take(
+  mutating func takeTasks(
     _ count: Int,
     of shape: ShapeNumber,
     isReady: (TaskNumber, ReadyTaskRange) -> Bool
@@ -201,7 +201,7 @@ struct FrameworkSessions: Sendable {
   var hasOthers: Bool { rows.count > 1 }
 
   /// The use and offers of a role's frameworks.
-  func use(ofRole name: String, in table: FrameworkTable) -> ResourceSet {
+  func usage(ofRole name: String, in table: FrameworkTable) -> ResourceSet {
     table.live.reduce(.zero) { sum, number in
       table[number].info.role == name ? sum + table[number].used + self[number].offered : sum
     }

@@ -233,7 +233,7 @@ extension MasterCore {
 
   private func update(_ task: TaskNumber, _ id: UInt64) -> TaskUpdate {
     let job = cluster.state.jobs.job(of: task)
-    let taskIndex = cluster.state.jobs[job].place(task)
+    let taskIndex = cluster.state.jobs[job].taskIndex(task)
     var update = TaskUpdate(
       id: id,
       task: cluster.state.jobs[job].name(at: taskIndex),
@@ -273,7 +273,7 @@ extension MasterCore {
     if names.isEmpty {
       let unended = runs(ofFramework: framework).flatMap { run in
         let job = cluster.state.jobs.job(of: run.first)
-        return cluster.state.jobs[job].runs(in: cluster.state.jobs[job].places(run)) { state, _ in
+        return cluster.state.jobs[job].runs(in: cluster.state.jobs[job].taskIndices(run)) { state, _ in
           !state.isTerminal
         }
       }
@@ -286,7 +286,7 @@ extension MasterCore {
     } else {
       tasks = try self.tasks(names, of: framework, into: &effects)
     }
-    for task in tasks { frameworks[framework].note(task) }
+    for task in tasks { frameworks[framework].recordChangedTask(task) }
     return tasks.count
   }
 
@@ -299,7 +299,7 @@ extension MasterCore {
     let tasks = try self.tasks(names, of: framework, into: &effects)
     // The framework doesn't seem to know the results of ended tasks. Send them again.
     for task in tasks where cluster.state.state(of: task)?.isTerminal ?? false {
-      frameworks[framework].note(task)
+      frameworks[framework].recordChangedTask(task)
     }
     return end(tasks.map { TaskRange(first: $0, count: 1) }, .cancelled, at: now.wall, into: &effects)
   }

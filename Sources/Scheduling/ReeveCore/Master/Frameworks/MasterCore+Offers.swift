@@ -34,13 +34,13 @@ extension MasterCore {
   {
     let demandedShapes = Set(
       frameworks[framework].demands.map {
-        StarvationTable.Name(framework: framework, key: $0.wanted.key, shape: $0.shape)
+        StarvationTable.Name(framework: framework, key: $0.declared.key, shape: $0.shape)
       }
     )
     func isUndemanded(_ name: StarvationTable.Name) -> Bool {
       name.framework == framework && name.key != nil && !demandedShapes.contains(name)
     }
-    let pinned = Set(frameworks[framework].demands.lazy.filter(\.wanted.isPinned).map(\.wanted.key))
+    let pinned = Set(frameworks[framework].demands.lazy.filter(\.declared.isPinned).map(\.declared.key))
     // If a demand is now pinned, its offers without a node no longer match it.
     let voidOffers = allocator.offers.all {
       isUndemanded($0.name) || $0.framework == framework && $0.node == nil && pinned.contains($0.key)
@@ -70,7 +70,7 @@ extension MasterCore {
         count: count,
         rack: slice.rack,
         charges: charges,
-        made: now
+        createdAt: now
       )
       newOffers[slice.framework, default: []].append(makeOffer(row))
     }
@@ -135,7 +135,7 @@ extension MasterCore {
   mutating func expireOffers(at now: Instant, into effects: inout [MasterEffect]) {
     let ids = allocator.expiredOffers(at: now)
     guard !ids.isEmpty else { return }
-    rest(ids, at: now)
+    pauseDemands(ids, at: now)
     rescind(ids, for: .expired, into: &effects)
   }
 
@@ -143,21 +143,21 @@ extension MasterCore {
   /// - Returns: whether any resources became free.
   mutating func rescindHoarded(at now: Instant, into effects: inout [MasterEffect]) -> Bool {
     let ids = allocator.hoardedOffers(at: now)
-    rest(ids, at: now)
+    pauseDemands(ids, at: now)
     rescind(ids, for: .wantedByOthers, into: &effects)
     return !ids.isEmpty
   }
 
   /// Pauses the demands of declined or expired offers. The pause doubles each time.
-  private mutating func rest(_ ids: [OfferID], at now: Instant) {
+  private mutating func pauseDemands(_ ids: [OfferID], at now: Instant) {
     var names: Set<UInt64> = []
     for id in ids {
       guard let row = allocator.offers[id],
         names.insert(UInt64(row.framework.rawValue) << 32 | UInt64(row.key)).inserted
       else { continue }
-      let (first, pauseMax) = (settings.declineRest.microseconds, settings.declineRestMax.microseconds)
+      let (first, pauseMax) = (settings.declinePause.microseconds, settings.declinePauseMax.microseconds)
       frameworks[row.framework].changeDemand(row.key, row.shape) { demand in
-        demand.rests = now + TimeSpan(microseconds: min(pauseMax, first << min(demand.declines, 16)))
+        demand.pausedUntil = now + TimeSpan(microseconds: min(pauseMax, first << min(demand.declines, 16)))
         demand.declines += 1
       }
     }
@@ -169,7 +169,7 @@ extension MasterCore {
     at now: Instant
   ) throws(Refusal) -> Int {
     _ = try rows(ids, of: framework)
-    rest(ids, at: now)
+    pauseDemands(ids, at: now)
     for id in ids { takeBack(id) }
     return 0
   }
@@ -185,7 +185,7 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
-    if try known(spec) {
+    if try isDuplicate(spec) {
       // This is a repetition, because the first answer was lost.
       for id in ids where allocator.offers[id]?.framework == framework { takeBack(id) }
       return spec.count
@@ -214,8 +214,8 @@ extension MasterCore {
     for id in ids { takeBack(id) }
     for (row, count) in zip(rows, packing.used) {
       frameworks[framework].changeDemand(row.key, row.shape) { demand in
-        demand.wanted.count -= min(demand.wanted.count, count)
-        (demand.declines, demand.rests) = (0, nil)
+        demand.declared.count -= min(demand.declared.count, count)
+        (demand.declines, demand.pausedUntil) = (0, nil)
       }
     }
     let job = cluster.state.jobs.next

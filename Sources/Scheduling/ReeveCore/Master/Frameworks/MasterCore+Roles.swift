@@ -13,7 +13,7 @@ extension MasterCore {
   /// Rescinds offers beyond a lowered limit, the newest first.
   private mutating func rescindBeyondLimit(of role: Role, into effects: inout [MasterEffect]) {
     var ids = allocator.offers.all { cluster.state.frameworks[$0.framework].info.role == role.name }.sorted()
-    while !frameworks.use(ofRole: role.name, in: cluster.state.frameworks).standard.fits(
+    while !frameworks.usage(ofRole: role.name, in: cluster.state.frameworks).standard.fits(
       in: role.limit.standard
     ),
       let newest = ids.popLast()

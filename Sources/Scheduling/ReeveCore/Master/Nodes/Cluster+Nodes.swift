@@ -32,7 +32,7 @@ extension Cluster {
   }
 
   /// Whether one more task of a shape fits on an empty node of a rack.
-  mutating func mayTake(
+  mutating func hasRoomForTask(
     _ shape: ShapeNumber,
     on rack: RackNumber,
     besides reserved: NodeBitset = NodeBitset()
@@ -111,7 +111,7 @@ extension Cluster {
       }
     }
     guard let template = state.active[shortAttempts.last]?.template.index else { return }
-    racks[rack].counted(
+    racks[rack].recordShortAttempts(
       ends: shortAttempts.count,
       freeing: TaskNeeds(state.templates[template].resources, state.templates[template].placement),
       at: now

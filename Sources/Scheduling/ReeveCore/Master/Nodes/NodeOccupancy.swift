@@ -11,7 +11,7 @@ struct NodeOccupancy: Sendable {
   private(set) var longRunCount: UInt64 = 0
 
   /// An attempt without a time limit never counts as endless before this age.
-  static let leastPatience = TimeSpan.seconds(60)
+  static let endlessThresholdMin = TimeSpan.seconds(60)
 
   private struct OccupiedNode: Sendable {
     var entries: [OccupancyEntry] = []
@@ -20,7 +20,7 @@ struct NodeOccupancy: Sendable {
     var mayRepeat = false
     var revision: UInt64 = 0
     /// Twice the longest recent run time on the node. It counts for as long as that after the end.
-    var patience: (span: TimeSpan, until: Instant)?
+    var endlessThreshold: (span: TimeSpan, until: Instant)?
   }
 
   private struct OccupancyEntry: Sendable {
@@ -62,15 +62,15 @@ struct NodeOccupancy: Sendable {
   /// Learns from an attempt that has ended by itself how long tasks on its node can take.
   mutating func noteRunTime(_ time: TimeSpan, on node: NodeNumber, at now: Instant) {
     let span = TimeSpan.microseconds(2 * min(time, Limits.timeLimit).microseconds)
-    guard span > Self.leastPatience, node.index < nodes.count, span >= patience(on: node, at: now) else {
+    guard span > Self.endlessThresholdMin, node.index < nodes.count, span >= endlessThreshold(on: node, at: now) else {
       return
     }
-    nodes[node.index].patience = (span, now + span)
+    nodes[node.index].endlessThreshold = (span, now + span)
     longRunCount += 1
   }
 
-  private func patience(on node: NodeNumber, at now: Instant) -> TimeSpan {
-    nodes[node.index].patience.flatMap { now < $0.until ? $0.span : nil } ?? Self.leastPatience
+  private func endlessThreshold(on node: NodeNumber, at now: Instant) -> TimeSpan {
+    nodes[node.index].endlessThreshold.flatMap { now < $0.until ? $0.span : nil } ?? Self.endlessThresholdMin
   }
 
   func has(_ attempt: AttemptID, on node: NodeNumber) -> Bool {
@@ -98,7 +98,7 @@ struct NodeOccupancy: Sendable {
   {
     guard node.index < nodes.count else { return [] }
     prune(node, state)
-    let waitLimit = patience(on: node, at: now)
+    let waitLimit = endlessThreshold(on: node, at: now)
     var nodeOccupants: [NodeOccupant] = []
     nodeOccupants.reserveCapacity(nodes[node.index].entries.count)
     for entry in nodes[node.index].entries {

@@ -76,7 +76,7 @@ struct OfferedNodes: Sendable {
 
   private mutating func store(_ profile: NodeProfile, of node: Int, inRackNamed rack: String) {
     rows[node].offer.profile = nil
-    let attributes = NodeAttributes(node: profile.name, rack: rack, own: profile.attributes)
+    let attributes = NodeAttributes(node: profile.name, rack: rack, reported: profile.attributes)
     let amounts = ResourceSet(profile.total, profile.units)
     guard attributes != rows[node].attributes || amounts != rows[node].total else { return }
     if rows[node].isInService { total += amounts - rows[node].total }

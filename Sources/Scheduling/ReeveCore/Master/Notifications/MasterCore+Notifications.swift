@@ -6,7 +6,7 @@ extension MasterCore {
     guard subscriptions.watchesAny || frameworks.hasOthers else { return }
     let job = cluster.state.jobs.job(of: task)
     if cluster.state.jobs[job].framework != .batch {
-      frameworks[cluster.state.jobs[job].framework].note(task)
+      frameworks[cluster.state.jobs[job].framework].recordChangedTask(task)
     }
     if subscriptions.watchesAny { subscriptions.changed(task, of: cluster.state.jobs[job].head) }
   }
@@ -20,7 +20,7 @@ extension MasterCore {
       let job = cluster.state.jobs.job(of: run.first)
       if cluster.state.jobs[job].framework != .batch {
         for number in run.first.rawValue..<run.end.rawValue {
-          frameworks[cluster.state.jobs[job].framework].note(TaskNumber(number))
+          frameworks[cluster.state.jobs[job].framework].recordChangedTask(TaskNumber(number))
         }
       }
       if subscriptions.watchesAny { subscriptions.changed(run, of: cluster.state.jobs[job].head) }

@@ -46,7 +46,7 @@ struct FileSaves: Sendable {
   func keeper(of node: NodeNumber) -> NodeNumber? { rows[node]?.keeper }
 
   /// Forgets the confirmations of nodes on which attempts have ended.
-  mutating func note(_ ends: [TaskEnd]) {
+  mutating func record(_ ends: [TaskEnd]) {
     guard !rows.isEmpty else { return }
     for end in ends { rows[end.node] = nil }
   }
@@ -89,7 +89,7 @@ struct FileSaves: Sendable {
   }
 
   /// Notes an answer. `problem` says why some files have no copy. `nil`: all have one.
-  mutating func note(_ request: FileSaveRequest, problem: String?, at now: Instant) {
+  mutating func record(_ request: FileSaveRequest, problem: String?, at now: Instant) {
     guard var row = rows[request.node], row.ticket == request.ticket else { return }
     (row.isConfirmed, row.problem) = (problem == nil, problem ?? "")
     if problem != nil { row.retryAt = now + row.pause }

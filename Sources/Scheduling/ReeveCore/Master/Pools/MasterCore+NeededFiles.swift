@@ -73,7 +73,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) -> String {
     let status = node.status
-    let keeper = keepers.first { $0.state == .up && status.ownBytes <= ($0.use?.diskFree ?? .max) / 2 }
+    let keeper = keepers.first { $0.state == .up && status.ownBytes <= ($0.usage?.diskFree ?? .max) / 2 }
     if node.mayBeAsked, let keeper,
       let request = membership.observer.saves.ask(status, keeper: keeper, at: now)
     {
@@ -137,14 +137,14 @@ extension MasterCore {
     var jobsByNode: [NodeNumber: JobNumber] = [:]
     for (task, retryState) in cluster.state.retryStates {
       let job = cluster.state.jobs.job(of: task)
-      let template = cluster.state.jobs[job].template(at: cluster.state.jobs[job].place(task))
+      let template = cluster.state.jobs[job].template(at: cluster.state.jobs[job].taskIndex(task))
       guard cluster.state.templates[template.index].checkpoint != nil else { continue }
       if let attempt = cluster.state.active[task], attempt.hasStarted, cluster.state.awaited[task] == nil,
         TimeSpan.zero.adding(from: attempt.started, to: now) > Self.restoreTime
       {
         continue
       }
-      var nodes = retryState.past.map(\.node).filter { $0 != NodeNumber(0) }
+      var nodes = retryState.pastAttempts.map(\.node).filter { $0 != NodeNumber(0) }
       if nodes.contains(where: {
         !cluster.state.registry.has($0) || !cluster.isUp($0) || cluster.interruption(of: $0) != nil
       }) {
@@ -179,7 +179,7 @@ extension ObservedNode {
 
   /// Whether the node is of no pool and in service, so that it can keep the data of others.
   fileprivate var staysInCluster: Bool {
-    status.state != .lost && status.health.isWell && !isDrained
+    status.state != .lost && status.health.isHealthy && !isDrained
       && !status.attributes.contains { $0.name == MachinePool.attribute }
   }
 }

@@ -40,7 +40,7 @@ extension MasterCore {
 
   private mutating func change(_ change: PoolChange, at now: Now, into effects: inout [MasterEffect]) {
     commit(.poolChanged(change), into: &effects)
-    tellScaler(.changed(change), at: now, into: &effects)
+    notifyScaler(.changed(change), at: now, into: &effects)
   }
 
   private func check(_ pools: [MachinePool]) throws(Refusal) {

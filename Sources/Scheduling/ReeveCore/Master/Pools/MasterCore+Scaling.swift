@@ -15,7 +15,7 @@ extension MasterCore {
     perform(scalerEffects, at: now, into: &effects)
   }
 
-  mutating func tellScaler(_ event: ScalerEvent, at now: Now, into effects: inout [MasterEffect]) {
+  mutating func notifyScaler(_ event: ScalerEvent, at now: Now, into effects: inout [MasterEffect]) {
     var scalerEffects: [ScalerEffect] = []
     membership.scaler.handle(event, at: now, into: &scalerEffects)
     perform(scalerEffects, at: now, into: &effects)
@@ -83,10 +83,10 @@ extension MasterCore {
       sums[run.shape] = (sum.count + lane.count, sum.seconds + lane.seconds)
     }
     let role = cluster.state.frameworks.role(of: .batch)
-    var usage = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+    var usage = frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
     return shapes.compactMap { number in
       let (shape, sum) = (cluster.shapes[number], sums[number] ?? (count: 0, seconds: 0))
-      let count = min(sum.count, role.countWithinLimit(of: shape.amounts, use: usage), countMax(of: shape))
+      let count = min(sum.count, role.countWithinLimit(of: shape.amounts, usage: usage), countMax(of: shape))
       guard count > 0 else { return nil }
       usage += shape.amounts * count
       return MachineDemand(
@@ -105,10 +105,10 @@ extension MasterCore {
     for number in cluster.state.frameworks.live where number != .batch {
       let role = cluster.state.frameworks.role(of: number)
       var usage =
-        usageByRole[role.name] ?? frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+        usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
       for demand in frameworks[number].demands where demand.declines == 0 && demands.count < Self.demandsMax {
         let shape = cluster.shapes[demand.shape]
-        let count = min(demand.open, role.countWithinLimit(of: shape.amounts, use: usage))
+        let count = min(demand.open, role.countWithinLimit(of: shape.amounts, usage: usage))
         guard count > 0, cluster.state.pools.table.canRun(shape) else { continue }
         usage += shape.amounts * count
         demands.append(MachineDemand(shape, count: count, time: NodeObserver.unknownRunTime))
@@ -120,13 +120,13 @@ extension MasterCore {
 
   /// The number and the total run time of a lane's tasks, estimated from its first ranges.
   private func work(in run: ReadyQueue.LaneRun) -> (count: Int, seconds: Double) {
-    let (tasks, readiness) = (queue.ready.tasks(at: run.place), queue.readiness(as: run.shape, in: cluster))
+    let (tasks, readiness) = (queue.ready.tasks(at: run.laneIndex), queue.readiness(as: run.shape, in: cluster))
     var (sampled, ready, seconds) = (0, 0, 0.0)
     for range in tasks.first(Self.sampledTasks) {
       sampled += Int(range.count)
       guard readiness.isReady(range.first, range) else { continue }
       let template = cluster.state.jobs[range.job].template(
-        at: cluster.state.jobs[range.job].place(range.first)
+        at: cluster.state.jobs[range.job].taskIndex(range.first)
       )
       ready += Int(range.count)
       seconds += Double(range.count) * cluster.state.expectedRunTime(of: template).seconds

@@ -14,9 +14,9 @@ struct NodeObserver: Sendable {
   /// The interval of the search for expired files. It only limits the size of the state.
   private static let expiryInterval = TimeSpan.seconds(3_600)
 
-  mutating func note(_ ends: [TaskEnd]) {
+  mutating func recordEnds(_ ends: [TaskEnd]) {
     for end in ends { used.insert(end.node) }
-    saves.note(ends)
+    saves.record(ends)
   }
 
   /// Notes that a node was drained or resumed.
@@ -62,7 +62,7 @@ struct NodeObserver: Sendable {
       }
       if let fence = fences[number] {
         // A node that has moved may have launches of its former rack.
-        let oldest = nodeEntry.since == .none ? oldestUnstarted[nodeEntry.rack] : oldestUnstarted.values.min()
+        let oldest = nodeEntry.lowestGeneration == .none ? oldestUnstarted[nodeEntry.rack] : oldestUnstarted.values.min()
         node.isDrained = true
         node.isFenced = oldest.map { $0 >= fence } ?? true
       }

@@ -18,7 +18,7 @@ struct NodeFileTable: Equatable, Sendable {
   var jobs: Set<JobNumber> { Set(rows.values.flatMap { $0.outputs.union($0.checkpoints) }) }
 
   /// Notes the files that the last attempt of a task has left.
-  mutating func note(_ end: TaskEnd, of template: borrowing TaskTemplate, in job: JobNumber) {
+  mutating func recordFiles(_ end: TaskEnd, of template: borrowing TaskTemplate, in job: JobNumber) {
     let node = end.node
     if end.reason == .none, !template.outputs.isEmpty {
       rows[node, default: NodeJobFiles(node: node)].outputs.insert(job)
@@ -64,6 +64,6 @@ extension ClusterState {
   /// Notes the files that the last attempt of a task has left on its node.
   mutating func noteFiles(after end: TaskEnd, of attempt: ActiveTask) {
     guard registry.has(end.node) else { return }
-    pools.files.note(end, of: templates[attempt.template.index], in: jobs[attempt.job].head)
+    pools.files.recordFiles(end, of: templates[attempt.template.index], in: jobs[attempt.job].head)
   }
 }

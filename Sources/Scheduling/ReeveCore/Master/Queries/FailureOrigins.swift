@@ -6,14 +6,14 @@ struct FailureOrigins {
   private var entry = 0
   private var shared: TaskView.FailedDependency?
   /// Ranges and edges that may still be examined. It keeps long chains and large arrays from delaying others.
-  private var looks = Self.looksMax
+  private var scanBudget = Self.examinedMax
 
-  private static let looksMax = 10_000
+  private static let examinedMax = 10_000
 
   /// A task by its index in a job.
   private struct Member {
     var job: JobNumber
-    var place: Int
+    var taskIndex: Int
   }
 
   /// Follows the dependencies of a task that never ran to the first one that ended by itself.
@@ -23,11 +23,11 @@ struct FailureOrigins {
     let entry = state.jobs[job].layout.entry(at: taskIndex)
     if job == self.job, entry == self.entry { return shared }
     var failedMember: Member?
-    var next: Member? = Member(job: job, place: taskIndex)
+    var next: Member? = Member(job: job, taskIndex: taskIndex)
     while let member = next {
       next = failure(before: member, state)
       failedMember = next ?? failedMember
-      guard let next, state.jobs[next.job].unstartedEnds[next.place]?.reason == .dependencyFailed else {
+      guard let next, state.jobs[next.job].unstartedEnds[next.taskIndex]?.reason == .dependencyFailed else {
         break
       }
     }
@@ -39,9 +39,9 @@ struct FailureOrigins {
 
   /// The first failed or cancelled task that a task depends on. `nil`: none, or the search takes too long.
   private mutating func failure(before member: Member, _ state: ClusterState) -> Member? {
-    for dependency in state.targets(of: member.place, in: member.job) {
-      looks -= 1
-      guard looks > 0 else { return nil }
+    for dependency in state.targets(of: member.taskIndex, in: member.job) {
+      scanBudget -= 1
+      guard scanBudget > 0 else { return nil }
       guard state.verdict(dependency.condition, by: dependency.target) == .dependencyFailed else { continue }
       if let failure = failure(in: dependency.target, state) { return failure }
     }
@@ -53,11 +53,11 @@ struct FailureOrigins {
     for part in parts {
       var remainingIndices = target.isWhole ? 0..<state.jobs[part].count : target.indices
       while !remainingIndices.isEmpty {
-        looks -= 1
-        guard looks > 0 else { return nil }
+        scanBudget -= 1
+        guard scanBudget > 0 else { return nil }
         let run = state.jobs[part].states.run(in: remainingIndices)
         if run.state == .failed || run.state == .cancelled {
-          return Member(job: part, place: run.indices.lowerBound)
+          return Member(job: part, taskIndex: run.indices.lowerBound)
         }
         remainingIndices = run.indices.upperBound..<remainingIndices.upperBound
       }
@@ -70,13 +70,13 @@ struct FailureOrigins {
     for job: JobNumber,
     _ state: ClusterState
   ) -> TaskView.FailedDependency {
-    let name = state.jobs[member.job].name(at: member.place)
+    let name = state.jobs[member.job].name(at: member.taskIndex)
     let isOwn = state.jobs[member.job].head == state.jobs[job].head
     return TaskView.FailedDependency(
-      number: state.jobs[member.job].task(member.place),
+      number: state.jobs[member.job].task(member.taskIndex),
       name: isOwn ? name : "\(state.jobs[member.job].spec.id)/\(name)",
-      state: state.jobs[member.job].states[member.place],
-      reason: state.jobs[member.job].unstartedEnds[member.place]?.reason ?? .none
+      state: state.jobs[member.job].states[member.taskIndex],
+      reason: state.jobs[member.job].unstartedEnds[member.taskIndex]?.reason ?? .none
     )
   }
 }
@@ -95,7 +95,7 @@ extension ClusterState {
       )
     }
     let innerEach = jobs[job].eachTargets(of: taskIndex, entry).map {
-      (target: ExternalTarget($0.place..<$0.place + 1, of: job), condition: $0.condition, isEach: true)
+      (target: ExternalTarget($0.taskIndex..<$0.taskIndex + 1, of: job), condition: $0.condition, isEach: true)
     }
     let outer = spec.outerRange(entry).filter { !spec.externalDependencies[$0].kind.isEach }.map {
       (

@@ -3,7 +3,7 @@ package import ReeveModel
 /// A copy of a job for use on other threads. It shares memory with the job until the job changes.
 package struct JobCopy: Equatable, Sendable {
   /// Selects the jobs to copy.
-  package enum Wanted: Hashable, Sendable {
+  package enum Selection: Hashable, Sendable {
     /// All parts of a job.
     case job(JobID)
     /// Up to `limit` jobs, beginning with the job that contains the next task after this one.
@@ -41,7 +41,7 @@ package struct JobCopy: Equatable, Sendable {
 }
 
 extension MasterCore {
-  func copies(_ selection: JobCopy.Wanted) -> [JobCopy] {
+  func copies(_ selection: JobCopy.Selection) -> [JobCopy] {
     let jobs = cluster.state.jobs.jobs
     func copy(_ job: Job) -> JobCopy { JobCopy(job, of: cluster.state.jobs[job.head]) }
     switch selection {

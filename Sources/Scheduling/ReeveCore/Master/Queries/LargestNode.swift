@@ -2,10 +2,10 @@ import ReeveModel
 
 /// The largest amount of each resource on any node, for error messages.
 struct LargestNode {
-  private let most: Resources
+  private let largestAmounts: Resources
 
   init(of nodes: [Resources]) {
-    most = nodes.reduce(.zero) { $0.maximum($1) }
+    largestAmounts = nodes.reduce(.zero) { $0.maximum($1) }
   }
 
   /// Explains why a request fits on no node.
@@ -16,9 +16,9 @@ struct LargestNode {
   /// - Returns: a refusal that names the largest possible amount.
   func refusal(of requested: Resources, on constraints: [AttributeConstraint], field: String) -> Refusal {
     let node = constraints.isEmpty ? "node" : "node with \(constraints.words)"
-    let amounts = zip(Self.texts(of: requested, .up), Self.texts(of: most, .down))
+    let amounts = zip(Self.texts(of: requested, .up), Self.texts(of: largestAmounts, .down))
     let exceeds = [
-      requested.cpuMillis > most.cpuMillis, requested.memory > most.memory, requested.disk > most.disk,
+      requested.cpuMillis > largestAmounts.cpuMillis, requested.memory > largestAmounts.memory, requested.disk > largestAmounts.disk,
     ]
     for ((amount, limit), isTooMuch) in zip(amounts, exceeds) where isTooMuch {
       return Refusal(

@@ -14,7 +14,7 @@ extension MasterCore {
   /// Adds the task from which another inherits its priority.
   private func withPriority(_ explanation: Explanation) -> Explanation {
     let job = cluster.state.jobs[cluster.state.jobs.job(of: explanation.task.number)]
-    guard let source = prioritySource(at: job.place(explanation.task.number), of: job) else {
+    guard let source = prioritySource(at: job.taskIndex(explanation.task.number), of: job) else {
       return explanation
     }
     var explanation = explanation
@@ -26,7 +26,7 @@ extension MasterCore {
 
   private func explain(_ task: TaskNumber, at now: Now) -> Explanation {
     let job = cluster.state.jobs.job(of: task)
-    let taskIndex = cluster.state.jobs[job].place(task)
+    let taskIndex = cluster.state.jobs[job].taskIndex(task)
     let view = view(of: task, in: job, details: false)
     switch view.state {
     case .succeeded, .failed, .cancelled, .skipped:
@@ -43,9 +43,9 @@ extension MasterCore {
       let releaseCommand = "reeve release \(view.job)/\(view.name)"
       return Explanation(task: view, code: .held, sentence: "The task is held. Release it with `\(releaseCommand)`.")
     }
-    if view.state == .blocked { return waits(view, job, taskIndex) }
+    if view.state == .blocked { return explainWait(view, job, taskIndex) }
     if let begin = view.beginTime, now.machineWall < begin {
-      return waits(view, until: begin, at: now.machineWall)
+      return explainWait(view, until: begin, at: now.machineWall)
     }
     if let explanation = waitsForNode(view, job, taskIndex) { return explanation }
     if view.isInBackOff {
@@ -56,7 +56,7 @@ extension MasterCore {
           "Attempt \(view.attempts) failed (\(view.reason.code)). The task is retried after a delay."
       )
     }
-    if let key = cluster.state.arrayKey(of: task, job), !queue.throttle.isOut(task, of: key) {
+    if let key = cluster.state.arrayKey(of: task, job), !queue.throttle.isCounted(task, of: key) {
       let parallelLimit = cluster.state.jobs[job].spec.arrays[key.array].parallel
       let sentence = "Waiting for the array limit: \(parallelLimit) of \(parallelLimit) allowed tasks are running or starting."
       return Explanation(task: view, code: .arrayLimit, sentence: sentence)
@@ -64,7 +64,7 @@ extension MasterCore {
     return explainQueued(view, job, at: now)
   }
 
-  private func waits(_ view: TaskView, until begin: WallTime, at now: WallTime) -> Explanation {
+  private func explainWait(_ view: TaskView, until begin: WallTime, at now: WallTime) -> Explanation {
     // Whole seconds, rounded up.
     let seconds = (begin.microseconds - now.microseconds + 999_999) / 1_000_000
     return Explanation(
@@ -116,7 +116,7 @@ extension MasterCore {
       let sentence = "Node \(view.node.quoted) is fetching the task's image."
       return Explanation(task: view, code: .starting, sentence: sentence)
     }
-    let waiting = cluster.shapes.known(view.shape).map { cluster.racks[rack].waiting($0) } ?? 0
+    let waiting = cluster.shapes.existingNumber(view.shape).map { cluster.racks[rack].waiting($0) } ?? 0
     return waiting > 0
       ? Explanation(
         task: view,
@@ -128,7 +128,7 @@ extension MasterCore {
       : Explanation(task: view, code: .starting, sentence: "Rack \(view.rack.quoted) is starting the task.")
   }
 
-  private func waits(_ view: TaskView, _ job: JobNumber, _ taskIndex: Int) -> Explanation {
+  private func explainWait(_ view: TaskView, _ job: JobNumber, _ taskIndex: Int) -> Explanation {
     let unmet = unmetTargets(of: taskIndex, in: job)
     let count = unmet.count
     var explanation = Explanation(task: view, code: .dependency, sentence: "")
@@ -161,8 +161,8 @@ extension MasterCore {
       unmet.add(ancestor(in: cluster.state.jobs[number].layout.indices(ofEntry: target), of: number))
     }
     for target in cluster.state.jobs[number].eachTargets(of: taskIndex, entry)
-    where !cluster.state.jobs[number].isMet(target.condition, by: target.place..<target.place + 1) {
-      unmet.add(ancestor(in: target.place..<target.place + 1, of: number))
+    where !cluster.state.jobs[number].isMet(target.condition, by: target.taskIndex..<target.taskIndex + 1) {
+      unmet.add(ancestor(in: target.taskIndex..<target.taskIndex + 1, of: number))
     }
     for i in cluster.state.jobs[number].spec.outerRange(entry) {
       let (kind, target) = (

@@ -7,7 +7,7 @@ extension MasterCore {
     return cluster.state.frameworks.live.map { number in
       let row = cluster.state.frameworks[number]
       let (share, fairShare) = (share(of: number, in: total), fairAmounts.frameworks[number] ?? 0)
-      let (code, sentence) = whyNoMore(number, has: share, due: fairShare, at: now)
+      let (code, sentence) = explainNoOffer(number, has: share, due: fairShare, at: now)
       return FrameworkView(
         info: row.info,
         state: number == .batch || frameworks[number].session != nil ? .connected : .away,
@@ -51,19 +51,19 @@ extension MasterCore {
           count: queue.ready.readyCount(shape),
           offered: 0,
           declines: 0,
-          rests: .zero
+          remainingPause: .zero
         )
       }
     }
     return frameworks[number].demands.map { demand in
       FrameworkView.DemandView(
-        key: demand.wanted.key,
-        resources: demand.wanted.resources,
-        constraints: demand.wanted.constraints,
-        count: demand.wanted.count,
+        key: demand.declared.key,
+        resources: demand.declared.resources,
+        constraints: demand.declared.constraints,
+        count: demand.declared.count,
         offered: demand.offered,
         declines: demand.declines,
-        rests: demand.rests.map { max(.zero, $0 - now) } ?? .zero
+        remainingPause: demand.pausedUntil.map { max(.zero, $0 - now) } ?? .zero
       )
     }
   }
@@ -73,7 +73,7 @@ extension MasterCore {
     (cluster.state.frameworks[number].used + frameworks[number].offered).dominantShare(of: total)
   }
 
-  private func whyNoMore(
+  private func explainNoOffer(
     _ number: FrameworkNumber,
     has share: Double,
     due fairShare: Double,
@@ -98,7 +98,7 @@ extension MasterCore {
         ? (.noDemand, "The framework has no demand.")
         : (.offered, "The whole demand is offered. Waiting for the framework's answer.")
     }
-    if number != .batch, !account.wants(at: now) {
+    if number != .batch, !account.hasDemand(at: now) {
       return (
         .resting,
         "The framework didn't use its last offers. It gets new ones after a delay, or when its "
@@ -106,7 +106,7 @@ extension MasterCore {
       )
     }
     let role = cluster.state.frameworks.role(of: number)
-    let usage = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+    let usage = frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
     if !shapes.contains(where: { role.allows(usage, and: cluster.shapes.amounts(of: $0)) }) {
       return (.limit, "Role \(role.name.quoted) has reached its limit.")
     }
@@ -134,8 +134,8 @@ extension MasterCore {
         rack: cluster.state.registry[row.rack].name,
         resources: row.resources,
         count: row.count,
-        age: max(.zero, now - row.made),
-        expires: max(.zero, row.made + settings.offerExpiry - now)
+        age: max(.zero, now - row.createdAt),
+        expires: max(.zero, row.createdAt + settings.offerExpiry - now)
       )
     }
   }
@@ -200,7 +200,7 @@ extension MasterCore {
       }
       return FairDivision.WeightedDemand(
         weight: role.weight,
-        wanted: totalDemand,
+        demanded: totalDemand,
         shareMax: Self.shareMax(role.limit, for: totalDemand, of: total)
       )
     }
@@ -210,11 +210,11 @@ extension MasterCore {
       let members = zip(cluster.state.frameworks.live, demandedResources).filter {
         cluster.state.frameworks[$0.0].info.role == name
       }
-      let demandedShare = claim.wanted.dominantShare(of: total)
+      let demandedShare = claim.demanded.dominantShare(of: total)
       let parts = FairDivision.shares(
         of: total,
-        available: claim.wanted.scaled(by: demandedShare > 0 ? share / demandedShare : 0),
-        among: members.map { FairDivision.WeightedDemand(weight: 1, wanted: $0.1) }
+        available: claim.demanded.scaled(by: demandedShare > 0 ? share / demandedShare : 0),
+        among: members.map { FairDivision.WeightedDemand(weight: 1, demanded: $0.1) }
       )
       for (member, part) in zip(members, parts) { frameworkShares[member.0] = part }
     }

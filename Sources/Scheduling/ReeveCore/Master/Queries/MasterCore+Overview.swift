@@ -18,7 +18,7 @@ extension MasterCore {
       guard cluster.state.registry.has(number) else { continue }
       overview.nodes += 1
       guard let status = cluster.racks[cluster.state.registry[number].rack].nodes[number],
-        status.state == .up, status.health.isWell, cluster.state.registry.drains[number] == nil
+        status.state == .up, status.health.isHealthy, cluster.state.registry.drains[number] == nil
       else { continue }
       overview.nodesUp += 1
       overview.total += status.total

@@ -23,7 +23,7 @@ extension MasterCore {
   }
 
   // Limits for one page, so that a single query doesn't delay others. A page takes at most 2 ms.
-  private static let looksMax = 100_000
+  private static let examinedMax = 100_000
   private static let jobsMax = 5_000
   private static let tasksMax = 5_000
   private static let detailedMax = 500
@@ -40,7 +40,7 @@ extension MasterCore {
       filter.before == 0
       ? cluster.state.jobs.jobs.count : Int(min(filter.before, UInt64(cluster.state.jobs.jobs.count) + 1)) - 1
     for i in stride(from: last - 1, through: 0, by: -1) {
-      if last - i > Self.looksMax || matchingJobs.count == limit { return .jobs(matchingJobs, next: UInt64(i) + 2) }
+      if last - i > Self.examinedMax || matchingJobs.count == limit { return .jobs(matchingJobs, next: UInt64(i) + 2) }
       let number = JobNumber(UInt32(i) + 1)
       // The counts of a job include its later parts.
       guard cluster.state.jobs.jobs[i].head == number else { continue }
@@ -81,7 +81,7 @@ extension MasterCore {
       progress.dependencyFailures = parts.reduce(0) { $0 + cluster.state.jobs[$1].dependencyFailures }
     }
     for run in cluster.state.writes.marked.runs(in: .whole(number), cluster.state.jobs) {
-      progress.hitByPowerCut += run.places.count
+      progress.hitByPowerCut += run.taskIndices.count
     }
     if progress.counts.total == 1, progress.ended != .none {
       let parts = cluster.state.jobs.parts(of: number).map { cluster.state.jobs[$0] }
@@ -97,9 +97,9 @@ extension MasterCore {
     var page = TaskPage(after: filter.after, limit: min(max(1, filter.limit), viewsMax))
     do throws(Refusal) {
       if let node = filter.node {
-        try select(filter.what, on: node, onto: &page)
+        try select(filter.selector, on: node, onto: &page)
       } else {
-        try select(filter.what, onto: &page)
+        try select(filter.selector, onto: &page)
       }
     } catch { return .refused(error) }
     var shownTasks = ShownTasks(page.runs.taskCount)
@@ -116,7 +116,7 @@ extension MasterCore {
     let limit = min(max(1, limit), 10_000)
     var shownTasks = ShownTasks(limit)
     // The queue can contain any number of held or cancelled tasks.
-    var scanBudget = Self.looksMax
+    var scanBudget = Self.examinedMax
     // A task whose priority was changed and restored is in the queue twice.
     var seenTasks: Set<TaskNumber> = []
     for (run, shape) in queue.ready.first(limit) where scanBudget > 0 && !shownTasks.isFull {
@@ -136,7 +136,7 @@ extension MasterCore {
 
   func view(of task: TaskNumber, in job: JobNumber, details: Bool) -> TaskView {
     let job = cluster.state.jobs[job]
-    let taskIndex = job.place(task)
+    let taskIndex = job.taskIndex(task)
     var view = commonView(of: job.template(at: taskIndex), in: job)
     var lookup = details ? DetailLookup() : nil
     fill(&view, taskIndex, of: job, &lookup)
@@ -154,7 +154,7 @@ extension MasterCore {
     var lookup = details ? DetailLookup() : nil
     for task in tasks {
       if shownTasks.isFull { return }
-      let taskIndex = job.place(task)
+      let taskIndex = job.taskIndex(task)
       let template = job.template(at: taskIndex)
       if let templateView, templateView.template == template {
         shownTasks.views.append(templateView.view)

@@ -9,17 +9,17 @@ extension MasterCore {
     let (task, user) = (
       cluster.state.candidate(view.number, in: job, queue.factors), cluster.state.jobs.user(of: job)
     )
-    let index = cluster.state.jobs[job].place(view.number)
+    let index = cluster.state.jobs[job].taskIndex(view.number)
     let chain = queue.factors.chains.run(in: index..<index + 1, of: job, in: cluster.state).seconds
     let queuePosition = ReadyTaskRange(
       rank: queue.ready.policy.rank(of: task),
       first: view.number,
       job: job,
       chain: chain
-    ).place
+    ).position
     let tasksAhead = queue.ready.count(before: queuePosition, of: user)
     let funnels = cluster.state.registry.rackList.map { funnel(of: $0, for: view.shape) }
-    var explanation = because(view, ahead: tasksAhead, funnels)
+    var explanation = queueExplanation(view, tasksAhead: tasksAhead, funnels)
     explanation = withPools(explanation, for: view.shape, at: now)
     switch cluster.state.retryStates[view.number] {
     case .some(let retryState) where retryState.reason == .preempted:
@@ -37,7 +37,7 @@ extension MasterCore {
     return explanation
   }
 
-  private func because(_ view: TaskView, ahead: Int, _ racks: [Explanation.RackFunnel]) -> Explanation {
+  private func queueExplanation(_ view: TaskView, tasksAhead: Int, _ racks: [Explanation.RackFunnel]) -> Explanation {
     if let explanation = noNode(for: view, racks) { return explanation }
     if leadership.isDiskLow {
       return Explanation(
@@ -46,19 +46,19 @@ extension MasterCore {
         sentence: "The master's disk is nearly full, so no tasks start."
       )
     }
-    if let explanation = ownReservation(view, ahead: ahead) ?? beyondLimit(view) ?? waitsForInputs(view)
+    if let explanation = ownReservation(view, tasksAhead: tasksAhead) ?? beyondLimit(view) ?? waitsForInputs(view)
       ?? reserved(view, racks)
     {
       return explanation
     }
     let hasRoom = racks.contains { $0.fitsNow > 0 }
-    if ahead > 0 {
+    if tasksAhead > 0 {
       let nodes = suitableNodes(for: view.shape)
       return Explanation(
         task: view,
         code: .priority,
         sentence:
-          "Waiting in the queue: \(ahead == 1 ? "1 task" : "\(ahead) tasks") ahead, "
+          "Waiting in the queue: \(tasksAhead == 1 ? "1 task" : "\(tasksAhead) tasks") ahead, "
           + "\(cluster.state.policy.order.words)." + (hasRoom ? nodes.outOfService : nodes.withoutRoom)
       )
     }
@@ -168,7 +168,7 @@ extension MasterCore {
   /// Explains that the task exceeds the limit of its role.
   private func beyondLimit(_ view: TaskView) -> Explanation? {
     let role = cluster.state.frameworks.role(of: .batch)
-    let usage = frameworks.use(ofRole: role.name, in: cluster.state.frameworks)
+    let usage = frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
     guard !role.allows(usage, and: view.shape.amounts) else { return nil }
     let change = "Change the limit with `reeve roles set \(role.name) --limit`."
     let sentence =
@@ -187,7 +187,7 @@ extension MasterCore {
     let inService = nodesUp.filter {
       cluster.state.registry.drains[$0.number] == nil && $0.health.interruption == nil
     }
-    let healthyNodes = inService.filter { $0.health.isWell }
+    let healthyNodes = inService.filter { $0.health.isHealthy }
     func matching(_ nodes: [NodeStatus]) -> [NodeStatus] {
       nodes.filter { shape.constraints.areMet(by: $0.attributes(in: name)) }
     }
@@ -200,7 +200,7 @@ extension MasterCore {
       nodes: healthyNodes.count,
       drained: largeEnough(nodesUp) - largeEnough(inService),
       unhealthy: largeEnough(inService) - largeEnough(healthyNodes),
-      failing: largeEnough(healthyNodes.filter { !$0.doubt.isEmpty }),
+      failing: largeEnough(healthyNodes.filter { !$0.trialReason.isEmpty }),
       matching: matching(healthyNodes).count,
       largeEnough: largeEnough(healthyNodes),
       fitsNow: cluster.room(for: shape, on: rack).reduce(0) {

@@ -17,8 +17,8 @@ extension MasterCore {
   }
 
   /// Explains that attempts are being preempted for the task, or that a node is reserved for it.
-  func ownReservation(_ view: TaskView, ahead: Int) -> Explanation? {
-    let (shape, next) = (cluster.shapes.known(view.shape), ahead == 0 ? "The task is next. " : "")
+  func ownReservation(_ view: TaskView, tasksAhead: Int) -> Explanation? {
+    let (shape, next) = (cluster.shapes.existingNumber(view.shape), tasksAhead == 0 ? "The task is next. " : "")
     for row in allocator.reservations.pending where row.shape == shape {
       guard let lane = row.lane,
         position(of: view, in: lane, among: allocator.reservations.pendingCount(for: lane)) != nil
@@ -44,14 +44,14 @@ extension MasterCore {
   }
 
   /// The index of a task among the first ones of a lane.
-  private func position(of view: TaskView, in lane: ReadyQueue.LanePlace, among count: Int) -> Int? {
+  private func position(of view: TaskView, in lane: ReadyQueue.LaneIndex, among count: Int) -> Int? {
     guard queue.ready.count(at: lane) > 0 else { return nil }
     return queue.ready.tasks(at: lane).firstTasks(count).firstIndex { $0.first == view.number }
   }
 
   /// Explains that the task would fit without a reservation for another task.
   func reserved(_ view: TaskView, _ racks: [Explanation.RackFunnel]) -> Explanation? {
-    if let shape = allocator.limitedShape, shape != cluster.shapes.known(view.shape),
+    if let shape = allocator.limitedShape, shape != cluster.shapes.existingNumber(view.shape),
       countBesideReservedLimit(of: view.shape.amounts) == 0
     {
       let (role, owner) = (
@@ -85,12 +85,12 @@ extension MasterCore {
   private func name(of run: ReadyQueue.LaneRun?) -> String {
     guard let frontRange = run?.front else { return "another task" }
     let job = cluster.state.jobs[frontRange.job]
-    return "\(job.spec.id)/\(job.name(at: job.place(frontRange.first)))"
+    return "\(job.spec.id)/\(job.name(at: job.taskIndex(frontRange.first)))"
   }
 
   /// Explains that tasks of this shape wait for the location of their inputs, or for a node that has them.
   func waitsForInputs(_ view: TaskView) -> Explanation? {
-    guard let code = cluster.shapes.known(view.shape).flatMap({ data.delays[$0] }) else { return nil }
+    guard let code = cluster.shapes.existingNumber(view.shape).flatMap({ data.delays[$0] }) else { return nil }
     let sentence =
       code == .locatingData
       ? "The master is asking the racks for the location of the inputs."

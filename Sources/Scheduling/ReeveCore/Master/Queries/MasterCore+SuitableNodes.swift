@@ -57,7 +57,7 @@ extension MasterCore {
           suitable.interrupted.append(node.name)
         } else if cluster.state.registry.drains[node.number] != nil {
           suitable.drained.append(node.name)
-        } else if !node.health.isWell {
+        } else if !node.health.isHealthy {
           suitable.unhealthy.append(node.name)
         } else if cluster.racks[rack].isSynchronized, only ?? rack == rack {
           if gpuMillis > node.largestGPURequest {

@@ -28,7 +28,7 @@ extension MasterCore {
     func name(_ node: NodeNumber) -> String {
       cluster.state.registry.has(node) ? cluster.state.registry[node].name : ""
     }
-    let pastAttempts = (cluster.state.retryStates[task]?.past ?? []).map {
+    let pastAttempts = (cluster.state.retryStates[task]?.pastAttempts ?? []).map {
       AttemptView($0, node: name($0.node), rack: cluster.state.registry[$0.rack].name)
     }
     guard let active = cluster.state.active[task] else { return pastAttempts }

@@ -4,7 +4,7 @@ extension NodeFeasibility {
   /// The reason why no node has a shape's custom resources. `nil`: a node has them, or not all nodes have
   /// reported yet.
   mutating func neverHasUnits(_ shape: Shape, field: String) -> Refusal? {
-    guard !shape.placement.units.isEmpty, isHeard else { return nil }
+    guard !shape.placement.units.isEmpty, haveAllReported else { return nil }
     let nodes = nodes(meeting: shape.constraints)
     guard !nodes.isEmpty, !nodes.contains(where: { shape.placement.units.fits(in: $0.units) }) else {
       return nil

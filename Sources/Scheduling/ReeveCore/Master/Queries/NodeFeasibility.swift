@@ -25,7 +25,7 @@ struct NodeFeasibility: Sendable {
       let isUnknown = zip(registry.populations, racks.rows).contains { $0 > 0 && !$1.hasOffered }
       return isUnknown ? nil : Self.neverFits(shape, Array(offered.sizes), field: field)
     }
-    guard isHeard else { return nil }
+    guard haveAllReported else { return nil }
     if let refusal = unmet(shape.constraints, field: "\(field).constraints") { return refusal }
     let matching = totals(of: shape.constraints)
     // Nodes that the rack scheduler hasn't heard yet may be large enough.
@@ -38,14 +38,14 @@ struct NodeFeasibility: Sendable {
   }
 
   /// Whether there are nodes, and all expected ones have reported to this leader.
-  private(set) lazy var isHeard: Bool = {
-    var isOneThere = false
+  private(set) lazy var haveAllReported: Bool = {
+    var hasAnyNode = false
     for (i, node) in registry.nodes.enumerated() where !node.isForgotten && !node.isLostForGood {
       let reportedStatus = racks[node.rack].nodes[NodeNumber(UInt32(i) + 1)]
       guard let reportedStatus, reportedStatus.state != .unknown else { return false }
-      isOneThere = true
+      hasAnyNode = true
     }
-    return isOneThere
+    return hasAnyNode
   }()
 
   func nodes(meeting constraints: [AttributeConstraint]) -> [NodeStatus] {
@@ -109,6 +109,6 @@ extension NodeStatus {
 
   /// The attributes that constraints are compared with.
   func attributes(in rack: String) -> NodeAttributes {
-    NodeAttributes(node: name, rack: rack, own: attributes)
+    NodeAttributes(node: name, rack: rack, reported: attributes)
   }
 }

@@ -10,10 +10,10 @@ struct TaskPage {
   /// The number of the last task examined. 0: none yet.
   private(set) var last: UInt64
   private var room: Int
-  private var looks = Self.looksMax
+  private var scanBudget = Self.examinedMax
   private var isCut = false
 
-  private static let looksMax = 50_000
+  private static let examinedMax = 50_000
 
   /// - Parameters:
   ///   - after: `next` of the previous page. 0: this is the first page.
@@ -27,14 +27,14 @@ struct TaskPage {
   var next: UInt64 { isCut ? last : 0 }
 
   /// The number of tasks that may still be examined.
-  var looksLeft: Int { room > 0 ? max(0, looks) : 0 }
+  var scansLeft: Int { room > 0 ? max(0, scanBudget) : 0 }
 
   /// Ends the page before the last task.
   mutating func cut() { isCut = true }
 
   /// Adds the matching tasks of `part` until the page is full.
-  mutating func take(_ matchingRanges: [TaskRange], of part: TaskRange, looks: Int) {
-    self.looks -= looks
+  mutating func addTasks(_ matchingRanges: [TaskRange], of part: TaskRange, scanned: Int) {
+    self.scanBudget -= scanned
     for run in matchingRanges {
       guard room > 0 else { return }
       let count = min(room, Int(run.count))
@@ -48,7 +48,7 @@ struct TaskPage {
 
   /// Skips a job. This counts as one examined task.
   mutating func pass(over job: TaskRange) {
-    looks -= 1
+    scanBudget -= 1
     last = job.end.rawValue - 1
   }
 }

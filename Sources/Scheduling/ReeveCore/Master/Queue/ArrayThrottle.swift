@@ -11,7 +11,7 @@ struct ArrayThrottle: Sendable {
 
   private struct ThrottledArray: Sendable {
     /// Tasks that count towards the limit, because they are in `ReadyQueue` or have an attempt.
-    var out: Set<TaskNumber> = []
+    var countedTasks: Set<TaskNumber> = []
     var waiting = ReadyTasks()
   }
 
@@ -23,23 +23,23 @@ struct ArrayThrottle: Sendable {
   }
 
   /// Counts a task towards the limit of its array.
-  mutating func note(_ task: TaskNumber, of key: ArrayKey) {
-    arrays[key, default: ThrottledArray()].out.insert(task)
+  mutating func countTask(_ task: TaskNumber, of key: ArrayKey) {
+    arrays[key, default: ThrottledArray()].countedTasks.insert(task)
   }
 
   /// Tasks of a range that count towards the limit, sorted.
-  func out(_ run: ReadyTaskRange, of key: ArrayKey) -> [TaskNumber] {
-    guard let admittedTasks = arrays[key]?.out, !admittedTasks.isEmpty else { return [] }
+  func countedTasks(_ run: ReadyTaskRange, of key: ArrayKey) -> [TaskNumber] {
+    guard let admittedTasks = arrays[key]?.countedTasks, !admittedTasks.isEmpty else { return [] }
     let numbers = run.first.rawValue..<run.first.rawValue + UInt64(run.count)
     return admittedTasks.count < run.count
       ? admittedTasks.filter { numbers.contains($0.rawValue) }.sorted()
       : numbers.map { TaskNumber($0) }.filter(admittedTasks.contains)
   }
 
-  func isOut(_ task: TaskNumber, of key: ArrayKey) -> Bool { arrays[key]?.out.contains(task) ?? false }
+  func isCounted(_ task: TaskNumber, of key: ArrayKey) -> Bool { arrays[key]?.countedTasks.contains(task) ?? false }
 
   /// Stops counting a task towards the limit, because it has ended or is held.
-  mutating func leave(_ task: TaskNumber, of key: ArrayKey) { arrays[key]?.out.remove(task) }
+  mutating func stopCounting(_ task: TaskNumber, of key: ArrayKey) { arrays[key]?.countedTasks.remove(task) }
 
   /// Takes waiting tasks of an array until its limit is reached.
   /// - Parameters:
@@ -51,10 +51,10 @@ struct ArrayThrottle: Sendable {
     -> [ReadyTaskRange]
   {
     var admitted: [ReadyTaskRange] = []
-    while let count = arrays[key]?.out.count, count < limit,
+    while let count = arrays[key]?.countedTasks.count, count < limit,
       let run = arrays[key]?.waiting.pop(1, before: nil)
     {
-      guard isReady(run.first, run), arrays[key]?.out.insert(run.first).inserted == true else { continue }
+      guard isReady(run.first, run), arrays[key]?.countedTasks.insert(run.first).inserted == true else { continue }
       admitted.append(run)
     }
     return admitted
@@ -71,7 +71,7 @@ extension ClusterState {
   /// Array of a task. `nil`: the task has none, or the array has no limit for active tasks.
   func arrayKey(of task: TaskNumber, _ job: JobNumber) -> ArrayThrottle.ArrayKey? {
     guard !jobs[job].spec.arrays.isEmpty else { return nil }
-    return jobs[job].layout.array(at: jobs[job].place(task)).flatMap { limitKey(of: $0, in: job) }
+    return jobs[job].layout.array(at: jobs[job].taskIndex(task)).flatMap { limitKey(of: $0, in: job) }
   }
 
   func limitKey(of array: Int, in job: JobNumber) -> ArrayThrottle.ArrayKey? {

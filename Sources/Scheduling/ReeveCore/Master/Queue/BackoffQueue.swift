@@ -4,12 +4,12 @@ import ReeveModel
 /// Failed tasks whose retry is delayed.
 struct BackoffQueue: Sendable {
   private var ends: [TaskNumber: Instant] = [:]
-  private var due = Heap<BackOff>()
+  private var retryTimes = Heap<BackOff>()
 
   private struct BackOff: Comparable {
-    var at: Instant
+    var retryAt: Instant
     var task: TaskNumber
-    static func < (a: BackOff, b: BackOff) -> Bool { (a.at, a.task) < (b.at, b.task) }
+    static func < (a: BackOff, b: BackOff) -> Bool { (a.retryAt, a.task) < (b.retryAt, b.task) }
   }
 
   var isEmpty: Bool { ends.isEmpty }
@@ -28,7 +28,7 @@ struct BackoffQueue: Sendable {
 
   mutating func add(_ task: TaskNumber, until instant: Instant) {
     ends[task] = instant
-    due.insert(BackOff(at: instant, task: task))
+    retryTimes.insert(BackOff(retryAt: instant, task: task))
   }
 
   mutating func remove(_ task: TaskNumber) { if !ends.isEmpty { ends[task] = nil } }
@@ -36,10 +36,10 @@ struct BackoffQueue: Sendable {
   /// Removes and returns tasks whose back-off has ended.
   mutating func takeDue(at now: Instant) -> [TaskNumber] {
     var tasks: [TaskNumber] = []
-    while let first = due.min, first.at <= now {
-      due.removeMin()
+    while let first = retryTimes.min, first.retryAt <= now {
+      retryTimes.removeMin()
       // Entries are outdated if the task has ended or failed again since.
-      if ends[first.task] == first.at {
+      if ends[first.task] == first.retryAt {
         ends[first.task] = nil
         tasks.append(first.task)
       }
@@ -47,5 +47,5 @@ struct BackoffQueue: Sendable {
     return tasks
   }
 
-  var nextDeadline: Instant? { due.min?.at }
+  var nextDeadline: Instant? { retryTimes.min?.retryAt }
 }

@@ -12,9 +12,9 @@ struct BeginTimes: Sendable {
   private(set) var nextDeadline: Instant?
 
   private struct Begin: Comparable, Sendable {
-    var at: WallTime
+    var beginsAt: WallTime
     var template: TemplateNumber
-    static func < (a: Begin, b: Begin) -> Bool { (a.at, a.template) < (b.at, b.template) }
+    static func < (a: Begin, b: Begin) -> Bool { (a.beginsAt, a.template) < (b.beginsAt, b.template) }
   }
 
   /// The wall clock can be set forward while tasks wait, so it is compared at least this often.
@@ -34,7 +34,7 @@ struct BeginTimes: Sendable {
       waiting[template] = TaskRange(first: first, count: UInt32(count))
     } else {
       waiting[template] = tasks
-      begins.insert(Begin(at: begin, template: template))
+      begins.insert(Begin(beginsAt: begin, template: template))
       schedule(at: now)
     }
     return true
@@ -44,7 +44,7 @@ struct BeginTimes: Sendable {
   mutating func takeDue(at now: Now) -> (template: TemplateNumber, tasks: TaskRange)? {
     guard let first = begins.min else { return nil }
     defer { schedule(at: now) }
-    guard first.at <= now.machineWall, let tasks = waiting.removeValue(forKey: first.template) else {
+    guard first.beginsAt <= now.machineWall, let tasks = waiting.removeValue(forKey: first.template) else {
       return nil
     }
     begins.removeMin()
@@ -53,7 +53,7 @@ struct BeginTimes: Sendable {
 
   private mutating func schedule(at now: Now) {
     nextDeadline = begins.min.map { first in
-      let wait = TimeSpan(microseconds: first.at.microseconds - now.machineWall.microseconds)
+      let wait = TimeSpan(microseconds: first.beginsAt.microseconds - now.machineWall.microseconds)
       return now.boot + max(.microseconds(1), min(wait, Self.checkInterval))
     }
   }

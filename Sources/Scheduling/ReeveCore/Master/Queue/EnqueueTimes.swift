@@ -6,7 +6,7 @@ struct EnqueueTimes: Sendable {
   private var rows: Deque<(run: TaskRange, at: WallTime)> = []
   private static let count = 1_024
 
-  mutating func note(_ run: TaskRange, at wall: WallTime) {
+  mutating func recordEnqueued(_ run: TaskRange, at wall: WallTime) {
     if rows.count == Self.count { rows.removeFirst() }
     rows.append((run, wall))
   }

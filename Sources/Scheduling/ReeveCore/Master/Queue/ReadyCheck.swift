@@ -31,7 +31,7 @@ struct ReadyCheck {
     _ policy: any QueuePolicy,
     _ suspicion: Suspicion
   ) -> Bool {
-    let taskIndex = state.jobs[run.job].place(task)
+    let taskIndex = state.jobs[run.job].taskIndex(task)
     guard state.jobs[run.job].states[taskIndex] == .queued, !state.jobs[run.job].states.isHeld(taskIndex),
       !backoffs.contains(task)
     else { return false }
@@ -41,7 +41,7 @@ struct ReadyCheck {
     {
       return false
     }
-    if !throttle.isEmpty, let key = state.arrayKey(of: task, run.job), !throttle.isOut(task, of: key) {
+    if !throttle.isEmpty, let key = state.arrayKey(of: task, run.job), !throttle.isCounted(task, of: key) {
       return false
     }
     if state.jobs[run.job].framework != .batch { return true }
@@ -68,7 +68,7 @@ extension SchedulingQueue {
   }
 
   /// The next run of a lane. Its first task is ready.
-  mutating func firstReady(at lane: ReadyQueue.LanePlace, in cluster: Cluster) -> ReadyQueue.LaneRun? {
+  mutating func firstReady(at lane: ReadyQueue.LaneIndex, in cluster: Cluster) -> ReadyQueue.LaneRun? {
     while let run = ready.run(at: lane) {
       guard dropStale(run, in: cluster) else { return run }
     }

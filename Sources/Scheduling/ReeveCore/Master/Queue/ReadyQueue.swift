@@ -22,9 +22,9 @@ package struct ReadyQueue: Sendable {
   /// First position in each queue.
   private var fronts = WinnerTree()
   /// Lanes that were passed over since `beginRound`.
-  private var aside: [LanePlace] = []
+  private var skippedLanes: [LaneIndex] = []
 
-  package struct LanePlace: Hashable, Sendable {
+  package struct LaneIndex: Hashable, Sendable {
     var queue: Int
     var lane: Int
   }
@@ -38,17 +38,17 @@ package struct ReadyQueue: Sendable {
     package var limit: TimeSpan?
     package var front: ReadyTaskRange
     /// First position in the user's other lanes. Only tasks before it belong to the run.
-    var before: QueuePosition?
+    var endPosition: QueuePosition?
     /// Number of tasks after which another user comes first.
-    var most = Int.max
+    var tasksMax = Int.max
     /// The rank of the next lane of any user. `nil`: there is none.
     var nextRank: Double?
-    package var place: LanePlace
+    package var laneIndex: LaneIndex
     /// Position among all users.
-    var standing: QueuePosition
+    var globalPosition: QueuePosition
 
-    package static func < (a: LaneRun, b: LaneRun) -> Bool { (a.standing, a.front) < (b.standing, b.front) }
-    package static func == (a: LaneRun, b: LaneRun) -> Bool { (a.standing, a.front) == (b.standing, b.front) }
+    package static func < (a: LaneRun, b: LaneRun) -> Bool { (a.globalPosition, a.front) < (b.globalPosition, b.front) }
+    package static func == (a: LaneRun, b: LaneRun) -> Bool { (a.globalPosition, a.front) == (b.globalPosition, b.front) }
   }
 
   package init() {}
@@ -62,7 +62,7 @@ package struct ReadyQueue: Sendable {
     queues = []
     queueOf = [:]
     fronts = WinnerTree()
-    aside = []
+    skippedLanes = []
     counts = Array(repeating: 0, count: counts.count)
   }
 
@@ -127,41 +127,41 @@ package struct ReadyQueue: Sendable {
 
   private func firstRun(of queue: Int) -> LaneRun? {
     guard let lane = queues[queue].fronts.winner,
-      var run = run(at: LanePlace(queue: queue, lane: lane))
+      var run = run(at: LaneIndex(queue: queue, lane: lane))
     else { return nil }
-    run.before = queues[queue].fronts.runnerUp
-    run.nextRank = run.before?.rank
+    run.endPosition = queues[queue].fronts.runnerUp
+    run.nextRank = run.endPosition?.rank
     if let next = fronts.runnerUp {
-      run.most = max(turn(of: run, until: next), leastTurn(of: run))
-      run.before = min(run.before ?? .last, run.front.place.endOfRank)
+      run.tasksMax = max(turn(of: run, until: next), shortestTurn(of: run))
+      run.endPosition = min(run.endPosition ?? .last, run.front.position.endOfRank)
       run.nextRank = min(run.nextRank ?? .infinity, fallback == 0 ? next.rank : run.front.rank)
     }
     // A task whose shape has changed can be the first of two lanes.
-    if run.before == run.front.place { run.before = run.front.place.next }
+    if run.endPosition == run.front.position { run.endPosition = run.front.position.next }
     return run
   }
 
   /// Includes all lanes again that were passed over.
   package mutating func beginRound() {
-    for laneIndex in aside {
+    for laneIndex in skippedLanes {
       queues[laneIndex.queue].refresh(laneIndex.lane)
       refresh(laneIndex.queue)
     }
-    aside = []
+    skippedLanes = []
   }
 
   /// Excludes a lane whose tasks can't be placed now, until the next `beginRound`.
   package mutating func passOver(_ run: LaneRun) {
-    queues[run.place.queue].setAside(run.place.lane)
-    aside.append(run.place)
-    refresh(run.place.queue)
+    queues[run.laneIndex.queue].setAside(run.laneIndex.lane)
+    skippedLanes.append(run.laneIndex)
+    refresh(run.laneIndex.queue)
   }
 
   /// Removes the first tasks of a run, because they are no longer ready.
   mutating func dropFirst(_ count: Int, of run: LaneRun) {
-    guard let poppedRange = queues[run.place.queue].pop(run.place.lane, count, before: nil) else { return }
+    guard let poppedRange = queues[run.laneIndex.queue].pop(run.laneIndex.lane, count, before: nil) else { return }
     counts[run.shape.index] -= Int(poppedRange.count)
-    refresh(run.place.queue)
+    refresh(run.laneIndex.queue)
   }
 
   /// Removes tasks that are no longer ready, or that will be added again with another rank.
@@ -176,49 +176,49 @@ package struct ReadyQueue: Sendable {
   /// Number of tasks in a run before another user comes first.
   private func turn(of run: LaneRun, until next: QueuePosition) -> Int {
     let step = shareStep(of: run)
-    guard step > 0, fallback > 0 || next.rank == run.standing.rank else { return .max }
+    guard step > 0, fallback > 0 || next.rank == run.globalPosition.rank else { return .max }
     let lead =
       fallback > 0
-      ? (next.rank - run.standing.rank) / fallback
-      : Double(bitPattern: next.order) - queues[run.place.queue].share
+      ? (next.rank - run.globalPosition.rank) / fallback
+      : Double(bitPattern: next.tieBreaker) - queues[run.laneIndex.queue].share
     return 1 + Int(max(0, min(1e9, lead / step)))
   }
 
   /// The shortest turn. Otherwise users with level shares would alternate after each task.
   ///
   /// It raises the user's share by at most 1/32, or by 0.2 % of the cluster.
-  private func leastTurn(of run: LaneRun) -> Int {
+  private func shortestTurn(of run: LaneRun) -> Int {
     let step = shareStep(of: run)
-    let tolerance = max(queues[run.place.queue].share / 32, 0.002 / queues[run.place.queue].account.due)
+    let tolerance = max(queues[run.laneIndex.queue].share / 32, 0.002 / queues[run.laneIndex.queue].account.entitledShare)
     return step > 0 ? Int(min(1e9, tolerance / step)) : 1
   }
 
   /// The most that one task of a run adds to its user's share.
   private func shareStep(of run: LaneRun) -> Double {
-    queues[run.place.queue].lanes[run.place.lane].resources.dominantShare(of: total)
-      / queues[run.place.queue].account.due
+    queues[run.laneIndex.queue].lanes[run.laneIndex.lane].resources.dominantShare(of: total)
+      / queues[run.laneIndex.queue].account.entitledShare
   }
 
   /// Number of tasks in the lane of a run that come before a later run, from 1 to `countMax`.
   func count(of run: LaneRun, before laterRun: LaneRun, atMost countMax: Int) -> Int {
-    let isSameUser = run.place.queue == laterRun.place.queue
+    let isSameUser = run.laneIndex.queue == laterRun.laneIndex.queue
     // The other user's share falls as this one's rises, so the two meet halfway.
-    let limit = isSameUser ? countMax : min(countMax, turn(of: run, until: laterRun.standing) / 2)
-    let end = isSameUser ? laterRun.front.place : run.front.place.endOfRank
+    let limit = isSameUser ? countMax : min(countMax, turn(of: run, until: laterRun.globalPosition) / 2)
+    let end = isSameUser ? laterRun.front.position : run.front.position.endOfRank
     return min(
       countMax,
-      max(1, queues[run.place.queue].lanes[run.place.lane].ready.count(before: end, atMost: limit))
+      max(1, queues[run.laneIndex.queue].lanes[run.laneIndex.lane].ready.count(before: end, atMost: limit))
     )
   }
 
   /// Number of tasks in a lane. 0: it no longer exists.
-  func count(at laneIndex: LanePlace) -> Int {
+  func count(at laneIndex: LaneIndex) -> Int {
     guard laneIndex.queue < queues.count, laneIndex.lane < queues[laneIndex.queue].lanes.count else { return 0 }
     return queues[laneIndex.queue].lanes[laneIndex.lane].ready.count
   }
 
   /// First ready tasks of a lane, even if other lanes come first.
-  package func run(at laneIndex: LanePlace) -> LaneRun? {
+  package func run(at laneIndex: LaneIndex) -> LaneRun? {
     guard count(at: laneIndex) > 0, let frontRange = queues[laneIndex.queue].lanes[laneIndex.lane].ready.front else {
       return nil
     }
@@ -228,18 +228,18 @@ package struct ReadyQueue: Sendable {
       readsData: kind.readsData,
       limit: kind.limit,
       front: frontRange,
-      place: laneIndex,
-      standing: queues[laneIndex.queue].standing(of: frontRange.place)
+      laneIndex: laneIndex,
+      globalPosition: queues[laneIndex.queue].globalPosition(of: frontRange.position)
     )
   }
 
   /// All tasks of a lane.
-  func tasks(at laneIndex: LanePlace) -> ReadyTasks { queues[laneIndex.queue].lanes[laneIndex.lane].ready }
+  func tasks(at laneIndex: LaneIndex) -> ReadyTasks { queues[laneIndex.queue].lanes[laneIndex.lane].ready }
 
   /// First ready tasks of each lane.
   package var runs: [LaneRun] {
     queues.indices.flatMap { queue in
-      queues[queue].lanes.indices.compactMap { run(at: LanePlace(queue: queue, lane: $0)) }
+      queues[queue].lanes.indices.compactMap { run(at: LaneIndex(queue: queue, lane: $0)) }
     }
   }
 
@@ -261,10 +261,10 @@ package struct ReadyQueue: Sendable {
     isReady: (TaskNumber, ReadyTaskRange) -> Bool
   ) -> [TaskNumber] {
     var tasks: [TaskNumber] = []
-    let count = min(count, run.most)
+    let count = min(count, run.tasksMax)
     // A task that was released or changed its priority twice can be in two runs. Take it only once.
     while tasks.count < count,
-      let poppedRange = queues[run.place.queue].pop(run.place.lane, count - tasks.count, before: run.before)
+      let poppedRange = queues[run.laneIndex.queue].pop(run.laneIndex.lane, count - tasks.count, before: run.endPosition)
     {
       counts[run.shape.index] -= Int(poppedRange.count)
       for number in poppedRange.first.rawValue..<poppedRange.first.rawValue + UInt64(poppedRange.count) {
@@ -273,11 +273,11 @@ package struct ReadyQueue: Sendable {
         }
       }
     }
-    noteServed(tasks.count, at: run.place)
+    noteServed(tasks.count, at: run.laneIndex)
     return tasks
   }
 
-  private mutating func noteServed(_ count: Int, at laneIndex: LanePlace) {
+  private mutating func noteServed(_ count: Int, at laneIndex: LaneIndex) {
     guard distinguishesUsers, count > 0 else { return refresh(laneIndex.queue) }
     turnCount += 1
     queues[laneIndex.queue].lastServed = turnCount
@@ -287,28 +287,28 @@ package struct ReadyQueue: Sendable {
 
   /// Runs with the first `countMax` tasks of the queue, in policy order at the current shares.
   func first(_ countMax: Int) -> [(run: ReadyTaskRange, shape: ShapeNumber)] {
-    var firstRanges: [(standing: QueuePosition, run: ReadyTaskRange, shape: ShapeNumber)] = []
+    var firstRanges: [(globalPosition: QueuePosition, run: ReadyTaskRange, shape: ShapeNumber)] = []
     for queue in queues {
       for lane in queue.lanes {
         for run in lane.ready.first(countMax) {
-          firstRanges.append((queue.standing(of: run.place), run, lane.kind.shape))
+          firstRanges.append((queue.globalPosition(of: run.position), run, lane.kind.shape))
         }
       }
     }
-    return firstRanges.sorted { ($0.standing, $0.run) < ($1.standing, $1.run) }.map { ($0.run, $0.shape) }
+    return firstRanges.sorted { ($0.globalPosition, $0.run) < ($1.globalPosition, $1.run) }.map { ($0.run, $0.shape) }
   }
 
   /// Number of tasks before a position of a user's task, at the current shares.
   func count(before queuePosition: QueuePosition, of user: UserNumber) -> Int {
     let userQueue = queueOf[distinguishesUsers ? user : UserNumber(0)]
-    let userPosition = userQueue.map { queues[$0].standing(of: queuePosition) } ?? queuePosition
+    let userPosition = userQueue.map { queues[$0].globalPosition(of: queuePosition) } ?? queuePosition
     return queues.indices.reduce(0) { count, queue in
       // Ranks of the same user are compared directly. Adding and subtracting the offset wouldn't be exact.
       var limit = queuePosition
       if queue != userQueue {
-        let other = queues[queue].standing(of: queuePosition)
+        let other = queues[queue].globalPosition(of: queuePosition)
         limit = QueuePosition(rank: userPosition.rank - queues[queue].offset, task: TaskNumber(0))
-        if (other.order, other.task, queue) < (userPosition.order, userPosition.task, userQueue ?? .max) {
+        if (other.tieBreaker, other.task, queue) < (userPosition.tieBreaker, userPosition.task, userQueue ?? .max) {
           limit = limit.endOfRank
         }
       }
@@ -319,30 +319,30 @@ package struct ReadyQueue: Sendable {
 
 // The window of a lane: its first tasks, which may pass each other to start near their inputs.
 extension ReadyQueue {
-  func windowCount(at laneIndex: LanePlace) -> Int { queues[laneIndex.queue].lanes[laneIndex.lane].ready.windowCount }
+  func windowCount(at laneIndex: LaneIndex) -> Int { queues[laneIndex.queue].lanes[laneIndex.lane].ready.windowCount }
 
-  func isFrontInWindow(at laneIndex: LanePlace) -> Bool {
+  func isFrontInWindow(at laneIndex: LaneIndex) -> Bool {
     queues[laneIndex.queue].lanes[laneIndex.lane].ready.isFrontInWindow
   }
 
   /// Moves the next task of a lane into its window. `nil`: the window has `size` tasks, or all of them.
-  mutating func extendWindow(at laneIndex: LanePlace, to size: Int) -> ReadyTaskRange? {
+  mutating func extendWindow(at laneIndex: LaneIndex, to size: Int) -> ReadyTaskRange? {
     changeWindow(at: laneIndex) { $0.extendWindow(to: size) }
   }
 
-  mutating func closeWindow(at laneIndex: LanePlace) { changeWindow(at: laneIndex) { $0.closeWindow() } }
+  mutating func closeWindow(at laneIndex: LaneIndex) { changeWindow(at: laneIndex) { $0.closeWindow() } }
 
   /// Takes a task out of the window of a run's lane.
   /// - Returns: whether the task was still there, and ready.
   mutating func accept(_ task: ReadyTaskRange, of run: LaneRun, isReady: (TaskNumber, ReadyTaskRange) -> Bool)
     -> Bool
   {
-    let isAccepted = changeWindow(at: run.place) { $0.removeFromWindow(task) } && isReady(task.first, task)
-    noteServed(isAccepted ? 1 : 0, at: run.place)
+    let isAccepted = changeWindow(at: run.laneIndex) { $0.removeFromWindow(task) } && isReady(task.first, task)
+    noteServed(isAccepted ? 1 : 0, at: run.laneIndex)
     return isAccepted
   }
 
-  private mutating func changeWindow<T>(at laneIndex: LanePlace, _ body: (inout ReadyTasks) -> T) -> T {
+  private mutating func changeWindow<T>(at laneIndex: LaneIndex, _ body: (inout ReadyTasks) -> T) -> T {
     let (countBefore, shape) = (count(at: laneIndex), queues[laneIndex.queue].lanes[laneIndex.lane].kind.shape)
     defer { counts[shape.index] += count(at: laneIndex) - countBefore }
     return queues[laneIndex.queue].changeWindow(of: laneIndex.lane, body)

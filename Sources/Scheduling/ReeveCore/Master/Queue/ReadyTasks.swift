@@ -19,18 +19,18 @@ package struct ReadyTaskRange: Comparable, Hashable, Sendable {
     self.chain = chain
   }
 
-  package var place: QueuePosition {
-    QueuePosition(rank: rank, order: UInt64(job.rawValue) << 32 | UInt64(~chain.bitPattern), task: first)
+  package var position: QueuePosition {
+    QueuePosition(rank: rank, tieBreaker: UInt64(job.rawValue) << 32 | UInt64(~chain.bitPattern), task: first)
   }
 
   /// The range of one of the tasks.
   func only(_ task: TaskNumber) -> ReadyTaskRange { part(from: task, to: TaskNumber(task.rawValue + 1)) }
 
-  package static func < (a: ReadyTaskRange, b: ReadyTaskRange) -> Bool { a.place < b.place }
+  package static func < (a: ReadyTaskRange, b: ReadyTaskRange) -> Bool { a.position < b.position }
 
   /// Number of tasks before a position.
   package func count(before limit: QueuePosition) -> Int {
-    if rank != limit.rank || place.order != limit.order { return place < limit ? Int(count) : 0 }
+    if rank != limit.rank || position.tieBreaker != limit.tieBreaker { return position < limit ? Int(count) : 0 }
     return limit.task <= first ? 0 : Int(min(UInt64(count), limit.task.rawValue - first.rawValue))
   }
 }
@@ -39,27 +39,27 @@ package struct ReadyTaskRange: Comparable, Hashable, Sendable {
 package struct QueuePosition: Comparable, Sendable {
   package var rank: Double
   /// Decides between equal ranks: the earlier job, and then the longer chain.
-  package var order: UInt64
+  package var tieBreaker: UInt64
   package var task: TaskNumber
 
-  package init(rank: Double, order: UInt64 = 0, task: TaskNumber) {
-    self.order = order
+  package init(rank: Double, tieBreaker: UInt64 = 0, task: TaskNumber) {
+    self.tieBreaker = tieBreaker
     self.rank = rank
     self.task = task
   }
 
   package static func < (a: QueuePosition, b: QueuePosition) -> Bool {
-    a.rank != b.rank ? a.rank < b.rank : a.order != b.order ? a.order < b.order : a.task < b.task
+    a.rank != b.rank ? a.rank < b.rank : a.tieBreaker != b.tieBreaker ? a.tieBreaker < b.tieBreaker : a.task < b.task
   }
 
   /// Position directly after this one.
-  var next: QueuePosition { QueuePosition(rank: rank, order: order, task: TaskNumber(task.rawValue + 1)) }
+  var next: QueuePosition { QueuePosition(rank: rank, tieBreaker: tieBreaker, task: TaskNumber(task.rawValue + 1)) }
 
   /// Position after all tasks of the same rank.
-  var endOfRank: QueuePosition { QueuePosition(rank: rank, order: .max, task: TaskNumber(.max)) }
+  var endOfRank: QueuePosition { QueuePosition(rank: rank, tieBreaker: .max, task: TaskNumber(.max)) }
 
   /// Position after all tasks.
-  static let last = QueuePosition(rank: .infinity, order: .max, task: TaskNumber(.max))
+  static let last = QueuePosition(rank: .infinity, tieBreaker: .max, task: TaskNumber(.max))
 }
 
 /// Ready tasks of one lane, sorted by position.
@@ -68,7 +68,7 @@ package struct QueuePosition: Comparable, Sendable {
 /// whose inputs are located move into a window, from which they can leave in any order.
 package struct ReadyTasks: Sendable {
   private var ordered = Deque<ReadyTaskRange>()
-  private var late = Heap<ReadyTaskRange>()
+  private var outOfOrder = Heap<ReadyTaskRange>()
   /// Single tasks, sorted. One that has left from the middle stays with a count of 0.
   private var window = Deque<ReadyTaskRange>()
   private(set) var windowCount = 0
@@ -84,15 +84,15 @@ package struct ReadyTasks: Sendable {
   var isFrontInWindow: Bool { windowCount > 0 && frontOutsideWindow.map { !($0 < window[0]) } ?? true }
 
   private var frontOutsideWindow: ReadyTaskRange? {
-    guard let a = ordered.first else { return late.min }
-    guard let b = late.min else { return a }
+    guard let a = ordered.first else { return outOfOrder.min }
+    guard let b = outOfOrder.min else { return a }
     return min(a, b)
   }
 
   package mutating func push(_ run: ReadyTaskRange) {
     count += Int(run.count)
     if let last = ordered.last, run < last {
-      late.insert(run)
+      outOfOrder.insert(run)
     } else {
       ordered.append(run)
     }
@@ -102,7 +102,7 @@ package struct ReadyTasks: Sendable {
   package mutating func pop(_ countMax: Int, before limit: QueuePosition?) -> ReadyTaskRange? {
     guard isFrontInWindow else { return popOutsideWindow(countMax, before: limit) }
     let task = window[0]
-    return countMax > 0 && limit.map { task.place < $0 } ?? true && removeFromWindow(task) ? task : nil
+    return countMax > 0 && limit.map { task.position < $0 } ?? true && removeFromWindow(task) ? task : nil
   }
 
   private mutating func popOutsideWindow(_ countMax: Int, before limit: QueuePosition?) -> ReadyTaskRange? {
@@ -110,7 +110,7 @@ package struct ReadyTasks: Sendable {
     let isLate = ordered.first.map { run < $0 } ?? true
     var allowedCount = min(countMax, Int(run.count), limit.map(run.count(before:)) ?? .max)
     guard allowedCount > 0 else { return nil }
-    if isLate { late.removeMin() }
+    if isLate { outOfOrder.removeMin() }
     // A task can be in two ranges. Its entries must leave one after the other, so that callers notice that.
     if allowedCount > 1, let next = secondPosition(isFirstLate: isLate) {
       allowedCount = min(allowedCount, max(1, run.count(before: next)))
@@ -121,13 +121,13 @@ package struct ReadyTasks: Sendable {
     remainingRange.count -= UInt32(allowedCount)
     run.count = UInt32(allowedCount)
     if isLate {
-      if remainingRange.count > 0 { late.insert(remainingRange) }
+      if remainingRange.count > 0 { outOfOrder.insert(remainingRange) }
     } else if remainingRange.count > 0, ordered.count == 1 || remainingRange < ordered[1] {
       ordered[0] = remainingRange
     } else {
       ordered.removeFirst()
       // Ranges can overlap, so the rest may belong after the start of the next one.
-      if remainingRange.count > 0 { late.insert(remainingRange) }
+      if remainingRange.count > 0 { outOfOrder.insert(remainingRange) }
     }
     return run
   }
@@ -136,9 +136,9 @@ package struct ReadyTasks: Sendable {
   private func secondPosition(isFirstLate: Bool) -> QueuePosition? {
     let next = isFirstLate ? 0 : 1
     let position = min(
-      next < ordered.count ? ordered[next].place : .last,
-      late.min?.place ?? .last,
-      window.first?.place ?? .last
+      next < ordered.count ? ordered[next].position : .last,
+      outOfOrder.min?.position ?? .last,
+      window.first?.position ?? .last
     )
     return position == .last ? nil : position
   }
@@ -149,7 +149,7 @@ package struct ReadyTasks: Sendable {
       return nil
     }
     let index = window.partitioningIndex { !($0 < task) }
-    let isKnown = index < window.count && window[index].place == task.place
+    let isKnown = index < window.count && window[index].position == task.position
     if !isKnown || window[index].count == 0 { (count, windowCount) = (count + 1, windowCount + 1) }
     if isKnown { window[index] = task } else { window.insert(task, at: index) }
     return task
@@ -168,7 +168,7 @@ package struct ReadyTasks: Sendable {
 
   /// Returns the tasks of the window to the others.
   mutating func closeWindow() {
-    late.insert(contentsOf: window.filter { $0.count > 0 })
+    outOfOrder.insert(contentsOf: window.filter { $0.count > 0 })
     (window, windowCount) = ([], 0)
   }
 
@@ -181,10 +181,10 @@ package struct ReadyTasks: Sendable {
     for task in window.filter({ $0.count > 0 && $0.overlaps(removedRanges) }) { _ = removeFromWindow(task) }
     var overlapping: [ReadyTaskRange] = []
     for run in ordered where run.overlaps(removedRanges) { overlapping.append(run) }
-    for run in late.unordered where run.overlaps(removedRanges) { overlapping.append(run) }
+    for run in outOfOrder.unordered where run.overlaps(removedRanges) { overlapping.append(run) }
     guard !overlapping.isEmpty else { return countBefore - count }
     ordered.removeAll { $0.overlaps(removedRanges) }
-    late = Heap(late.unordered.filter { !$0.overlaps(removedRanges) })
+    outOfOrder = Heap(outOfOrder.unordered.filter { !$0.overlaps(removedRanges) })
     for run in overlapping { count -= Int(run.count) }
     for run in overlapping {
       for remainingRange in run.removing(removedRanges) { push(remainingRange) }
@@ -195,7 +195,7 @@ package struct ReadyTasks: Sendable {
   /// First ranges in order, with at least `countMax` tasks in total.
   package func first(_ countMax: Int) -> [ReadyTaskRange] {
     // Taking ranges from a copy is cheaper than sorting the whole heap.
-    var late = late
+    var late = outOfOrder
     if windowCount > 0 { late.insert(contentsOf: window.lazy.filter { $0.count > 0 }.prefix(countMax)) }
     var firstRanges: [ReadyTaskRange] = []
     var tasks = 0
@@ -225,13 +225,13 @@ package struct ReadyTasks: Sendable {
     var tasks = 0
     func add(_ sorted: Deque<ReadyTaskRange>) {
       for run in sorted {
-        guard run.place < limit, tasks < countMax else { return }
+        guard run.position < limit, tasks < countMax else { return }
         tasks += run.count(before: limit)
       }
     }
     add(window)
     add(ordered)
-    for run in late.unordered {
+    for run in outOfOrder.unordered {
       guard tasks < countMax else { break }
       tasks += run.count(before: limit)
     }

@@ -34,18 +34,18 @@ struct RuntimeEstimates: Sendable {
   ///   - template: template of the tasks.
   ///   - kind: kind of the tasks.
   ///   - time: estimated run time. Ignored if tasks of this kind are already queued.
-  ///   - waits: whether a template may still have queued tasks. Others are removed when the table has
+  ///   - isWaiting: whether a template may still have queued tasks. Others are removed when the table has
   ///     doubled.
-  mutating func note(
+  mutating func recordEnqueued(
     _ template: TemplateNumber,
     of kind: TaskKind,
     _ time: TimeSpan?,
-    waits: (TemplateNumber) -> Bool
+    isWaiting: (TemplateNumber) -> Bool
   ) {
     let isNew = kinds[kind, default: KindEstimate(time: time)].templates.insert(template).inserted
     if isNew { templateCount += 1 }
     guard templateCount > room else { return }
-    kinds = kinds.mapValues { KindEstimate(time: $0.time, templates: $0.templates.filter(waits)) }
+    kinds = kinds.mapValues { KindEstimate(time: $0.time, templates: $0.templates.filter(isWaiting)) }
       .filter { !$0.value.templates.isEmpty }
     templateCount = kinds.values.reduce(0) { $0 + $1.templates.count }
     room = max(Self.leastRoom, 2 * templateCount)

@@ -14,7 +14,7 @@ extension SchedulingQueue {
     /// Number of pieces that may still be enqueued.
     var pieces: Int
     let now: Now
-    var ofFrameworks: [FrameworkTasks] = []
+    var frameworkTasks: [FrameworkTasks] = []
   }
 
   /// Makes tasks pending whose back-off has ended, and returns them.
@@ -36,7 +36,7 @@ extension SchedulingQueue {
       var stillPending = pending[...]
       pending = []
       while pass.pieces > 0, let run = stillPending.popFirst() {
-        enqueueTimes.note(run, at: now.wall)
+        enqueueTimes.recordEnqueued(run, at: now.wall)
         enqueue(run, in: &cluster, &pass)
       }
       // The rest of the last range stays in front. `enqueue` has put it back.
@@ -45,7 +45,7 @@ extension SchedulingQueue {
     if ready.distinguishesUsers {
       ready.weigh(in: cluster.total) { cluster.state.account(of: $0) }
     }
-    return pass.ofFrameworks
+    return pass.frameworkTasks
   }
 
   /// Enqueues the tasks of a range that are queued and not held. The range may span several jobs.
@@ -60,14 +60,14 @@ extension SchedulingQueue {
         return
       }
       let job = cluster.state.jobs.job(of: next)
-      let start = cluster.state.jobs[job].place(next)
+      let start = cluster.state.jobs[job].taskIndex(next)
       let end = min(cluster.state.jobs[job].count, start + Int(run.end.rawValue - next.rawValue))
       let runs = cluster.state.jobs[job].runs(in: start..<end) { state, isHeld in
         state == .queued && !isHeld
       }
       var reached = end
       for run in runs where pass.pieces > 0 {
-        reached = enqueue(cluster.state.jobs[job].places(run), of: job, in: &cluster, &pass)
+        reached = enqueue(cluster.state.jobs[job].taskIndices(run), of: job, in: &cluster, &pass)
       }
       next = cluster.state.jobs[job].task(pass.pieces > 0 ? end : reached)
     }
@@ -103,11 +103,11 @@ extension SchedulingQueue {
         }
         let inherited = factors.priorities.run(in: start..<chainEnd, of: job, in: cluster.state)
         let effective = max(priority, inherited.priority ?? priority)
-        for (taskIndices, areAlone) in cluster.state.split(inherited.places, of: job, by: suspicion) {
+        for (taskIndices, areAlone) in cluster.state.split(inherited.taskIndices, of: job, by: suspicion) {
           let template = areAlone ? template.alone : template
           enqueue(taskIndices, of: job, template, effective, array, in: &cluster, &pass)
         }
-        start = inherited.places.upperBound
+        start = inherited.taskIndices.upperBound
         pass.pieces -= 1
       }
     }
@@ -126,20 +126,20 @@ extension SchedulingQueue {
     let shape = cluster.shapes.number(of: cluster.state.shape(of: template))
     let framework = cluster.state.jobs[job].framework
     var runs = backoffs.undelayed(in: cluster.state.jobs[job].run(taskIndices))
-    if cluster.state.hasPowerCuts || !powerCuts.doubted.isEmpty {
+    if cluster.state.hasPowerCuts || !powerCuts.unsyncedTasks.isEmpty {
       runs = powerCuts.screen(runs, in: cluster.state)
     }
     guard framework == .batch else {
       for run in runs {
         let ready = ReadyTaskRange(rank: 0, first: run.first, count: run.count, job: job)
-        pass.ofFrameworks.append(FrameworkTasks(framework: framework, shape: shape, run: ready))
+        pass.frameworkTasks.append(FrameworkTasks(framework: framework, shape: shape, run: ready))
       }
       return
     }
     let submittedTemplate = template.submitted
     if ready.policy.looksAtEstimates, cluster.state.templates[submittedTemplate.index].timeLimit == nil {
       let kind = cluster.state.kind(of: submittedTemplate)
-      factors.estimates.note(submittedTemplate, of: kind, cluster.state.runTimes[kind]) {
+      factors.estimates.recordEnqueued(submittedTemplate, of: kind, cluster.state.runTimes[kind]) {
         cluster.state.jobs[cluster.state.jobs.job(of: $0)].counts[.queued] > 0
       }
     }
@@ -189,7 +189,7 @@ extension SchedulingQueue {
   ) {
     // Tasks that already count towards the limit are enqueued at once. Some were retried or moved in the
     // queue.
-    let admittedTasks = throttle.out(run, of: key)
+    let admittedTasks = throttle.countedTasks(run, of: key)
     for task in admittedTasks {
       add(run.only(task), template, shape, in: cluster)
     }
@@ -203,13 +203,13 @@ extension SchedulingQueue {
     let limit = Int(cluster.state.jobs[key.job].spec.arrays[key.array].parallel)
     let admitted = throttle.admit(key, limit: limit) {
       [factors, powerCuts, policy = ready.policy] task, run in
-      let taskIndex = cluster.state.jobs[key.job].place(task)
+      let taskIndex = cluster.state.jobs[key.job].taskIndex(task)
       return cluster.state.jobs[key.job].states[taskIndex] == .queued
         && !cluster.state.jobs[key.job].states.isHeld(taskIndex) && !powerCuts.isPaused(task)
         && policy.rank(of: cluster.state.candidate(task, in: key.job, factors)) == run.rank
     }
     for run in admitted {
-      let taskIndex = cluster.state.jobs[key.job].place(run.first)
+      let taskIndex = cluster.state.jobs[key.job].taskIndex(run.first)
       let template = cluster.state.launchTemplate(of: run.first, at: taskIndex, in: key.job, suspicion)
       let shape = cluster.shapes.number(of: cluster.state.shape(of: template))
       add(run, template, shape, in: cluster)
@@ -220,7 +220,7 @@ extension SchedulingQueue {
   private mutating func leaveArray(_ task: TaskNumber, in cluster: inout Cluster) {
     guard !throttle.isEmpty, let key = cluster.state.arrayKey(of: task, cluster.state.jobs.job(of: task))
     else { return }
-    throttle.leave(task, of: key)
+    throttle.stopCounting(task, of: key)
     if cluster.state.jobs[key.job].counts.unfinished == 0 {
       throttle.forget(key)
     } else {
@@ -237,15 +237,15 @@ extension SchedulingQueue {
   }
 
   /// Ends the back-off of a task that has ended, and enqueues the next tasks of its array.
-  mutating func leave(_ task: TaskNumber, in cluster: inout Cluster) {
+  mutating func releaseEnded(_ task: TaskNumber, in cluster: inout Cluster) {
     backoffs.remove(task)
     leaveArray(task, in: &cluster)
   }
 
-  mutating func leave(_ runs: [TaskRange], in cluster: inout Cluster) {
+  mutating func releaseEnded(_ runs: [TaskRange], in cluster: inout Cluster) {
     guard !throttle.isEmpty || !backoffs.isEmpty else { return }
     for run in runs {
-      for number in run.first.rawValue..<run.end.rawValue { leave(TaskNumber(number), in: &cluster) }
+      for number in run.first.rawValue..<run.end.rawValue { releaseEnded(TaskNumber(number), in: &cluster) }
     }
   }
 }

@@ -27,11 +27,11 @@ extension SchedulingQueue {
     pending.removeAll()
     throttle.removeAll()
     for (task, retryState) in state.retryStates {
-      suspicion.note(retryState)
+      suspicion.recordRetryState(retryState)
       if retryState.retriedAt != .none { backOff(task, retryState, in: state, at: now) }
     }
     for (task, attempt) in state.active {
-      if let key = state.arrayKey(of: task, attempt.job) { throttle.note(task, of: key) }
+      if let key = state.arrayKey(of: task, attempt.job) { throttle.countTask(task, of: key) }
     }
     for i in state.jobs.jobs.indices where state.jobs.jobs[i].counts[.queued] > 0 {
       pending += state.jobs.jobs[i].runs(in: 0..<state.jobs.jobs[i].count) { state, isHeld in
@@ -43,7 +43,7 @@ extension SchedulingQueue {
   /// Delays the retry of a failed task. The time since the failure counts towards the delay.
   mutating func backOff(_ task: TaskNumber, _ retryState: RetryState, in state: ClusterState, at now: Now) {
     let job = state.jobs.job(of: task)
-    let taskIndex = state.jobs[job].place(task)
+    let taskIndex = state.jobs[job].taskIndex(task)
     guard state.jobs[job].states[taskIndex] == .queued else { return }
     let wait = retryState.delay(by: state.templates[state.jobs[job].template(at: taskIndex).index].retry)
     let age = max(0, now.wall.microseconds - retryState.retriedAt.microseconds)

@@ -14,7 +14,7 @@ struct Suspicion: Sendable {
   /// - Parameter failsAfter: number of losses with which a task fails.
   init(failsAfter: UInt8) { lossesMax = max(1, failsAfter) - 1 }
 
-  mutating func note(_ retryState: RetryState) { if covers(retryState) { isRaised = true } }
+  mutating func recordRetryState(_ retryState: RetryState) { if covers(retryState) { isRaised = true } }
 
   func covers(_ task: TaskNumber, in state: ClusterState) -> Bool {
     isRaised && state.retryStates[task].map(covers) ?? false
@@ -52,13 +52,13 @@ extension ClusterState {
     _ taskIndices: Range<Int>,
     of job: JobNumber,
     by suspicion: Suspicion
-  ) -> [(places: Range<Int>, areAlone: Bool)] {
+  ) -> [(taskIndices: Range<Int>, areAlone: Bool)] {
     guard suspicion.isRaised else { return [(taskIndices, false)] }
-    var parts: [(places: Range<Int>, areAlone: Bool)] = []
+    var parts: [(taskIndices: Range<Int>, areAlone: Bool)] = []
     for taskIndex in taskIndices {
       let isAlone = suspicion.covers(jobs[job].task(taskIndex), in: self)
       if !isAlone, let last = parts.last, !last.areAlone {
-        parts[parts.count - 1].places = last.places.lowerBound..<taskIndex + 1
+        parts[parts.count - 1].taskIndices = last.taskIndices.lowerBound..<taskIndex + 1
       } else {
         parts.append((taskIndex..<taskIndex + 1, isAlone))
       }

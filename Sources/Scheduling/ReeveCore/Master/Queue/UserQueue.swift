@@ -41,11 +41,11 @@ struct UserQueue: Sendable {
   var isEmpty: Bool { numbers.isEmpty }
 
   /// First position of this queue among all users, without lanes that are set aside.
-  var front: QueuePosition? { fronts.winner.flatMap { fronts[$0] }.map(standing) }
+  var front: QueuePosition? { fronts.winner.flatMap { fronts[$0] }.map(globalPosition) }
 
   /// The position of a task among all users: by rank, then by share, and then the least recently served.
-  func standing(of position: QueuePosition) -> QueuePosition {
-    QueuePosition(rank: position.rank + offset, order: share.bitPattern, task: TaskNumber(lastServed))
+  func globalPosition(of position: QueuePosition) -> QueuePosition {
+    QueuePosition(rank: position.rank + offset, tieBreaker: share.bitPattern, task: TaskNumber(lastServed))
   }
 
   /// Changes the window of a lane.
@@ -103,5 +103,5 @@ struct UserQueue: Sendable {
   /// Excludes a lane until the next `refresh`.
   mutating func setAside(_ lane: Int) { fronts[lane] = nil }
 
-  mutating func refresh(_ lane: Int) { fronts[lane] = lanes[lane].ready.front?.place }
+  mutating func refresh(_ lane: Int) { fronts[lane] = lanes[lane].ready.front?.position }
 }

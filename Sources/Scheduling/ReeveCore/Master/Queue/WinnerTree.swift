@@ -6,7 +6,7 @@ import ReeveModel
 /// of Computer Programming" 3, 5.4.1.
 struct WinnerTree: Sendable {
   /// Position of each player. `.last`: the player takes no part.
-  private var places: [QueuePosition] = []
+  private var positions: [QueuePosition] = []
   /// Winner of each match. Match 1 is the final, and match `i` is between the winners of `2i` and `2i + 1`.
   ///
   /// Matches from `places.count` on have a single player and aren't stored.
@@ -18,11 +18,11 @@ struct WinnerTree: Sendable {
 
   /// Position of a player. `nil`: the player takes no part.
   subscript(player: Int) -> QueuePosition? {
-    get { player < places.count && places[player] != .last ? places[player] : nil }
+    get { player < positions.count && positions[player] != .last ? positions[player] : nil }
     set {
-      if player >= places.count { grow(to: player + 1) }
-      places[player] = newValue ?? .last
-      var match = (player + places.count) / 2
+      if player >= positions.count { grow(to: player + 1) }
+      positions[player] = newValue ?? .last
+      var match = (player + positions.count) / 2
       while match >= Self.final {
         play(match)
         match /= 2
@@ -32,36 +32,36 @@ struct WinnerTree: Sendable {
 
   /// Player with the smallest position. `nil`: no player takes part.
   var winner: Int? {
-    guard !places.isEmpty else { return nil }
+    guard !positions.isEmpty else { return nil }
     let player = finalist(of: Self.final)
-    return places[player] == .last ? nil : player
+    return positions[player] == .last ? nil : player
   }
 
   /// The second smallest position. It has lost against the winner.
   var runnerUp: QueuePosition? {
     guard let winner else { return nil }
-    var (match, earliest) = (winner + places.count, QueuePosition.last)
+    var (match, earliest) = (winner + positions.count, QueuePosition.last)
     while match > Self.final {
-      earliest = min(earliest, places[finalist(of: match ^ 1)])
+      earliest = min(earliest, positions[finalist(of: match ^ 1)])
       match /= 2
     }
     return earliest == .last ? nil : earliest
   }
 
   private func finalist(of match: Match) -> Int {
-    match >= places.count ? match - places.count : Int(winners[match])
+    match >= positions.count ? match - positions.count : Int(winners[match])
   }
 
   private mutating func play(_ match: Match) {
     let (a, b) = (finalist(of: 2 * match), finalist(of: 2 * match + 1))
-    winners[match] = Int32(places[b] < places[a] ? b : a)
+    winners[match] = Int32(positions[b] < positions[a] ? b : a)
   }
 
   /// Makes space for `count` players. The size is a power of two and at least two.
   private mutating func grow(to count: Int) {
-    var room = max(2, places.count)
+    var room = max(2, positions.count)
     while room < count { room *= 2 }
-    places += repeatElement(.last, count: room - places.count)
+    positions += repeatElement(.last, count: room - positions.count)
     winners = Array(repeating: 0, count: room)
     for match in (Self.final..<room).reversed() { play(match) }
   }

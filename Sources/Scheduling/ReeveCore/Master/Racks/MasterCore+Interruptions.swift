@@ -16,7 +16,7 @@ extension MasterCore {
   /// Explains why an interrupted task waits again.
   func interrupted(_ retryState: RetryState) -> String {
     let registry = cluster.state.registry
-    let node = retryState.past.last.map(\.node).flatMap {
+    let node = retryState.pastAttempts.last.map(\.node).flatMap {
       registry.has($0) || registry.wasRemoved($0) ? $0 : nil
     }
     let name = node.map { "its node \(registry[$0].name.quoted)" } ?? "its node"

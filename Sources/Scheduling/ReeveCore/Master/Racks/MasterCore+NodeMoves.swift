@@ -20,7 +20,7 @@ extension MasterCore {
     guard let rack = cluster.state.registry.rack(named: name), cluster.racks[rack].session != nil else {
       throw unserved(name)
     }
-    for (i, node) in nodes.enumerated() where cluster.state.registry[node].rack != rack && isOnItsWay(node) {
+    for (i, node) in nodes.enumerated() where cluster.state.registry[node].rack != rack && isChangingRack(node) {
       throw Refusal(
         .unavailable,
         field: "nodes[\(i)]",
@@ -39,7 +39,7 @@ extension MasterCore {
   /// Whether a node has moved and hasn't registered with its new rack yet.
   ///
   /// Another move would then rely on outdated reports. A lost node can always move.
-  private func isOnItsWay(_ node: NodeNumber) -> Bool {
+  private func isChangingRack(_ node: NodeNumber) -> Bool {
     !cluster.state.registry[node].isLost && !cluster.isUp(node) && cluster.state.awaited.values.contains(node)
   }
 
@@ -48,7 +48,7 @@ extension MasterCore {
     let oldRack = cluster.state.registry[node].rack
     guard oldRack != rack else { return nil }
     let name = cluster.state.registry[node].name.quoted
-    if isOnItsWay(node) {
+    if isChangingRack(node) {
       return Refusal(.unavailable, field: "rack", "node \(name) is still connecting to its rack")
     }
     // Two agents with the same name would replace each other forever.
@@ -78,7 +78,7 @@ extension MasterCore {
   /// agent ignores its old rack scheduler. Started attempts are awaited until the new rack has reported them.
   mutating func move(_ node: NodeNumber, to rack: RackNumber, into effects: inout [MasterEffect]) {
     let oldRack = cluster.state.registry[node].rack
-    let placed = RegisteredNode(number: node, name: cluster.state.registry[node].name, since: nextGeneration)
+    let placed = RegisteredNode(number: node, name: cluster.state.registry[node].name, lowestGeneration: nextGeneration)
     commit(.nodePlaced(placed, rack), into: &effects)
     cluster.racks[oldRack].remove(node)
     cluster.racks.announceDeparture(of: node, from: oldRack)
@@ -107,7 +107,7 @@ extension MasterCore {
       return
     }
     let currentRack = cluster.state.registry[node].rack
-    let placed = RegisteredNode(number: node, name: cluster.state.registry[node].name, since: nextGeneration)
+    let placed = RegisteredNode(number: node, name: cluster.state.registry[node].name, lowestGeneration: nextGeneration)
     commit(.nodePlaced(placed, currentRack), into: &effects)
     cluster.racks.announceArrival(of: placed, on: currentRack)
   }

@@ -30,7 +30,7 @@ extension MasterCore {
     let loads = cluster.racks.loads
     let standbyAddresses = Set(cluster.racks.standbys.map(\.hello.address))
     let movableRacks = cluster.state.registry.rackList.filter {
-      cluster.racks[$0].session != nil && !cluster.racks[$0].isOwn && !cluster.state.registry[$0].isByOrder
+      cluster.racks[$0].session != nil && !cluster.racks[$0].isOwn && !cluster.state.registry[$0].isSetByOperator
     }
     // Addresses break ties, so that the choice is deterministic.
     guard

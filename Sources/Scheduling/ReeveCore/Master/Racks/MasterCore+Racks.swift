@@ -66,7 +66,7 @@ extension MasterCore {
     _ name: String,
     _ hello: RackHello,
     on session: SessionNumber,
-    byOrder isByOrder: Bool = false,
+    byOrder isSetByOperator: Bool = false,
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
@@ -78,7 +78,7 @@ extension MasterCore {
         name: name,
         incarnation: hello.incarnation,
         generation: nextGeneration,
-        isByOrder: isByOrder
+        isSetByOperator: isSetByOperator
       )
       commit(.rackGranted(grant), into: &effects)
     }
@@ -165,7 +165,7 @@ extension MasterCore {
     guard let rack = cluster.racks.rack(of: session), cluster.racks[rack].isSynchronized else { return }
     start(report.started, on: rack, at: now, into: &effects)
     end(report.ends, on: rack, at: now, into: &effects)
-    note(report.nodes, on: rack, at: now, into: &effects)
+    recordStatuses(report.nodes, on: rack, at: now, into: &effects)
     data.handle(report.data, from: rack, in: &cluster)
     noteReturns(report.returned, from: rack, at: now.boot)
     if !report.started.isEmpty || !report.ends.isEmpty { cluster.racks[rack].noteProgress() }
@@ -175,10 +175,10 @@ extension MasterCore {
         ?? true
     }
     lose(dropAttemptsOfMovedNodes(lost, by: rack, at: now, into: &effects), at: now, into: &effects)
-    loseUnstated(on: report.nodes, of: rack, at: now, into: &effects)
+    abandonUnreported(on: report.nodes, of: rack, at: now, into: &effects)
     if let offer = report.offer { cluster.store(offer, of: rack, countedIn: report.countedIn, at: now.boot) }
     handle(preempted: report.preempted, on: rack)
-    handle(held: report.held, unheld: report.unheld, on: rack, at: now.boot, into: &effects)
+    handle(granted: report.grantedReservations, unheld: report.unheld, on: rack, at: now.boot, into: &effects)
   }
 
   /// Sends the commands that have gathered for a rack.
@@ -215,14 +215,14 @@ extension MasterCore {
       if activeTask.hasStarted, cluster.state.registry[start.node].rack != rack { continue }
       if activeTask.hasStarted { cluster.occupancy.add(registered: start, cluster.state, at: now) }
       // The node may have been lost before the start was reported.
-      let isBack = cluster.state.awaited[start.task] != nil
-      if isBack, activeTask.hasStarted { resumedTasks.append(start.task) }
+      let wasAwaited = cluster.state.awaited[start.task] != nil
+      if wasAwaited, activeTask.hasStarted { resumedTasks.append(start.task) }
       // Repeat a cancel that couldn't be sent, or that went to the node's old rack.
-      if activeTask.ordered != .none, isBack || activeTask.rack != rack {
+      if activeTask.killReason != .none, wasAwaited || activeTask.rack != rack {
         cluster.racks.kill(start.attempt, .cancelled, on: rack)
       }
       // The rack may lack details of this attempt, because another rack or rack scheduler launched it.
-      if activeTask.hasStarted || isBack || activeTask.rack != rack { sendKnownAttempts(start.task, activeTask, to: rack) }
+      if activeTask.hasStarted || wasAwaited || activeTask.rack != rack { sendKnownAttempts(start.task, activeTask, to: rack) }
       guard !activeTask.hasStarted, starts.count == 1 || seenTasks.insert(start.task).inserted
       else { continue }
       counting.append(start)
@@ -267,7 +267,7 @@ extension MasterCore {
         ends.count == 1 || seenTasks.insert(end.task).inserted
       else { continue }
       var end = end
-      if activeTask.ordered != .none, !outranksCancel(end, of: activeTask) { end.override(by: activeTask.ordered) }
+      if activeTask.killReason != .none, !outranksCancel(end, of: activeTask) { end.override(by: activeTask.killReason) }
       if !cluster.state.registry.has(end.node) { (end.node, end.epoch) = (activeTask.node, .none) }
       if end.ended == .none { end.ended = now.wall }
       let preemptor = usage.takePreemptor(of: end.attempt)
@@ -276,7 +276,7 @@ extension MasterCore {
       counting.append(end)
     }
     cluster.noteRunTimes(of: counting, on: rack, at: now.boot)
-    if !cluster.state.pools.table.isEmpty { membership.observer.note(counting) }
+    if !cluster.state.pools.table.isEmpty { membership.observer.recordEnds(counting) }
     finish(counting, at: now, into: &effects)
   }
 
@@ -292,7 +292,7 @@ extension MasterCore {
     let facts = AttemptFacts(
       attempt: active.attempt,
       role: cluster.roleNumber(of: active.job),
-      priority: rackPriority(of: task, at: cluster.state.jobs[active.job].place(task), in: active.job)
+      priority: rackPriority(of: task, at: cluster.state.jobs[active.job].taskIndex(task), in: active.job)
     )
     cluster.racks.send(facts, to: rack)
   }
@@ -356,14 +356,14 @@ extension MasterCore {
     let reported =
       registration.waiting + registration.started.map { TaskAttempt(attempt: $0.attempt, task: $0.task) }
     for name in reported {
-      guard let activeTask = cluster.state.current(name.task, name.attempt), activeTask.ordered != .none,
+      guard let activeTask = cluster.state.current(name.task, name.attempt), activeTask.killReason != .none,
         activeTask.rack == rack
       else { continue }
       cluster.racks.kill(name.attempt, .cancelled, on: rack)
     }
   }
 
-  private mutating func note(
+  private mutating func recordStatuses(
     _ nodes: [NodeStatus],
     on rack: RackNumber,
     at now: Now,
@@ -378,7 +378,7 @@ extension MasterCore {
         if node.state == .up { raiseGeneration(rack, on: node.number, into: &effects) }
         continue
       }
-      cluster.racks[rack].note(node)
+      cluster.racks[rack].recordStatus(node)
       membership.noteInterruption(of: node)
       noteWrites(of: node, on: rack, at: now, into: &effects)
       if nodeEntry.isLost != (node.state == .lost) || nodeEntry.isReturning {

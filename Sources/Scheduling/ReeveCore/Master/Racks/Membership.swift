@@ -58,13 +58,13 @@ extension Membership {
   ///
   /// Only nodes that name no rack move, each after the previous one has arrived.
   mutating func nextMove(in cluster: Cluster) -> (node: NodeNumber, rack: RackNumber)? {
-    guard mayBeUneven, !unpinned.isEmpty, !isOnItsWay(moved, in: cluster) else { return nil }
+    guard mayBeUneven, !unpinned.isEmpty, !isChangingRack(moved, in: cluster) else { return nil }
     let next = nextBalance(in: cluster)
     if let next { moved = next.node } else { mayBeUneven = false }
     return next
   }
 
-  private func isOnItsWay(_ node: NodeNumber?, in cluster: Cluster) -> Bool {
+  private func isChangingRack(_ node: NodeNumber?, in cluster: Cluster) -> Bool {
     guard let node, cluster.state.registry.has(node) else { return false }
     return !cluster.state.registry[node].isLost && !cluster.isUp(node)
   }
@@ -155,7 +155,7 @@ extension Cluster {
   /// Whether a shape fits on any node in service. Also true if not all nodes have reported yet.
   fileprivate func mayRunInService(_ shape: Shape) -> Bool {
     var feasibility = NodeFeasibility(of: self)
-    return !feasibility.isHeard
+    return !feasibility.haveAllReported
       || feasibility.nodes(meeting: shape.constraints).contains {
         $0.state != .lost && state.registry.drains[$0.number] == nil && $0.isLargeEnough(for: shape)
       }

@@ -19,7 +19,7 @@ extension MasterCore {
   /// Rejects cycles: tasks of an open job can't depend on tasks that wait for the whole job.
   private func refuseCircle(of spec: JobSpec, _ targets: [ExternalTarget]) throws(Refusal) {
     guard let head = cluster.state.jobs[spec.id],
-      cluster.state.externalDependents[head]?.whole.isEmpty == false,
+      cluster.state.externalDependents[head]?.wholeEdges.isEmpty == false,
       // Dependencies within the job can't create a cycle, because there was none before.
       targets.contains(where: { $0.job < cluster.state.jobs.next && cluster.state.jobs[$0.job].head != head })
     else { return }
@@ -63,24 +63,24 @@ private struct WaitingEntries {
     var entry: Int
   }
 
-  private var found: Set<WaitingEntry> = []
+  private var collectedEntries: Set<WaitingEntry> = []
   private var heads: Set<JobNumber> = []
 
   init(forAllOf head: JobNumber, in state: ClusterState) {
-    var next = (state.externalDependents[head]?.whole ?? []).map {
+    var next = (state.externalDependents[head]?.wholeEdges ?? []).map {
       WaitingEntry(job: $0.job, entry: $0.entry)
     }
     while let entry = next.popLast() {
-      guard found.insert(entry).inserted else { continue }
+      guard collectedEntries.insert(entry).inserted else { continue }
       let job = state.jobs[entry.job]
       let row = job.dependents(ofEntry: entry.entry)
-      next += (row.each + row.whole).map { WaitingEntry(job: entry.job, entry: Int($0.entry)) }
+      next += (row.eachEdges + row.wholeEdges).map { WaitingEntry(job: entry.job, entry: Int($0.entry)) }
       let taskIndices = job.layout.indices(ofEntry: entry.entry)
       var edges: [ExternalEdge] = []
-      if heads.insert(job.head).inserted { edges += state.externalDependents[job.head]?.whole ?? [] }
+      if heads.insert(job.head).inserted { edges += state.externalDependents[job.head]?.wholeEdges ?? [] }
       state.externalDependents[entry.job]?.forEachTask(in: taskIndices) { edges += $0 }
       state.externalDependents[entry.job]?.forEachArray(of: taskIndices, job.layout) {
-        edges += $1.each + $1.whole
+        edges += $1.eachEdges + $1.wholeEdges
       }
       next += edges.map { WaitingEntry(job: $0.job, entry: $0.entry) }
     }
@@ -90,7 +90,7 @@ private struct WaitingEntries {
     guard target.job < state.jobs.next else { return false }
     if target.isWhole { return heads.contains(target.job) }
     let entry = state.jobs[target.job].layout.entry(at: target.indices.lowerBound)
-    return found.contains(WaitingEntry(job: target.job, entry: entry))
+    return collectedEntries.contains(WaitingEntry(job: target.job, entry: entry))
   }
 }
 
@@ -98,18 +98,18 @@ private struct WaitingEntries {
 private struct TargetFinder {
   let jobs: JobTable
   let spec: JobSpec
-  private let own: [Range<Int>?]
+  private let targetsInJob: [Range<Int>?]
   private var names = EntryFinder()
 
   init(jobs: JobTable, spec: JobSpec) {
     self.jobs = jobs
     self.spec = spec
-    own = spec.ownTargets()
+    targetsInJob = spec.ownTargets()
   }
 
   /// Target of the dependency with index `dependencyIndex`.
   mutating func target(of external: ExternalDependency, _ dependencyIndex: Int) throws(Refusal) -> ExternalTarget {
-    if let taskIndices = own[dependencyIndex] { return ExternalTarget(taskIndices, of: jobs.next) }
+    if let taskIndices = targetsInJob[dependencyIndex] { return ExternalTarget(taskIndices, of: jobs.next) }
     let (head, name) = try job(of: external)
     if name.isEmpty, !external.kind.isEach { return .whole(head) }
     if name.isEmpty { return try onlyArray(of: head, external) }
@@ -175,25 +175,25 @@ private struct TargetFinder {
 
 /// Finds entries of jobs by name. After several lookups in a job, its names are indexed.
 struct EntryFinder {
-  private var looks: [JobNumber: Int] = [:]
-  private var entries: [JobNumber: [String: OpenJob.Place]] = [:]
+  private var searchCounts: [JobNumber: Int] = [:]
+  private var entries: [JobNumber: [String: OpenJob.Location]] = [:]
   private static let indexedFrom = 8
 
   /// - Returns: `nil` if no part of the job has an entry with this name.
-  mutating func find(_ name: String, in head: JobNumber, of jobs: JobTable) -> OpenJob.Place? {
-    if let openJob = jobs.open(head), openJob.isOpen { return openJob.place(ofEntry: name) }
+  mutating func find(_ name: String, in head: JobNumber, of jobs: JobTable) -> OpenJob.Location? {
+    if let openJob = jobs.open(head), openJob.isOpen { return openJob.location(ofEntry: name) }
     if let entriesByName = entries[head] { return entriesByName[name] }
-    looks[head, default: 0] += 1
-    guard looks[head, default: 0] > Self.indexedFrom else {
+    searchCounts[head, default: 0] += 1
+    guard searchCounts[head, default: 0] > Self.indexedFrom else {
       for part in jobs.parts(of: head) {
-        if let entry = jobs[part].spec.entry(named: name) { return OpenJob.Place(part: part, entry: entry) }
+        if let entry = jobs[part].spec.entry(named: name) { return OpenJob.Location(part: part, entry: entry) }
       }
       return nil
     }
-    var index: [String: OpenJob.Place] = [:]
+    var index: [String: OpenJob.Location] = [:]
     for part in jobs.parts(of: head) {
       for entry in 0..<jobs[part].spec.entryCount {
-        index[jobs[part].spec.taskNames[entry]] = OpenJob.Place(part: part, entry: entry)
+        index[jobs[part].spec.taskNames[entry]] = OpenJob.Location(part: part, entry: entry)
       }
     }
     entries[head] = index

@@ -108,7 +108,7 @@ extension MasterCore {
     var names = EntryFinder()
     for selector in selectors {
       let runs = try select(selector, &names).get()
-      if runs.isEmpty, openHead(selector) == nil { throw meansNothing(selector) }
+      if runs.isEmpty, openHead(selector) == nil { throw noMatchingTasks(selector) }
       selected += runs
     }
     return selected.distinct
@@ -170,7 +170,7 @@ extension MasterCore {
   func runs(_ runs: [TaskRange], where isWanted: (TaskState, _ isHeld: Bool) -> Bool) -> [TaskRange] {
     runs.flatMap { run in
       let job = cluster.state.jobs.job(of: run.first)
-      return cluster.state.jobs[job].runs(in: cluster.state.jobs[job].places(run), where: isWanted)
+      return cluster.state.jobs[job].runs(in: cluster.state.jobs[job].taskIndices(run), where: isWanted)
     }
   }
 
@@ -184,7 +184,7 @@ extension MasterCore {
   ) -> Int {
     let active = runs(selectedRanges) { state, _ in state.hasAttempt }.flatMap { run in
       (run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) }
-    }.filter { cluster.state.active[$0]?.ordered == FailureReason.none }
+    }.filter { cluster.state.active[$0]?.killReason == FailureReason.none }
     if !active.isEmpty {
       commit(.endOrdered(active, reason), into: &effects)
       for task in active { orderKill(of: task) }
@@ -273,7 +273,7 @@ extension MasterCore {
     dequeueBlocked(among: waiting)
     markChanged(reopened)
     // Tasks end again if they depend on a task that isn't retried.
-    for (job, indexRanges) in cluster.state.jobs.places(of: reopened) {
+    for (job, indexRanges) in cluster.state.jobs.taskIndices(of: reopened) {
       endUnmeetable(in: job, indexRanges, at: now.wall, into: &effects)
     }
     return runs(affectedRanges) { state, _ in !state.isTerminal }.taskCount

@@ -14,9 +14,9 @@ extension MasterCore {
       if let head = cluster.state.jobs[spec.id], cluster.state.jobs[head].framework != .batch {
         throw isOfFramework(spec.id)
       }
-      let duplicate = try known(spec)
-      if !duplicate { try take(spec, hasRoom: hasRoom, at: now, into: &effects) }
-      let submission = Submission(id: spec.id, tasks: spec.count, known: duplicate && !isRepeatedCall(spec))
+      let duplicate = try isDuplicate(spec)
+      if !duplicate { try acceptJob(spec, hasRoom: hasRoom, at: now, into: &effects) }
+      let submission = Submission(id: spec.id, tasks: spec.count, isDuplicate: duplicate && !isRepeatedCall(spec))
       effects.append(.submitted(request, .success(submission)))
     } catch { effects.append(.submitted(request, .failure(error))) }
   }
@@ -54,7 +54,7 @@ extension MasterCore {
     return cluster.state.jobs[part].spec.key == spec.key
   }
 
-  private mutating func take(
+  private mutating func acceptJob(
     _ spec: JobSpec,
     hasRoom: Bool,
     at now: Now,
@@ -90,7 +90,7 @@ extension MasterCore {
   }
 
   /// Whether the same job was submitted before. A different job with this ID is rejected.
-  func known(_ spec: JobSpec) throws(Refusal) -> Bool {
+  func isDuplicate(_ spec: JobSpec) throws(Refusal) -> Bool {
     guard spec.addition.isEmpty else { return try knownPart(spec) }
     guard let number = cluster.state.jobs[spec.id] else { return false }
     guard cluster.state.jobs[number].spec.isSame(as: spec) else {
@@ -147,8 +147,8 @@ extension MasterCore {
   private func takenName(among spec: JobSpec, _ openJob: OpenJob) -> Int? {
     (0..<spec.entryCount).first { entry in
       let name = spec.taskNames[entry]
-      if openJob.place(ofEntry: name) != nil { return true }
-      if let (stem, number) = JobSpec.numbered(name), let entryLocation = openJob.place(ofEntry: stem),
+      if openJob.location(ofEntry: name) != nil { return true }
+      if let (stem, number) = JobSpec.numbered(name), let entryLocation = openJob.location(ofEntry: stem),
         cluster.state.jobs[entryLocation.part].spec.array(ofEntry: entryLocation.entry)?.element(ofIndex: number) != nil
       {
         return true
@@ -204,7 +204,7 @@ extension MasterCore {
       guard let container = template.container else { return refusal }
       let field = "\(field).\(container.constraintKey)"
       if let refusal = poolLacks(container.constraint, of: template.shape, field: field) { return refusal }
-      return (nodes.isHeard ? nodes.lacksDriver(for: container.constraint, field: field) : nil) ?? refusal
+      return (nodes.haveAllReported ? nodes.lacksDriver(for: container.constraint, field: field) : nil) ?? refusal
     }
     guard let memoryLimit = template.memoryMax else { return nil }
     var shape = template.shape

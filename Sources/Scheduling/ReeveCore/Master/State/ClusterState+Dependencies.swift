@@ -27,7 +27,7 @@ extension ClusterState {
   /// Whether a target as a whole meets the condition of a dependency.
   func isMet(_ condition: DependencyKind.Condition, by target: ExternalTarget) -> Bool {
     guard target.isWhole else { return jobs[target.job].isMet(condition, by: target.indices) }
-    return jobs.isOver(target.job) && jobs.outcomes(of: target.job).meet(condition)
+    return jobs.isOver(target.job) && jobs.outcomes(of: target.job).satisfies(condition)
   }
 
   /// Reason why a condition can't come true in this round. `.none`: the condition is met or can still be met.
@@ -42,16 +42,16 @@ extension ClusterState {
     guard jobs[job].hasDependents else { return }
     let entry = jobs[job].layout.entry(at: taskIndex)
     let waiting = jobs[job].dependents(ofEntry: entry)
-    if !waiting.each.isEmpty {
+    if !waiting.eachEdges.isEmpty {
       let element = taskIndex - jobs[job].layout.indices(ofEntry: entry).lowerBound
-      for edge in waiting.each {
+      for edge in waiting.eachEdges {
         let start = jobs[job].layout.indices(ofEntry: Int(edge.entry)).lowerBound
         queueIfReady(start + element, of: job, queued: &queued)
       }
     }
-    guard !waiting.whole.isEmpty, jobs[job].isOver(entry: entry) else { return }
-    for edge in waiting.whole
-    where jobs[job].isMet(edge.kind.condition, byEntry: entry) && jobs[job].meet(Int(edge.entry)) {
+    guard !waiting.wholeEdges.isEmpty, jobs[job].isOver(entry: entry) else { return }
+    for edge in waiting.wholeEdges
+    where jobs[job].isMet(edge.kind.condition, byEntry: entry) && jobs[job].markEdgeMet(Int(edge.entry)) {
       queueReady(Int(edge.entry), of: job, queued: &queued)
     }
   }
@@ -64,14 +64,14 @@ extension ClusterState {
       var ready: [(JobNumber, Int)] = []
       waiting.forEachTask(in: taskIndices) { metEdges += $0 }
       waiting.forEachArray(of: taskIndices, jobs[job].layout) { entry, waiting in
-        if !waiting.whole.isEmpty, jobs[job].isOver(entry: entry) { metEdges += waiting.whole }
+        if !waiting.wholeEdges.isEmpty, jobs[job].isOver(entry: entry) { metEdges += waiting.wholeEdges }
         let entryIndices = taskIndices.clamped(to: jobs[job].layout.indices(ofEntry: entry))
-        for edge in waiting.each {
+        for edge in waiting.eachEdges {
           let start = jobs[edge.job].layout.indices(ofEntry: edge.entry).lowerBound
           ready += entryIndices.map { (edge.job, start + $0 - edge.target.indices.lowerBound) }
         }
       }
-      meet(metEdges, queued: &queued)
+      markMet(metEdges, queued: &queued)
       for (job, taskIndex) in ready { queueIfReady(taskIndex, of: job, queued: &queued) }
     }
     releaseWaitingForAll(of: jobs[job].head, queued: &queued)
@@ -79,13 +79,13 @@ extension ClusterState {
 
   /// Queues tasks that waited for a whole job, if that job is over.
   mutating func releaseWaitingForAll(of head: JobNumber, queued: inout [TaskRange]) {
-    guard let waiting = externalDependents[head]?.whole, !waiting.isEmpty, jobs.isOver(head) else { return }
-    meet(waiting, queued: &queued)
+    guard let waiting = externalDependents[head]?.wholeEdges, !waiting.isEmpty, jobs.isOver(head) else { return }
+    markMet(waiting, queued: &queued)
   }
 
   /// Counts edges that are met now, and queues tasks that have no unmet edge left.
-  private mutating func meet(_ edges: [ExternalEdge], queued: inout [TaskRange]) {
-    for edge in edges where isMet(edge.kind.condition, by: edge.target) && jobs[edge.job].meet(edge.entry) {
+  private mutating func markMet(_ edges: [ExternalEdge], queued: inout [TaskRange]) {
+    for edge in edges where isMet(edge.kind.condition, by: edge.target) && jobs[edge.job].markEdgeMet(edge.entry) {
       queueReady(edge.entry, of: edge.job, queued: &queued)
     }
   }
@@ -125,7 +125,7 @@ extension ClusterState {
   }
 
   mutating func beginRound(of runs: [TaskRange], queued: inout [TaskRange]) {
-    let reopened = jobs.places(of: runs)
+    let reopened = jobs.taskIndices(of: runs)
     // Computed before the tasks are reopened, because it needs their old states.
     let unmet =
       reopened.flatMap { job, indexRanges in edgesMet(byPartsOf: indexRanges, of: job) }
@@ -148,9 +148,9 @@ extension ClusterState {
   private mutating func withdrawResults(of repeated: [TaskRange]) {
     let distinct = repeated.distinct
     outputs = outputs.filter { !distinct.hasTask($0.key) }
-    for job in jobsWaiting(for: jobs.places(of: distinct).map(\.job)) {
+    for job in jobsWaiting(for: jobs.taskIndices(of: distinct).map(\.job)) {
       let queued = jobs[job].runs(in: 0..<jobs[job].count) { state, _ in state == .queued }
-      for taskIndex in queued.map(jobs[job].places).joined() where !isReady(taskIndex, of: job) {
+      for taskIndex in queued.map(jobs[job].taskIndices).joined() where !isReady(taskIndex, of: job) {
         jobs[job].move(taskIndex, to: .blocked)
       }
     }
@@ -166,9 +166,9 @@ extension ClusterState {
       for entry in entries where entry != last {
         last = entry
         let entryTarget = ExternalTarget(layout.indices(ofEntry: entry), of: job)
-        edges += jobs[job].dependents(ofEntry: entry).whole.map { ExternalEdge(of: $0, to: entryTarget) }
+        edges += jobs[job].dependents(ofEntry: entry).wholeEdges.map { ExternalEdge(of: $0, to: entryTarget) }
         guard let external = externalDependents[job] else { continue }
-        external.forEachArray(of: entryTarget.indices, layout) { edges += $1.whole }
+        external.forEachArray(of: entryTarget.indices, layout) { edges += $1.wholeEdges }
       }
       externalDependents[job]?.forEachTask(in: taskIndices) { edges += $0 }
     }
@@ -176,6 +176,6 @@ extension ClusterState {
   }
 
   private func edgesMet(byAllOf head: JobNumber) -> [ExternalEdge] {
-    (externalDependents[head]?.whole ?? []).filter { isMet($0.kind.condition, by: $0.target) }
+    (externalDependents[head]?.wholeEdges ?? []).filter { isMet($0.kind.condition, by: $0.target) }
   }
 }

@@ -8,7 +8,7 @@ extension ClusterState {
 
   /// State of a task. `nil`: no task has this number.
   package func state(of task: TaskNumber) -> TaskState? {
-    jobs.number(of: task).map { jobs[$0].states[jobs[$0].place(task)] }
+    jobs.number(of: task).map { jobs[$0].states[jobs[$0].taskIndex(task)] }
   }
 
   /// Role whose share the job's tasks count towards.

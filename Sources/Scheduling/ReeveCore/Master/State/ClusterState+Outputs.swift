@@ -5,7 +5,7 @@ extension ClusterState {
   /// Selects the outputs of a task that other tasks refer to.
   ///
   /// An open job keeps all outputs, because tasks added later may refer to any of them.
-  func kept(_ outputs: TaskOutputs, of taskIndex: Int, in job: JobNumber) -> TaskOutputs {
+  func referencedOutputs(_ outputs: TaskOutputs, of taskIndex: Int, in job: JobNumber) -> TaskOutputs {
     if mayBeAddedTo(job) { return outputs }
     return outputs.only(jobs[job].references.keys(of: jobs[job].layout.entry(at: taskIndex)))
   }

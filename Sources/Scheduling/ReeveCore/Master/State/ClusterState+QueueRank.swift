@@ -4,7 +4,7 @@ import ReeveModel
 extension ClusterState {
   /// Properties of a task that queue policies compare.
   func candidate(_ task: TaskNumber, in job: JobNumber, _ factors: RankFactors) -> Candidate {
-    let taskIndex = jobs[job].place(task)
+    let taskIndex = jobs[job].taskIndex(task)
     let priority = urgency(at: taskIndex, of: job, factors.priorities)
     return candidate(jobs[job].template(at: taskIndex), priority: priority, in: job, factors.estimates)
   }
@@ -39,7 +39,7 @@ extension ClusterState {
 
   /// Resources that a user's tasks hold, and the user's configured share.
   func account(of user: UserNumber) -> UserAccount {
-    UserAccount(used: jobs.users[user].used, due: policy.criteria.due(of: jobs.users[user].name))
+    UserAccount(used: jobs.users[user].used, entitledShare: policy.criteria.entitledShare(of: jobs.users[user].name))
   }
 
   /// Queued tasks of a template, without held ones.
@@ -49,10 +49,10 @@ extension ClusterState {
     let job = jobs.job(of: template)
     var queuedRanges: [TaskRange] = []
     for run in jobs[job].runs(
-      in: tasks.map { jobs[job].places($0) } ?? 0..<jobs[job].count,
+      in: tasks.map { jobs[job].taskIndices($0) } ?? 0..<jobs[job].count,
       where: { state, isHeld in state == .queued && !isHeld }
     ) {
-      let taskIndices = jobs[job].places(run)
+      let taskIndices = jobs[job].taskIndices(run)
       var taskIndex = taskIndices.lowerBound
       while taskIndex < taskIndices.upperBound {
         let end = jobs[job].end(ofTasksLike: taskIndex, before: taskIndices.upperBound)

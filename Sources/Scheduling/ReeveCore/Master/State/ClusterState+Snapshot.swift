@@ -51,12 +51,12 @@ extension ClusterState {
           name: registry[$0].name,
           incarnation: registry[$0].incarnation,
           generation: registry[$0].generation,
-          isByOrder: registry[$0].isByOrder
+          isSetByOperator: registry[$0].isSetByOperator
         )
       },
       nodes: registry.nodes.enumerated().map { i, node in
         SnapshotNode(
-          node: RegisteredNode(number: NodeNumber(UInt32(i) + 1), name: node.name, since: node.since),
+          node: RegisteredNode(number: NodeNumber(UInt32(i) + 1), name: node.name, lowestGeneration: node.lowestGeneration),
           rack: node.rack,
           isLost: node.isLost,
           lostBefore: node.lostBefore,

@@ -108,16 +108,16 @@ package struct ClusterState: Equatable, Sendable {
       for i in ends.indices { finish(ends[i], queued: &queued) }
     case .retried(let ends): for end in ends { retry(end, queued: &queued) }
     case .calledOff(let runs, let reason, let wall):
-      for (job, indexRanges) in jobs.places(of: runs) {
+      for (job, indexRanges) in jobs.taskIndices(of: runs) {
         endUnstarted(indexRanges, of: job, UnstartedEnd(reason, at: wall), queued: &queued)
       }
-    case .endOrdered(let tasks, let reason): for task in tasks { active[task]?.ordered = reason }
+    case .endOrdered(let tasks, let reason): for task in tasks { active[task]?.killReason = reason }
     case .held(let runs): for run in runs { jobs.setHeld(true, run) }
     case .released(let runs):
       for run in runs { jobs.setHeld(false, run) }
       queued += runs
     case .prioritySet(let runs, let priority):
-      for (job, indexRanges) in jobs.places(of: runs) { jobs[job].setPriority(priority, indexRanges) }
+      for (job, indexRanges) in jobs.taskIndices(of: runs) { jobs[job].setPriority(priority, indexRanges) }
       queued += runs
     case .roundBegan(let runs): beginRound(of: runs, queued: &queued)
     case .policySet(let policy): self.policy = policy
@@ -141,7 +141,7 @@ package struct ClusterState: Equatable, Sendable {
     case .nodeMarked(let node, let isLost): registry.mark(node, lost: isLost, before: firstFreeAttempt)
     case .nodeDrained(let node, let drain): registry.drain(node, drain)
     case .nodeResumed(let node): registry.drain(node, nil)
-    case .nodeKept(let node, let isKept): registry.keep(node, isKept)
+    case .nodeKept(let node, let isKept): registry.setKept(node, isKept)
     case .nodeForgotten(let node):
       registry.forget(node)
       pools.files.forget(node)
@@ -195,7 +195,7 @@ extension ClusterState {
     var (template, count) = (TemplateNumber(0), 0)
     for task in numbers {
       job = jobs.job(of: task, guess: job)
-      let taskIndex = jobs[job].place(task)
+      let taskIndex = jobs[job].taskIndex(task)
       jobs.move(taskIndex, of: job, to: .assigned)
       let jobTemplate = jobs.template(at: taskIndex, of: job)
       active[task] = ActiveTask(attempt: attempt, job: job, template: jobTemplate, rack: rack)
@@ -226,10 +226,10 @@ extension ClusterState {
     }
     active.values[activeIndex].start(start)
     let (job, rack) = (active.values[activeIndex].job, active.values[activeIndex].rack)
-    jobs.move(jobs[job].place(start.task), of: job, to: .running)
+    jobs.move(jobs[job].taskIndex(start.task), of: job, to: .running)
     if !awaited.isEmpty { awaited[start.task] = nil }
     registry[rack].noteStart()
-    moveHold(of: start.task, from: rack, to: registry[start.node].rack)
+    moveResources(of: start.task, from: rack, to: registry[start.node].rack)
   }
 
   /// Gives a queued task its missing attempt back, which still runs on its node.
@@ -238,7 +238,7 @@ extension ClusterState {
       preconditionFailure("task \(start.task) misses no attempt \(start.attempt)")
     }
     let job = jobs.job(of: start.task)
-    let (taskIndex, rack) = (jobs[job].place(start.task), registry[start.node].rack)
+    let (taskIndex, rack) = (jobs[job].taskIndex(start.task), registry[start.node].rack)
     retryStates[start.task]?.resume()
     if retryStates[start.task] == RetryState() { retryStates[start.task] = nil }
     jobs[job].setHeld(false, taskIndex..<taskIndex + 1)  // The task may have been held while it was queued.
@@ -253,16 +253,16 @@ extension ClusterState {
   private mutating func place(_ node: RegisteredNode, in rack: RackNumber) {
     let isMoved = node.number < registry.nextNode && registry[node.number].rack != rack
     registry.place(node, in: rack)
-    lastGeneration = max(lastGeneration, node.since)
+    lastGeneration = max(lastGeneration, node.lowestGeneration)
     guard isMoved else { return }
     registry.noteMove(of: node.number, before: firstFreeAttempt)
     for (task, attempt) in active where attempt.node == node.number {
-      moveHold(of: task, from: attempt.rack, to: rack)
+      moveResources(of: task, from: attempt.rack, to: rack)
     }
   }
 
   /// Moves the resources of a started attempt from one rack to another.
-  private mutating func moveHold(of task: TaskNumber, from oldRack: RackNumber, to rack: RackNumber) {
+  private mutating func moveResources(of task: TaskNumber, from oldRack: RackNumber, to rack: RackNumber) {
     guard oldRack != rack, let attempt = active[task] else { return }
     registry[oldRack].release(holdings[attempt.template.index], hasStarted: true)
     registry[rack].hold(holdings[attempt.template.index], hasStarted: true)
@@ -271,7 +271,7 @@ extension ClusterState {
 
   private mutating func putBack(_ task: TaskNumber, lost: Bool, queued: inout [TaskRange]) {
     let attempt = release(task)
-    jobs[attempt.job].move(jobs[attempt.job].place(task), to: .queued)
+    jobs[attempt.job].move(jobs[attempt.job].taskIndex(task), to: .queued)
     // Attempts that were returned before their start don't count as lost.
     if lost || attempt.hasStarted { retryStates[task, default: .init()].lose(PastAttempt(lost: attempt)) }
     queued.append(task)
@@ -279,12 +279,12 @@ extension ClusterState {
 
   private mutating func retry(_ end: TaskEnd, queued: inout [TaskRange]) {
     let attempt = release(end.task)
-    jobs[attempt.job].move(jobs[attempt.job].place(end.task), to: .queued)
+    jobs[attempt.job].move(jobs[attempt.job].taskIndex(end.task), to: .queued)
     var retryState = retryStates[end.task] ?? RetryState()
     retryState.attempts &+= 1
     if end.memoryStep > 0 {
       // The task needs more memory, so this doesn't count as a retry.
-      let taskIndex = jobs[attempt.job].place(end.task)
+      let taskIndex = jobs[attempt.job].taskIndex(end.task)
       jobs[attempt.job].setMemoryStep(end.memoryStep, at: taskIndex)
     } else if end.reason.isEviction {
       // An eviction doesn't use a retry. Only preemptions by another task count towards the limit, not those
@@ -303,7 +303,7 @@ extension ClusterState {
     }
     retryState.reason = end.reason
     retryState.status = end.status
-    retryState.note(PastAttempt(end, on: attempt.rack))
+    retryState.recordAttempt(PastAttempt(end, on: attempt.rack))
     retryStates[end.task] = retryState
     jobs.addLocality(of: end, to: attempt.job)
     queued.append(end.task)
@@ -312,7 +312,7 @@ extension ClusterState {
   private mutating func finish(_ end: TaskEnd, queued: inout [TaskRange]) {
     let attempt = release(end.task)
     let job = attempt.job
-    let taskIndex = jobs[job].place(end.task)
+    let taskIndex = jobs[job].taskIndex(end.task)
     if jobs[job].framework != .batch {
       let unacknowledged = UnacknowledgedEnd(
         reason: end.reason,
@@ -324,11 +324,11 @@ extension ClusterState {
       frameworks.noteEnd(end.task, unacknowledged, of: jobs[job].framework)
     }
     if end.reason == .none, end.started != .none {
-      runTimes.learn(end.runTime, of: kind(of: attempt.template))
+      runTimes.recordRunTime(end.runTime, of: kind(of: attempt.template))
     }
     if !retryStates.isEmpty { retryStates[end.task] = nil }
     if let detail = end.detail, !detail.outputs.isEmpty {
-      let keptOutputs = kept(detail.outputs, of: taskIndex, in: job)
+      let keptOutputs = referencedOutputs(detail.outputs, of: taskIndex, in: job)
       if !keptOutputs.isEmpty { outputs[end.task] = keptOutputs }
     }
     if !pools.table.isEmpty { noteFiles(after: end, of: attempt) }

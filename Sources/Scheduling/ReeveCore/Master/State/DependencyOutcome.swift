@@ -39,7 +39,7 @@ struct DependencyOutcome: Equatable, Sendable {
   }
 
   /// Whether the condition is met. Only valid when all tasks have ended.
-  func meet(_ condition: DependencyKind.Condition) -> Bool {
+  func satisfies(_ condition: DependencyKind.Condition) -> Bool {
     switch condition {
     case .succeeded: failed + cancelled + skipped == 0
     case .failed: failed > 0

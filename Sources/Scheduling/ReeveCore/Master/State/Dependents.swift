@@ -14,9 +14,9 @@ struct Dependents: Equatable, Sendable {
   /// Edges of the entries that wait for one entry.
   struct EntryEdges {
     /// `each` edges: each task of an array waits for the task with the same index.
-    var each: ArraySlice<Edge>
+    var eachEdges: ArraySlice<Edge>
     /// Edges that wait for all tasks of the entry.
-    var whole: ArraySlice<Edge>
+    var wholeEdges: ArraySlice<Edge>
   }
 
   private let ends: [UInt32]
@@ -54,9 +54,9 @@ struct Dependents: Equatable, Sendable {
   var isEmpty: Bool { edges.isEmpty }
 
   subscript(entry: Int) -> EntryEdges {
-    guard !edges.isEmpty else { return EntryEdges(each: [], whole: []) }
+    guard !edges.isEmpty else { return EntryEdges(eachEdges: [], wholeEdges: []) }
     let row = edges[(entry == 0 ? 0 : Int(ends[entry - 1]))..<Int(ends[entry])]
     let elementEdges = row.prefix { $0.kind.isEach }
-    return EntryEdges(each: elementEdges, whole: row[elementEdges.endIndex...])
+    return EntryEdges(eachEdges: elementEdges, wholeEdges: row[elementEdges.endIndex...])
   }
 }

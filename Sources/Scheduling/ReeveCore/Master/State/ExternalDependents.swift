@@ -15,25 +15,25 @@ struct ExternalDependents: Equatable, Sendable {
   /// Edges to one array.
   struct OfArray: Equatable, Sendable {
     /// `each` edges: each task of an array waits for the task with the same index.
-    var each: [ExternalEdge] = []
+    var eachEdges: [ExternalEdge] = []
     /// Edges that wait for all tasks of the array.
-    var whole: [ExternalEdge] = []
+    var wholeEdges: [ExternalEdge] = []
   }
 
   /// Edges that wait for the whole job.
-  private(set) var whole: [ExternalEdge] = []
+  private(set) var wholeEdges: [ExternalEdge] = []
   /// Edges to arrays, by the entry of the array.
   private var arrays: [Int: OfArray] = [:]
   /// Edges to single tasks, by the index of the task.
   private var tasks: [Int: [ExternalEdge]] = [:]
 
   mutating func append(_ edge: ExternalEdge, _ layout: TaskLayout) {
-    if edge.target.isWhole { return whole.append(edge) }
+    if edge.target.isWhole { return wholeEdges.append(edge) }
     let taskIndex = edge.target.indices.lowerBound
     if edge.kind.isEach {
-      arrays[layout.entry(at: taskIndex), default: OfArray()].each.append(edge)
+      arrays[layout.entry(at: taskIndex), default: OfArray()].eachEdges.append(edge)
     } else if edge.target.count > 1 {
-      arrays[layout.entry(at: taskIndex), default: OfArray()].whole.append(edge)
+      arrays[layout.entry(at: taskIndex), default: OfArray()].wholeEdges.append(edge)
     } else {
       tasks[taskIndex, default: []].append(edge)
     }
@@ -59,10 +59,10 @@ struct ExternalDependents: Equatable, Sendable {
   }
 
   /// Jobs that wait for this one.
-  var jobs: Set<JobNumber> { Set((whole + edges).map(\.job)) }
+  var jobs: Set<JobNumber> { Set((wholeEdges + edges).map(\.job)) }
 
   /// Edges to tasks and arrays of the job, without those to the whole job. Their order is undefined.
   var edges: [ExternalEdge] {
-    tasks.values.flatMap(\.self) + arrays.values.flatMap { $0.each + $0.whole }
+    tasks.values.flatMap(\.self) + arrays.values.flatMap { $0.eachEdges + $0.wholeEdges }
   }
 }

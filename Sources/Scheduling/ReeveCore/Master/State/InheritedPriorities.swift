@@ -17,7 +17,7 @@ struct InheritedPriorities: Sendable {
     var value: InheritedPriority
     var job: JobNumber
     var entry: Int
-    var places: Range<Int>
+    var taskIndices: Range<Int>
   }
 
   /// Whether tasks of a job inherit a priority, or did before.
@@ -36,7 +36,7 @@ struct InheritedPriorities: Sendable {
     in taskIndices: Range<Int>,
     of job: JobNumber,
     in state: ClusterState
-  ) -> (priority: Int32?, places: Range<Int>) {
+  ) -> (priority: Int32?, taskIndices: Range<Int>) {
     guard !jobs.isEmpty, let jobPriorities = jobs[job] else { return (nil, taskIndices) }
     return jobPriorities.run(in: taskIndices, state.jobs[job].layout)
   }
@@ -50,7 +50,7 @@ struct InheritedPriorities: Sendable {
       let next = waiting(forTaskAt: taskIndex, of: job, state).first { $0.value.priority >= value.priority }
       guard let next else { return value.source }
       if next.job != job.number { job = state.jobs[next.job] }
-      taskIndex = next.places.lowerBound
+      taskIndex = next.taskIndices.lowerBound
       if job.priority(at: taskIndex) >= value.priority { return job.task(taskIndex) }
     }
     return value.source
@@ -74,7 +74,7 @@ struct InheritedPriorities: Sendable {
     // Tasks that wait for all of an open job also wait for this part.
     let head = state.jobs[job].head
     if head != job {
-      waiting += (state.externalDependents[head]?.whole ?? []).flatMap { self.waiting($0, state) }
+      waiting += (state.externalDependents[head]?.wholeEdges ?? []).flatMap { self.waiting($0, state) }
     }
     return waiting.isEmpty ? [] : raise(from: waiting, in: state)
   }
@@ -83,7 +83,7 @@ struct InheritedPriorities: Sendable {
   /// - Returns: Tasks whose priority changed.
   mutating func remove(_ runs: [TaskRange], in state: ClusterState) -> [TaskRange] {
     guard !jobs.isEmpty else { return [] }
-    let changedJobs = state.jobs.places(of: runs).filter { number, ranges in
+    let changedJobs = state.jobs.taskIndices(of: runs).filter { number, ranges in
       guard state.jobs[number].spec.hasDependencies else { return false }
       let job = state.jobs[number]
       return ranges.contains { hasPassedOn(from: $0, of: job, state) }
@@ -102,7 +102,7 @@ struct InheritedPriorities: Sendable {
     for job in upstream {
       waiting += self.waiting(in: job, state)
       let externalEdges = state.externalDependents[job]?.edges ?? []
-      let outsideOfAll = state.externalDependents[state.jobs[job].head]?.whole ?? []
+      let outsideOfAll = state.externalDependents[state.jobs[job].head]?.wholeEdges ?? []
       for edge in externalEdges + outsideOfAll where !upstream.contains(edge.job) {
         waiting += self.waiting(edge, state)
       }
@@ -119,9 +119,9 @@ struct InheritedPriorities: Sendable {
     var remainingIndices = 0..<job.count
     while !remainingIndices.isEmpty {
       let previousRange = oldInheritance.run(in: remainingIndices, job.layout)
-      let newRange = newInheritance.run(in: previousRange.places, job.layout)
-      if previousRange.priority != newRange.priority { changedRanges.append(job.run(newRange.places), joining: true) }
-      remainingIndices = newRange.places.upperBound..<remainingIndices.upperBound
+      let newRange = newInheritance.run(in: previousRange.taskIndices, job.layout)
+      if previousRange.priority != newRange.priority { changedRanges.append(job.run(newRange.taskIndices), joining: true) }
+      remainingIndices = newRange.taskIndices.upperBound..<remainingIndices.upperBound
     }
     return changedRanges
   }
@@ -154,11 +154,11 @@ extension InheritedPriorities {
       while !remainingIndices.isEmpty {
         let first = remainingIndices.lowerBound
         let samePriority = job.priorities.run(in: remainingIndices).indices
-        let similarTasks = jobs[job.number]?.run(in: samePriority, job.layout).places ?? samePriority
+        let similarTasks = jobs[job.number]?.run(in: samePriority, job.layout).taskIndices ?? samePriority
         let value =
           value(at: first, of: job)
           ?? InheritedPriority(priority: job.priority(at: first), source: job.task(first))
-        blockedTasks.append(BlockedTasks(value: value, job: job.number, entry: entry, places: similarTasks))
+        blockedTasks.append(BlockedTasks(value: value, job: job.number, entry: entry, taskIndices: similarTasks))
         remainingIndices = similarTasks.upperBound..<remainingIndices.upperBound
       }
     }
@@ -170,16 +170,16 @@ extension InheritedPriorities {
     let entry = job.layout.entry(at: taskIndex)
     let element = taskIndex - job.layout.indices(ofEntry: entry).lowerBound
     let row = job.dependents(ofEntry: entry)
-    var elementDependents = row.each.map { (job.number, Int($0.entry)) }
-    var wholeDependents = row.whole.map { (job.number, Int($0.entry)) }
+    var elementDependents = row.eachEdges.map { (job.number, Int($0.entry)) }
+    var wholeDependents = row.wholeEdges.map { (job.number, Int($0.entry)) }
     if let external = state.externalDependents[job.number] {
       external.forEachTask(in: taskIndex..<taskIndex + 1) { wholeDependents += $0.map { ($0.job, $0.entry) } }
       external.forEachArray(of: taskIndex..<taskIndex + 1, job.layout) { _, edges in
-        wholeDependents += edges.whole.map { ($0.job, $0.entry) }
-        elementDependents += edges.each.map { ($0.job, $0.entry) }
+        wholeDependents += edges.wholeEdges.map { ($0.job, $0.entry) }
+        elementDependents += edges.eachEdges.map { ($0.job, $0.entry) }
       }
     }
-    wholeDependents += (state.externalDependents[job.head]?.whole ?? []).map { ($0.job, $0.entry) }
+    wholeDependents += (state.externalDependents[job.head]?.wholeEdges ?? []).map { ($0.job, $0.entry) }
     let blockedTasks = wholeDependents.lazy.flatMap { waiting(entry: $1, of: state.jobs[$0]) }
     return blockedTasks
       + elementDependents.flatMap { number, entry in
@@ -255,7 +255,7 @@ extension InheritedPriorities {
       while let next = unvisited.popLast() {
         let nextJob = job?.number == next.job ? job ?? state.jobs[next.job] : state.jobs[next.job]
         job = nextJob
-        for target in Self.targets(of: next.places, next.entry, nextJob) {
+        for target in Self.targets(of: next.taskIndices, next.entry, nextJob) {
           for part in target.job == nextJob.number ? [nextJob.number] : state.jobs.parts(of: target) {
             let partJob = part == nextJob.number ? nextJob : state.jobs[part]
             let taskIndices = target.isWhole ? 0..<partJob.count : target.indices
@@ -320,7 +320,7 @@ extension Job {
       while taskIndex < taskIndices.upperBound {
         let entry = layout.entry(at: taskIndex)
         let entryIndices = layout.indices(ofEntry: entry).clamped(to: taskIndex..<taskIndices.upperBound)
-        blockedTasks.append(InheritedPriorities.BlockedTasks(value: value, job: number, entry: entry, places: entryIndices))
+        blockedTasks.append(InheritedPriorities.BlockedTasks(value: value, job: number, entry: entry, taskIndices: entryIndices))
         taskIndex = entryIndices.upperBound
       }
       return blockedTasks

@@ -20,7 +20,7 @@ extension Job {
   /// Chooses the next memory step for a task that ran out of memory.
   /// - Returns: The step, counted from 1. 0: the task already had its maximum.
   func memoryStep(after end: TaskEnd) -> UInt8 {
-    let taskIndex = place(end.task)
+    let taskIndex = taskIndex(end.task)
     let step = submittedTemplate(at: taskIndex).memoryStep(
       after: Int(memorySteps[taskIndex] ?? 0),
       peak: end.usage.memoryPeak

@@ -80,16 +80,16 @@ package struct Job: Equatable, Sendable {
   var isOfOpenJob: Bool { spec.isOpen || !spec.addition.isEmpty }
 
   package func task(_ taskIndex: Int) -> TaskNumber { TaskNumber(firstTask.rawValue + UInt64(taskIndex)) }
-  @inline(__always) package func place(_ task: TaskNumber) -> Int {
+  @inline(__always) package func taskIndex(_ task: TaskNumber) -> Int {
     Int(task.rawValue) - Int(firstTask.rawValue)
   }
   @inline(__always) package func has(_ task: TaskNumber) -> Bool {
-    task >= firstTask && place(task) < layout.count
+    task >= firstTask && taskIndex(task) < layout.count
   }
   func run(_ taskIndices: Range<Int>) -> TaskRange {
     TaskRange(first: task(taskIndices.lowerBound), count: UInt32(taskIndices.count))
   }
-  func places(_ run: TaskRange) -> Range<Int> { place(run.first)..<place(run.first) + Int(run.count) }
+  func taskIndices(_ run: TaskRange) -> Range<Int> { taskIndex(run.first)..<taskIndex(run.first) + Int(run.count) }
 
   @inline(__always) func template(at taskIndex: Int) -> TemplateNumber {
     let templateIndex = spec.taskTemplates[layout.entry(at: taskIndex)]
@@ -270,7 +270,7 @@ extension Job {
   /// Whether an entry as a whole meets a condition.
   func isMet(_ condition: DependencyKind.Condition, byEntry entry: Int) -> Bool {
     let (outcomes, isOver) = outcomes(ofEntry: entry)
-    return isOver && outcomes.meet(condition)
+    return isOver && outcomes.satisfies(condition)
   }
 
   /// Reason why an entry can't meet a condition in this round. `.none`: the condition is met or can still be
@@ -284,7 +284,7 @@ extension Job {
   func isMet(_ condition: DependencyKind.Condition, by taskIndices: Range<Int>) -> Bool {
     guard taskIndices.count == 1 else { return isMet(condition, byEntry: layout.entry(at: taskIndices.lowerBound)) }
     let state = states[taskIndices.lowerBound]
-    return state.isTerminal && DependencyOutcome(state).meet(condition)
+    return state.isTerminal && DependencyOutcome(state).satisfies(condition)
   }
 
   func verdict(_ condition: DependencyKind.Condition, by taskIndices: Range<Int>) -> FailureReason {
@@ -298,11 +298,11 @@ extension Job {
     guard !unmet.isEmpty else { return true }
     let entry = layout.entry(at: taskIndex)
     return unmet[entry] == 0
-      && eachTargets(of: taskIndex, entry).allSatisfy { isMet($0.condition, by: $0.place..<$0.place + 1) }
+      && eachTargets(of: taskIndex, entry).allSatisfy { isMet($0.condition, by: $0.taskIndex..<$0.taskIndex + 1) }
   }
 
   /// Tasks of the same job that an array task waits for through `each` dependencies.
-  func eachTargets(of taskIndex: Int, _ entry: Int) -> [(place: Int, condition: DependencyKind.Condition)] {
+  func eachTargets(of taskIndex: Int, _ entry: Int) -> [(taskIndex: Int, condition: DependencyKind.Condition)] {
     guard !spec.dependencyKinds.isEmpty else { return [] }
     let element = taskIndex - layout.indices(ofEntry: entry).lowerBound
     return spec.dependencyRange(entry).compactMap { edge in
@@ -314,7 +314,7 @@ extension Job {
 
   /// Notes that an edge of an entry is met.
   /// - Returns: Whether it was the last unmet edge.
-  mutating func meet(_ entry: Int) -> Bool {
+  mutating func markEdgeMet(_ entry: Int) -> Bool {
     unmet[entry] -= 1
     return unmet[entry] == 0
   }

@@ -15,13 +15,13 @@ struct InheritedPriority: Hashable, Sendable {
 /// Inherited priorities of one job's tasks. They are stored for the whole job, for entries and for parts of
 /// arrays.
 struct JobInheritance: Sendable {
-  private var all: InheritedPriority?
+  private var wholeJobPriority: InheritedPriority?
   private var entries: [Int: InheritedPriority] = [:]
   /// Priorities of single tasks in arrays.
   private var parts = RunLengthMap<InheritedPriority>()
 
   func value(at taskIndex: Int, _ layout: TaskLayout) -> InheritedPriority? {
-    var highest = all
+    var highest = wholeJobPriority
     if !entries.isEmpty, let value = entries[layout.entry(at: taskIndex)], value.isAbove(highest) {
       highest = value
     }
@@ -30,7 +30,7 @@ struct JobInheritance: Sendable {
   }
 
   /// Priority of the first task in a range, and the tasks that share it.
-  func run(in range: Range<Int>, _ layout: TaskLayout) -> (priority: Int32?, places: Range<Int>) {
+  func run(in range: Range<Int>, _ layout: TaskLayout) -> (priority: Int32?, taskIndices: Range<Int>) {
     let priority = value(at: range.lowerBound, layout)?.priority
     guard !entries.isEmpty || !parts.isEmpty else { return (priority, range) }
     var end = range.lowerBound
@@ -44,8 +44,8 @@ struct JobInheritance: Sendable {
   /// Raises the priority of all tasks.
   /// - Returns: Whether it was lower.
   mutating func raiseAll(to value: InheritedPriority) -> Bool {
-    guard value.isAbove(all) else { return false }
-    all = value
+    guard value.isAbove(wholeJobPriority) else { return false }
+    wholeJobPriority = value
     return true
   }
 
@@ -53,7 +53,7 @@ struct JobInheritance: Sendable {
   /// - Returns: Whether a task had a lower priority.
   mutating func raise(_ taskIndices: Range<Int>, to value: InheritedPriority, _ layout: TaskLayout) -> Bool {
     let entry = layout.entry(at: taskIndices.lowerBound)
-    guard value.isAbove(all), value.isAbove(entries[entry]) else { return false }
+    guard value.isAbove(wholeJobPriority), value.isAbove(entries[entry]) else { return false }
     guard taskIndices != layout.indices(ofEntry: entry) else {
       entries[entry] = value
       return true

@@ -70,7 +70,7 @@ package struct JobTable: Equatable, Sendable {
 
   mutating func setHeld(_ isHeld: Bool, _ run: TaskRange) {
     let job = job(of: run.first)
-    let taskIndices = self[job].places(run)
+    let taskIndices = self[job].taskIndices(run)
     self[job].setHeld(isHeld, taskIndices)
   }
 
@@ -112,12 +112,12 @@ package struct JobTable: Equatable, Sendable {
   }
 
   /// Converts task numbers to indices in their jobs. Consecutive ranges of one job are grouped.
-  func places(of runs: [TaskRange]) -> [(job: JobNumber, places: [Range<Int>])] {
-    var indicesByJob: [(job: JobNumber, places: [Range<Int>])] = []
+  func taskIndices(of runs: [TaskRange]) -> [(job: JobNumber, taskIndices: [Range<Int>])] {
+    var indicesByJob: [(job: JobNumber, taskIndices: [Range<Int>])] = []
     for run in runs {
       let job = job(of: run.first, guess: indicesByJob.last?.job ?? JobNumber(0))
       if indicesByJob.last?.job != job { indicesByJob.append((job, [])) }
-      indicesByJob[indicesByJob.count - 1].places.append(self[job].places(run))
+      indicesByJob[indicesByJob.count - 1].taskIndices.append(self[job].taskIndices(run))
     }
     return indicesByJob
   }

@@ -12,8 +12,8 @@ extension MasterCore {
   func select(_ selector: TaskSelector, _ names: inout EntryFinder) -> Result<[TaskRange], Refusal> {
     do throws(Refusal) {
       guard selector.job.isEmpty else {
-        let selectedIndices = try places(of: selector, &names)
-        return .success(selectedIndices.flatMap { narrow($0.places, of: $0.job, by: selector) })
+        let selectedIndices = try taskIndices(of: selector, &names)
+        return .success(selectedIndices.flatMap { narrow($0.taskIndices, of: $0.job, by: selector) })
       }
       return .success(
         cluster.state.jobs.jobs.reduce(into: []) { runs, job in
@@ -27,7 +27,7 @@ extension MasterCore {
   func select(_ selector: TaskSelector, onto page: inout TaskPage) throws(Refusal) {
     guard selector.job.isEmpty else {
       var names = EntryFinder()
-      for (job, indexRanges) in try places(of: selector, &names) {
+      for (job, indexRanges) in try taskIndices(of: selector, &names) {
         select(indexRanges, of: job, by: selector, onto: &page)
         if page.next != 0 { return }
       }
@@ -51,25 +51,25 @@ extension MasterCore {
         hint: "list all nodes with `reeve nodes`"
       )
     }
-    let selectedIndices = try selector.job.isEmpty ? nil : places(of: selector)
+    let selectedIndices = try selector.job.isEmpty ? nil : taskIndices(of: selector)
     let attemptsOnNode = cluster.state.active.lazy.filter { [last = page.last] task, attempt in
       task.rawValue > last && attempt.node == number
     }
     for task in attemptsOnNode.map(\.key).sorted() {
       let (job, taskRange) = (cluster.state.jobs.job(of: task), TaskRange(first: task, count: 1))
-      let taskIndices = cluster.state.jobs[job].places(taskRange)
-      if let selectedIndices, !selectedIndices.contains(where: { $0.job == job && $0.places.contains { $0.overlaps(taskIndices) } })
+      let taskIndices = cluster.state.jobs[job].taskIndices(taskRange)
+      if let selectedIndices, !selectedIndices.contains(where: { $0.job == job && $0.taskIndices.contains { $0.overlaps(taskIndices) } })
       {
         continue
       }
-      guard page.looksLeft > 0 else { return page.cut() }
-      page.take(narrow([taskIndices], of: job, by: selector), of: taskRange, looks: 1)
+      guard page.scansLeft > 0 else { return page.cut() }
+      page.addTasks(narrow([taskIndices], of: job, by: selector), of: taskRange, scanned: 1)
     }
   }
 
-  private func places(of selector: TaskSelector) throws(Refusal) -> [(job: JobNumber, places: [Range<Int>])] {
+  private func taskIndices(of selector: TaskSelector) throws(Refusal) -> [(job: JobNumber, taskIndices: [Range<Int>])] {
     var names = EntryFinder()
-    return try places(of: selector, &names)
+    return try taskIndices(of: selector, &names)
   }
 
   private func select(
@@ -83,37 +83,37 @@ extension MasterCore {
       while true {
         let start = max(range.lowerBound, Int(page.last) + 1 - first)
         guard start < range.upperBound else { break }
-        guard page.looksLeft > 0 else { return page.cut() }
+        guard page.scansLeft > 0 else { return page.cut() }
         if hasNothing(job, of: selector) {
           return page.pass(over: cluster.state.jobs[job].run(0..<cluster.state.jobs[job].count))
         }
         // Checking states is cheap, so more tasks are checked at once without a label.
-        let (reach, cost) = selector.label == nil ? (Self.statesMax, 32) : (page.looksLeft, 1)
+        let (reach, cost) = selector.label == nil ? (Self.statesMax, 32) : (page.scansLeft, 1)
         let part = start..<min(range.upperBound, start + reach)
         let selectedRanges = narrow([part], of: job, by: selector)
-        page.take(selectedRanges, of: cluster.state.jobs[job].run(part), looks: 1 + selectedRanges.count + part.count / cost)
+        page.addTasks(selectedRanges, of: cluster.state.jobs[job].run(part), scanned: 1 + selectedRanges.count + part.count / cost)
       }
     }
   }
 
   /// Finds the parts of a job that a selector names. States and labels aren't checked yet.
-  private func places(
+  private func taskIndices(
     of selector: TaskSelector,
     _ names: inout EntryFinder
-  ) throws(Refusal) -> [(job: JobNumber, places: [Range<Int>])] {
+  ) throws(Refusal) -> [(job: JobNumber, taskIndices: [Range<Int>])] {
     if let head = cluster.state.jobs[JobID(selector.job)] {
-      if let task = selector.task { return [try places(ofTask: task, in: head, &names)] }
+      if let task = selector.task { return [try taskIndices(ofTask: task, in: head, &names)] }
       return cluster.state.jobs.parts(of: head).map { ($0, [0..<cluster.state.jobs[$0].count]) }
     }
     if selector.task == nil, let indexed = TaskSelector.indexed(selector.job),
       let head = cluster.state.jobs[JobID(indexed.name)]
     {
-      return [try places(indexed.ranges, ofOnlyArrayIn: head)]
+      return [try taskIndices(indexed.ranges, ofOnlyArrayIn: head)]
     }
     throw noJob(selector.job)
   }
 
-  private func places(
+  private func taskIndices(
     ofTask name: String,
     in head: JobNumber,
     _ names: inout EntryFinder
@@ -125,7 +125,7 @@ extension MasterCore {
       let entryLocation = names.find(indexed.name, in: head, of: cluster.state.jobs),
       let array = cluster.state.jobs[entryLocation.part].layout.array(ofEntry: entryLocation.entry)
     {
-      return (entryLocation.part, try places(indexed.ranges, of: array, in: entryLocation.part))
+      return (entryLocation.part, try taskIndices(indexed.ranges, of: array, in: entryLocation.part))
     }
     throw Refusal(
       .notFound,
@@ -135,7 +135,7 @@ extension MasterCore {
     )
   }
 
-  private func places(_ ranges: [ClosedRange<UInt32>], ofOnlyArrayIn head: JobNumber) throws(Refusal) -> (
+  private func taskIndices(_ ranges: [ClosedRange<UInt32>], ofOnlyArrayIn head: JobNumber) throws(Refusal) -> (
     JobNumber, [Range<Int>]
   ) {
     let arrays = cluster.state.jobs.arrays(of: head)
@@ -150,10 +150,10 @@ extension MasterCore {
         hint: arrays.isEmpty ? "name a task as \(id)/TASK" : "name a task as \(id)/ARRAY.INDEX"
       )
     }
-    return (arrays[0].part, try places(ranges, of: arrays[0].array, in: arrays[0].part))
+    return (arrays[0].part, try taskIndices(ranges, of: arrays[0].array, in: arrays[0].part))
   }
 
-  private func places(
+  private func taskIndices(
     _ ranges: [ClosedRange<UInt32>],
     of array: Int,
     in number: JobNumber
@@ -249,7 +249,7 @@ extension MasterCore {
     return labelledRanges
   }
 
-  func meansNothing(_ selector: TaskSelector) -> Refusal {
+  func noMatchingTasks(_ selector: TaskSelector) -> Refusal {
     var narrowed: [String] = []
     if let state = selector.state { narrowed.append("is \(state)") }
     if let label = selector.label { narrowed.append("has the label \(label.name)=\(label.value)") }
@@ -275,7 +275,7 @@ extension MasterCore {
         hint: "list the jobs with `reeve ps`"
       )
     }
-    let example = cluster.state.jobs[job].name(at: cluster.state.jobs[job].place(first.first))
+    let example = cluster.state.jobs[job].name(at: cluster.state.jobs[job].taskIndex(first.first))
     return Refusal(
       .invalid,
       field: "task",

@@ -19,7 +19,7 @@ extension MasterCore {
       }
     case .calledOff(let runs, _, _): changedTasks = queue.factors.priorities.remove(runs, in: cluster.state)
     case .prioritySet(let runs, _), .roundBegan(let runs):
-      let jobs = cluster.state.jobs.places(of: runs).map(\.job).filter(cluster.state.hasEdges)
+      let jobs = cluster.state.jobs.taskIndices(of: runs).map(\.job).filter(cluster.state.hasEdges)
       changedTasks = jobs.isEmpty ? [] : queue.factors.priorities.refresh(Set(jobs), in: cluster.state)
     default: return
     }
@@ -36,15 +36,15 @@ extension MasterCore {
     guard cluster.state.jobs[job].counts[.assigned] + cluster.state.jobs[job].counts[.running] > 0 else {
       return
     }
-    let active = cluster.state.jobs[job].runs(in: cluster.state.jobs[job].places(run)) { state, _ in
+    let active = cluster.state.jobs[job].runs(in: cluster.state.jobs[job].taskIndices(run)) { state, _ in
       state.hasAttempt
     }
     for number in active.flatMap({ $0.first.rawValue..<$0.end.rawValue }) {
       guard let activeTask = cluster.state.active[TaskNumber(number)] else { continue }
       sendKnownAttempts(TaskNumber(number), activeTask, to: activeTask.rack)
-      let taskIndex = cluster.state.jobs[job].place(TaskNumber(number))
+      let taskIndex = cluster.state.jobs[job].taskIndex(TaskNumber(number))
       let template = cluster.state.launchTemplate(of: TaskNumber(number), at: taskIndex, in: job, queue.suspicion)
-      guard !activeTask.hasStarted, let shape = cluster.shapes.known(cluster.state.shape(of: template)) else {
+      guard !activeTask.hasStarted, let shape = cluster.shapes.existingNumber(cluster.state.shape(of: template)) else {
         continue
       }
       cluster.define(shape, on: activeTask.rack)
@@ -64,7 +64,7 @@ extension MasterCore {
     else { return nil }
     let task = queue.factors.priorities.source(of: value, at: taskIndex, of: job, in: cluster.state)
     let source = cluster.state.jobs[cluster.state.jobs.job(of: task)]
-    let name = source.name(at: source.place(task))
+    let name = source.name(at: source.taskIndex(task))
     return TaskView.PrioritySource(priority: value.priority, task: "\(source.spec.id)/\(name)")
   }
 }

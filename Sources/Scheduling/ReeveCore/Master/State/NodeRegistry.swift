@@ -19,7 +19,7 @@ package struct NodeRegistry: Equatable, Sendable {
     package var incarnation: UInt64
     package var generation: Generation
     /// A user assigned the rack to its process. Balancing then doesn't move it.
-    package var isByOrder = false
+    package var isSetByOperator = false
     /// Requested resources of the rack's attempts.
     package var assigned = Resources.zero
     /// Number of attempts that haven't started.
@@ -63,7 +63,7 @@ package struct NodeRegistry: Equatable, Sendable {
     package var name: String
     package var rack: RackNumber
     /// Lowest generation that may command the node. Set when a node changes its rack.
-    package var since = Generation.none
+    package var lowestGeneration = Generation.none
     /// The node stays in its rack, even if its agent asks for another one.
     package var isKept = false
     package var isLost = false
@@ -113,17 +113,17 @@ package struct NodeRegistry: Equatable, Sendable {
       self[grant.rack].incarnation = grant.incarnation
       self[grant.rack].generation = grant.generation
     }
-    self[grant.rack].isByOrder = grant.isByOrder
+    self[grant.rack].isSetByOperator = grant.isSetByOperator
   }
 
   package mutating func place(_ node: RegisteredNode, in rack: RackNumber) {
     if node.number == nextNode {
-      nodes.append(NodeEntry(name: node.name, rack: rack, since: node.since))
+      nodes.append(NodeEntry(name: node.name, rack: rack, lowestGeneration: node.lowestGeneration))
       nodeNumbers[node.name] = node.number
     } else {
       self[nodes[node.number.index - 1].rack].nodeCount -= 1
       nodes[node.number.index - 1].rack = rack
-      nodes[node.number.index - 1].since = max(nodes[node.number.index - 1].since, node.since)
+      nodes[node.number.index - 1].lowestGeneration = max(nodes[node.number.index - 1].lowestGeneration, node.lowestGeneration)
       nodes[node.number.index - 1].isReturning = nodes[node.number.index - 1].isLost
     }
     self[rack].nodeCount += 1
@@ -160,11 +160,11 @@ package struct NodeRegistry: Equatable, Sendable {
 
   package mutating func drain(_ node: NodeNumber, _ drain: Drain?) { drains[node] = drain }
 
-  package mutating func keep(_ node: NodeNumber, _ isKept: Bool) { nodes[node.index - 1].isKept = isKept }
+  package mutating func setKept(_ node: NodeNumber, _ isKept: Bool) { nodes[node.index - 1].isKept = isKept }
 
   /// Lowest generation that may command a node.
   package func generation(of node: NodeNumber) -> Generation {
-    max(self[self[node].rack].generation, self[node].since)
+    max(self[self[node].rack].generation, self[node].lowestGeneration)
   }
 
   /// Number of nodes in each rack, by rack number. Lost and removed nodes don't count.
@@ -186,7 +186,7 @@ package struct NodeRegistry: Equatable, Sendable {
   package func expected(in rack: RackNumber) -> [RegisteredNode] {
     nodes.indices.compactMap { i in
       nodes[i].rack == rack && !nodes[i].isLostForGood && !nodes[i].isForgotten
-        ? RegisteredNode(number: NodeNumber(UInt32(i) + 1), name: nodes[i].name, since: nodes[i].since) : nil
+        ? RegisteredNode(number: NodeNumber(UInt32(i) + 1), name: nodes[i].name, lowestGeneration: nodes[i].lowestGeneration) : nil
     }
   }
 }

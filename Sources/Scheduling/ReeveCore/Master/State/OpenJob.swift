@@ -14,12 +14,12 @@ package struct OpenJob: Equatable, Sendable {
   package var ended = WallTime.none
   private var partNames: [String: JobNumber] = [:]
   /// Entries by name. Empty once the job is closed, because no more names can conflict.
-  private var entries: [String: Place] = [:]
+  private var entries: [String: Location] = [:]
   /// Entry names that end in a number, such as `tile.3`: the numbers by the part before the dot.
   private var numbered: [String: Set<UInt32>] = [:]
 
   /// Index of an entry in a part of the job.
-  struct Place: Equatable, Sendable {
+  struct Location: Equatable, Sendable {
     var part: JobNumber
     var entry: Int
   }
@@ -45,7 +45,7 @@ package struct OpenJob: Equatable, Sendable {
   func part(named name: String) -> JobNumber? { partNames[name] }
 
   /// Finds an entry by name. `nil`: there is none, or the job is closed.
-  func place(ofEntry name: String) -> Place? { entries[name] }
+  func location(ofEntry name: String) -> Location? { entries[name] }
 
   /// Whether an entry has the name of a task in an array. Always `false` once the job is closed.
   func hasEntry(calledLikeATaskOf array: TaskArray, named name: String) -> Bool {
@@ -55,7 +55,7 @@ package struct OpenJob: Equatable, Sendable {
   private mutating func noteNames(of part: Job) {
     for entry in 0..<part.spec.entryCount {
       let name = part.spec.taskNames[entry]
-      entries[name] = Place(part: part.number, entry: entry)
+      entries[name] = Location(part: part.number, entry: entry)
       if let (stem, number) = JobSpec.numbered(name) { numbered[stem, default: []].insert(number) }
     }
   }

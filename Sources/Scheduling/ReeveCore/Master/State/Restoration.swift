@@ -29,21 +29,21 @@ package struct Restoration: Sendable {
 
   package init() {}
 
-  package mutating func take(_ part: SnapshotPart) throws(SnapshotFlaw) {
+  package mutating func restore(_ part: SnapshotPart) throws(SnapshotFlaw) {
     switch part {
-    case .head(let head): try take(head)
+    case .head(let head): try restore(head)
     case .jobs(let jobs):
       // The span avoids copies and reference counting.
       let jobs = jobs.span
-      for i in jobs.indices { try take(jobs[i]) }
-    case .active(let rows): for row in rows { try take(row) }
-    case .setbacks(let rows): for row in rows { try take(row) }
-    case .awaited(let rows): for row in rows { try take(row) }
-    case .unacknowledged(let rows): for row in rows { try take(row) }
-    case .outputs(let rows): for row in rows { try take(row) }
-    case .cancellations(let records): for record in records { try take(record) }
-    case .pools(let snapshot): try take(snapshot)
-    case .writes(let rows): for row in rows { try take(row) }
+      for i in jobs.indices { try restore(jobs[i]) }
+    case .active(let rows): for row in rows { try restore(row) }
+    case .setbacks(let rows): for row in rows { try restore(row) }
+    case .awaited(let rows): for row in rows { try restore(row) }
+    case .unacknowledged(let rows): for row in rows { try restore(row) }
+    case .outputs(let rows): for row in rows { try restore(row) }
+    case .cancellations(let records): for record in records { try restore(record) }
+    case .pools(let snapshot): try restore(snapshot)
+    case .writes(let rows): for row in rows { try restore(row) }
     }
   }
 
@@ -77,7 +77,7 @@ package struct Restoration: Sendable {
     return (state, head.wall)
   }
 
-  private mutating func take(_ snapshot: PoolSnapshot) throws(SnapshotFlaw) {
+  private mutating func restore(_ snapshot: PoolSnapshot) throws(SnapshotFlaw) {
     pools = PoolState(snapshot)
     if let job = pools.files.jobs.first(where: { $0.index < 1 || $0.index > jobs.jobs.count }) {
       throw SnapshotFlaw("a node has files of the unknown job \(job)")
@@ -88,7 +88,7 @@ package struct Restoration: Sendable {
     }
   }
 
-  private mutating func take(_ head: SnapshotHead) throws(SnapshotFlaw) {
+  private mutating func restore(_ head: SnapshotHead) throws(SnapshotFlaw) {
     guard self.head == nil else { throw SnapshotFlaw("it has two headers") }
     guard head.term.rawValue < 1 << 24, head.nextAttempt >= 1, head.nextAttempt < 1 << 40 else {
       throw SnapshotFlaw("attempt \(head.term).\(head.nextAttempt) is out of range")
@@ -111,7 +111,7 @@ package struct Restoration: Sendable {
       if node.isReturning { registry.place(node.node, in: node.rack) }
       registry.noteMove(of: node.node.number, before: node.movedBefore)
       registry.drain(node.node.number, node.drain)
-      registry.keep(node.node.number, node.isKept)
+      registry.setKept(node.node.number, node.isKept)
       if node.isForgotten { registry.forget(node.node.number) }
     }
     for savedFramework in head.frameworks {
@@ -128,23 +128,23 @@ package struct Restoration: Sendable {
     active.reserveCapacity(min(head.activeCount, Self.reservedMax))
   }
 
-  private mutating func take(_ record: CommandRecord) throws(SnapshotFlaw) {
+  private mutating func restore(_ record: CommandRecord) throws(SnapshotFlaw) {
     for range in record.cancelled {
       guard range.count > 0, let job = jobs.number(of: range.first),
-        jobs[job].place(range.first) + Int(range.count) <= jobs[job].count
+        jobs[job].taskIndex(range.first) + Int(range.count) <= jobs[job].count
       else { throw SnapshotFlaw("the \(range.count) cancelled tasks from \(range.first) aren't in one job") }
       cancellations.set(record.user, of: [range], in: jobs)
     }
   }
 
-  private mutating func take(_ row: SnapshotWrites) throws(SnapshotFlaw) {
+  private mutating func restore(_ row: SnapshotWrites) throws(SnapshotFlaw) {
     guard (1..<registry.nodes.count + 1).contains(row.node.index), row.lost != nil || row.marked.isEmpty
     else {
       throw SnapshotFlaw("node \(row.node) can't have unsynced or lost files")
     }
     for range in row.unsynced.flatMap(\.tasks) + row.marked {
       guard range.count > 0, let job = jobs.number(of: range.first),
-        jobs[job].place(range.first) + Int(range.count) <= jobs[job].count
+        jobs[job].taskIndex(range.first) + Int(range.count) <= jobs[job].count
       else { throw SnapshotFlaw("the \(range.count) ended tasks from \(range.first) aren't in one job") }
     }
     writes.restore(row, in: jobs)
@@ -153,7 +153,7 @@ package struct Restoration: Sendable {
   /// Upper bound for preallocation. Otherwise a wrong count in the head could exhaust the memory.
   private static let reservedMax = 4 << 20
 
-  private mutating func take(_ savedJob: SnapshotJob) throws(SnapshotFlaw) {
+  private mutating func restore(_ savedJob: SnapshotJob) throws(SnapshotFlaw) {
     let job = jobs.shareEnvironment(of: savedJob.job)
     guard head != nil, active.isEmpty, job.number == jobs.next, job.firstTask == jobs.nextTask,
       job.firstTemplate.index == templates.count, let head = head(of: job),
@@ -204,12 +204,12 @@ package struct Restoration: Sendable {
       : target.count == 1 || target.indices == entry
   }
 
-  private mutating func take(_ row: NumberedTask<ActiveTask>) throws(SnapshotFlaw) {
+  private mutating func restore(_ row: NumberedTask<ActiveTask>) throws(SnapshotFlaw) {
     let (task, attempt) = (row.task, row.value)
     guard let head, let job = jobs.number(of: task), job == attempt.job, active[task] == nil,
       isRack(attempt.rack), attempt.attempt < AttemptID(term: head.term, number: head.nextAttempt),
-      attempt.template == jobs[job].template(at: jobs[job].place(task)),
-      jobs[job].states[jobs[job].place(task)] == (attempt.hasStarted ? .running : .assigned),
+      attempt.template == jobs[job].template(at: jobs[job].taskIndex(task)),
+      jobs[job].states[jobs[job].taskIndex(task)] == (attempt.hasStarted ? .running : .assigned),
       !attempt.hasStarted || attempt.node.index <= registry.nodes.count
     else { throw SnapshotFlaw("task \(task) cannot have attempt \(attempt.attempt) on rack \(attempt.rack)") }
     active[task] = attempt
@@ -219,29 +219,29 @@ package struct Restoration: Sendable {
     jobs.hold(holding.resources, times: 1, of: attempt.job)
   }
 
-  private mutating func take(_ row: NumberedTask<RetryState>) throws(SnapshotFlaw) {
-    guard let job = jobs.number(of: row.task), !jobs[job].states[jobs[job].place(row.task)].isTerminal,
+  private mutating func restore(_ row: NumberedTask<RetryState>) throws(SnapshotFlaw) {
+    guard let job = jobs.number(of: row.task), !jobs[job].states[jobs[job].taskIndex(row.task)].isTerminal,
       retryStates[row.task] == nil
     else { throw SnapshotFlaw("task \(row.task) can't have a retry state") }
     retryStates[row.task] = row.value
   }
 
-  private mutating func take(_ row: NumberedTask<NodeNumber>) throws(SnapshotFlaw) {
+  private mutating func restore(_ row: NumberedTask<NodeNumber>) throws(SnapshotFlaw) {
     guard active[row.task] != nil, awaited[row.task] == nil,
       row.value == NodeNumber(0) || registry.has(row.value)
     else { throw SnapshotFlaw("task \(row.task) cannot wait for node \(row.value)") }
     awaited[row.task] = row.value
   }
 
-  private mutating func take(_ row: NumberedTask<UnacknowledgedEnd>) throws(SnapshotFlaw) {
+  private mutating func restore(_ row: NumberedTask<UnacknowledgedEnd>) throws(SnapshotFlaw) {
     guard let job = jobs.number(of: row.task), jobs[job].framework != .batch,
-      jobs[job].states[jobs[job].place(row.task)].isTerminal, frameworks.unacknowledged[row.task] == nil
+      jobs[job].states[jobs[job].taskIndex(row.task)].isTerminal, frameworks.unacknowledged[row.task] == nil
     else { throw SnapshotFlaw("task \(row.task) has no result that a framework waits for") }
     frameworks.noteEnd(row.task, row.value, of: jobs[job].framework)
   }
 
-  private mutating func take(_ row: NumberedTask<TaskOutputs>) throws(SnapshotFlaw) {
-    guard let job = jobs.number(of: row.task), jobs[job].states[jobs[job].place(row.task)] == .succeeded,
+  private mutating func restore(_ row: NumberedTask<TaskOutputs>) throws(SnapshotFlaw) {
+    guard let job = jobs.number(of: row.task), jobs[job].states[jobs[job].taskIndex(row.task)] == .succeeded,
       outputs[row.task] == nil
     else { throw SnapshotFlaw("task \(row.task) can't have output values") }
     outputs[row.task] = row.value

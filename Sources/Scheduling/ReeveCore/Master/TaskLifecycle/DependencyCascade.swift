@@ -9,12 +9,12 @@ struct DependencyCascade {
   /// Tasks whose dependents haven't been visited yet.
   private var open: [Lost] = []
   /// Arrays and jobs whose edges to all their tasks were visited.
-  private var seen: Set<Whole> = []
+  private var visited: Set<Whole> = []
 
   /// Tasks of one entry that have ended. With a reason: tasks that will end because of it.
   private struct Lost {
     var job: JobNumber
-    var places: Range<Int>
+    var taskIndices: Range<Int>
     var reason: FailureReason
   }
 
@@ -24,21 +24,21 @@ struct DependencyCascade {
   }
 
   /// Adds tasks with a dependency on ended tasks that can't be met.
-  mutating func add(whatWaitsFor taskIndices: Range<Int>, of job: JobNumber, in state: ClusterState) {
+  mutating func add(dependentsOf taskIndices: Range<Int>, of job: JobNumber, in state: ClusterState) {
     guard state.jobs[job].hasDependents || !state.externalDependents.isEmpty else { return }
     var taskIndex = taskIndices.lowerBound
     while taskIndex < taskIndices.upperBound {
       let entry = state.jobs[job].layout.entry(at: taskIndex)
       let entryIndices = state.jobs[job].layout.indices(ofEntry: entry).clamped(to: taskIndices)
-      goOn(from: Lost(job: job, places: entryIndices, reason: .none), in: state)
+      visitDependents(from: Lost(job: job, taskIndices: entryIndices, reason: .none), in: state)
       taskIndex = entryIndices.upperBound
     }
-    goOn(in: state)
+    visitDependents(in: state)
   }
 
   /// Adds tasks with a dependency on a whole job that can't be met.
   mutating func add(whatWaitsForAllOf head: JobNumber, in state: ClusterState) {
-    for edge in state.externalDependents[head]?.whole ?? [] {
+    for edge in state.externalDependents[head]?.wholeEdges ?? [] {
       let reason = state.verdict(edge.kind.condition, by: edge.target)
       if reason != .none { add(entry: edge.entry, of: edge.job, reason, in: state) }
     }
@@ -46,14 +46,14 @@ struct DependencyCascade {
 
   /// Adds the tasks of an entry whose dependencies can't be met, and their dependents.
   mutating func add(entry: Int, of job: JobNumber, _ reason: FailureReason, in state: ClusterState) {
-    doom(entry: entry, of: job, reason, in: state)
-    goOn(in: state)
+    markUnmeetable(entry: entry, of: job, reason, in: state)
+    visitDependents(in: state)
   }
 
   /// Adds a task whose dependencies can't be met, and its dependents.
   mutating func add(_ taskIndex: Int, of job: JobNumber, _ reason: FailureReason, in state: ClusterState) {
-    doom(taskIndex, of: job, reason, in: state)
-    goOn(in: state)
+    markUnmeetable(taskIndex, of: job, reason, in: state)
+    visitDependents(in: state)
   }
 
   /// Tasks found, by reason and number. Each range belongs to one job.
@@ -66,12 +66,12 @@ struct DependencyCascade {
     return rangesByReason
   }
 
-  private mutating func doom(entry: Int, of job: JobNumber, _ reason: FailureReason, in state: ClusterState) {
+  private mutating func markUnmeetable(entry: Int, of job: JobNumber, _ reason: FailureReason, in state: ClusterState) {
     guard state.jobs[job].counts[.blocked] > 0 else { return }
-    for taskIndex in state.jobs[job].layout.indices(ofEntry: entry) { doom(taskIndex, of: job, reason, in: state) }
+    for taskIndex in state.jobs[job].layout.indices(ofEntry: entry) { markUnmeetable(taskIndex, of: job, reason, in: state) }
   }
 
-  private mutating func doom(
+  private mutating func markUnmeetable(
     _ taskIndex: Int,
     of job: JobNumber,
     _ reason: FailureReason,
@@ -80,47 +80,47 @@ struct DependencyCascade {
     let task = state.jobs[job].task(taskIndex)
     guard state.jobs[job].states[taskIndex] == .blocked, doomed[task] == nil else { return }
     doomed[task] = reason
-    open.append(Lost(job: job, places: taskIndex..<taskIndex + 1, reason: reason))
+    open.append(Lost(job: job, taskIndices: taskIndex..<taskIndex + 1, reason: reason))
   }
 
   /// Visits the dependents of all tasks in `open`.
-  private mutating func goOn(in state: ClusterState) {
-    while let lostTasks = open.popLast() { goOn(from: lostTasks, in: state) }
+  private mutating func visitDependents(in state: ClusterState) {
+    while let lostTasks = open.popLast() { visitDependents(from: lostTasks, in: state) }
   }
 
-  private mutating func goOn(from lostTasks: Lost, in state: ClusterState) {
+  private mutating func visitDependents(from lostTasks: Lost, in state: ClusterState) {
     let layout = state.jobs[lostTasks.job].layout
-    let entry = layout.entry(at: lostTasks.places.lowerBound)
+    let entry = layout.entry(at: lostTasks.taskIndices.lowerBound)
     let entryTarget = ExternalTarget(layout.indices(ofEntry: entry), of: lostTasks.job)
     let isNew = isNew(entryTarget, lostTasks, in: state)
     if state.jobs[lostTasks.job].hasDependents {
       let waiting = state.jobs[lostTasks.job].dependents(ofEntry: entry)
-      for edge in waiting.each { doomEach(ExternalEdge(of: edge, to: entryTarget), lostTasks, in: state) }
-      if isNew { for edge in waiting.whole { doom(ExternalEdge(of: edge, to: entryTarget), lostTasks, in: state) } }
+      for edge in waiting.eachEdges { markElementsUnmeetable(ExternalEdge(of: edge, to: entryTarget), lostTasks, in: state) }
+      if isNew { for edge in waiting.wholeEdges { markUnmeetable(ExternalEdge(of: edge, to: entryTarget), lostTasks, in: state) } }
     }
     guard !state.externalDependents.isEmpty else { return }
     if let waiting = state.externalDependents[lostTasks.job] {
       var (edges, elementEdges): ([ExternalEdge], [ExternalEdge]) = ([], [])
-      waiting.forEachTask(in: lostTasks.places) { edges += $0 }
-      waiting.forEachArray(of: lostTasks.places, layout) { _, waiting in
-        if isNew { edges += waiting.whole }
-        elementEdges = waiting.each
+      waiting.forEachTask(in: lostTasks.taskIndices) { edges += $0 }
+      waiting.forEachArray(of: lostTasks.taskIndices, layout) { _, waiting in
+        if isNew { edges += waiting.wholeEdges }
+        elementEdges = waiting.eachEdges
       }
-      for edge in edges { doom(edge, lostTasks, in: state) }
-      for edge in elementEdges { doomEach(edge, lostTasks, in: state) }
+      for edge in edges { markUnmeetable(edge, lostTasks, in: state) }
+      for edge in elementEdges { markElementsUnmeetable(edge, lostTasks, in: state) }
     }
     let head = state.jobs[lostTasks.job].head
-    guard let edges = state.externalDependents[head]?.whole, !edges.isEmpty,
+    guard let edges = state.externalDependents[head]?.wholeEdges, !edges.isEmpty,
       self.isNew(.whole(head), lostTasks, in: state)
     else { return }
-    for edge in edges { doom(edge, lostTasks, in: state) }
+    for edge in edges { markUnmeetable(edge, lostTasks, in: state) }
   }
 
   /// Whether the edges to all tasks of a target must be visited.
   ///
   /// `false`: they already were, or no condition has become impossible.
   private mutating func isNew(_ target: ExternalTarget, _ lostTasks: Lost, in state: ClusterState) -> Bool {
-    if target.count != 1, !seen.insert(Whole(target: target, reason: lostTasks.reason)).inserted { return false }
+    if target.count != 1, !visited.insert(Whole(target: target, reason: lostTasks.reason)).inserted { return false }
     return DependencyKind.Condition.allCases.contains { verdict($0, target, lostTasks, in: state) != .none }
   }
 
@@ -137,14 +137,14 @@ struct DependencyCascade {
       : DependencyOutcome(lostTasks.reason.outcome).verdict(condition, isOver: target.count == 1)
   }
 
-  private mutating func doom(_ edge: ExternalEdge, _ lostTasks: Lost, in state: ClusterState) {
+  private mutating func markUnmeetable(_ edge: ExternalEdge, _ lostTasks: Lost, in state: ClusterState) {
     let reason = verdict(edge.kind.condition, edge.target, lostTasks, in: state)
-    if reason != .none { doom(entry: edge.entry, of: edge.job, reason, in: state) }
+    if reason != .none { markUnmeetable(entry: edge.entry, of: edge.job, reason, in: state) }
   }
 
-  private mutating func doomEach(_ edge: ExternalEdge, _ lostTasks: Lost, in state: ClusterState) {
+  private mutating func markElementsUnmeetable(_ edge: ExternalEdge, _ lostTasks: Lost, in state: ClusterState) {
     let start = state.jobs[edge.job].layout.indices(ofEntry: edge.entry).lowerBound
-    for taskIndex in lostTasks.places {
+    for taskIndex in lostTasks.taskIndices {
       let reason = verdict(
         edge.kind.condition,
         ExternalTarget(taskIndex..<taskIndex + 1, of: lostTasks.job),
@@ -152,7 +152,7 @@ struct DependencyCascade {
         in: state
       )
       guard reason != .none else { continue }
-      doom(start + taskIndex - edge.target.indices.lowerBound, of: edge.job, reason, in: state)
+      markUnmeetable(start + taskIndex - edge.target.indices.lowerBound, of: edge.job, reason, in: state)
     }
   }
 }

@@ -12,8 +12,8 @@ extension MasterCore {
       guard let activeTask = cluster.state.current(a.task, a.attempt), seenTasks.insert(a.task).inserted else {
         continue
       }
-      if activeTask.ordered != .none {
-        finalEnds.append(end(of: a, activeTask, at: now.wall, activeTask.ordered))
+      if activeTask.killReason != .none {
+        finalEnds.append(end(of: a, activeTask, at: now.wall, activeTask.killReason))
       } else {
         requeued.append(a)
       }
@@ -37,8 +37,8 @@ extension MasterCore {
       else { continue }
       let choice = cluster.state.templates[activeTask.template.index].onNodeLoss
       let losses = cluster.state.retryStates[a.name.task]?.losses ?? 0
-      if activeTask.ordered != .none {
-        finalEnds.append(end(of: a.name, activeTask, at: now.wall, activeTask.ordered))
+      if activeTask.killReason != .none {
+        finalEnds.append(end(of: a.name, activeTask, at: now.wall, activeTask.killReason))
       } else if choice == .wait, mayReturn(a) {
         if cluster.state.awaited[a.name.task] != a.node { awaitedAttempts.append(a) }
       } else if choice == .fail {
@@ -86,7 +86,7 @@ extension MasterCore {
       queue.backoffs.remove(start.task)
       guard let activeTask = cluster.state.active[start.task] else { continue }
       if let key = cluster.state.arrayKey(of: start.task, activeTask.job) {
-        queue.throttle.note(start.task, of: key)
+        queue.throttle.countTask(start.task, of: key)
       }
       if cluster.state.registry.drains[start.node] != nil { evict(started: start.task) }
     }
@@ -96,7 +96,7 @@ extension MasterCore {
   ///
   /// A node that is up reports all its attempts. Attempts on a lost node are given up unless their task has
   /// `onNodeLoss: wait`.
-  mutating func loseUnstated(
+  mutating func abandonUnreported(
     on nodes: [NodeStatus],
     of rack: RackNumber,
     at now: Now,
@@ -110,11 +110,11 @@ extension MasterCore {
     }
     let numbers = Set(registeredNodes.map(\.number) + [NodeNumber(0)])
     guard cluster.state.awaited.values.contains(where: numbers.contains) else { return }
-    loseAwaited(on: numbers, at: now, into: &effects)
+    abandonAwaited(on: numbers, at: now, into: &effects)
   }
 
   /// Gives up the attempts that were awaited on some nodes. Node 0: any node of the attempt's rack.
-  private mutating func loseAwaited(
+  private mutating func abandonAwaited(
     on nodes: Set<NodeNumber>,
     at now: Now,
     into effects: inout [MasterEffect]
@@ -175,7 +175,7 @@ extension MasterCore {
     commit(lost ? .lost(attempts) : .returned(attempts), into: &effects)
     for a in attempts {
       markChanged(a.task)
-      if let retryState = cluster.state.retryStates[a.task] { queue.suspicion.note(retryState) }
+      if let retryState = cluster.state.retryStates[a.task] { queue.suspicion.recordRetryState(retryState) }
       _ = usage.takePreemptor(of: a.attempt)
     }
   }
@@ -240,6 +240,6 @@ extension MasterCore {
     cluster.racks[cluster.state.registry[node].rack].remove(node)
     // All racks are notified, because the agent may have tickets for its former racks.
     for rack in cluster.state.registry.rackList { cluster.racks.announceRemoval(of: node, on: rack) }
-    loseAwaited(on: [node, NodeNumber(0)], at: now, into: &effects)
+    abandonAwaited(on: [node, NodeNumber(0)], at: now, into: &effects)
   }
 }

@@ -31,7 +31,7 @@ extension MasterCore {
     if !kinds.isEmpty { queue.requeue(kinds, in: cluster.state) }
     for end in final {
       markChanged(end.task)
-      queue.leave(end.task, in: &cluster)
+      queue.releaseEnded(end.task, in: &cluster)
     }
     endUnstarted(cascade(of: final.map { TaskRange(first: $0.task, count: 1) }), at: now.wall, into: &effects)
     for job in failing(final) { stopIfFailing(job, at: now.wall, into: &effects) }
@@ -43,9 +43,9 @@ extension MasterCore {
     }
     var end = end
     end.earlier = retryState.attempts
-    if !retryState.past.isEmpty {
+    if !retryState.pastAttempts.isEmpty {
       var detail = end.detail ?? TaskEnd.Detail()
-      detail.past = retryState.past
+      detail.pastAttempts = retryState.pastAttempts
       end.detail = detail
     }
     return end
@@ -53,7 +53,7 @@ extension MasterCore {
 
   /// Next memory step for a task that ran out of memory. 0: no retry with more memory.
   private func memoryStep(after end: TaskEnd) -> UInt8 {
-    guard end.reason == .outOfMemory, let activeTask = cluster.state.active[end.task], activeTask.ordered == .none
+    guard end.reason == .outOfMemory, let activeTask = cluster.state.active[end.task], activeTask.killReason == .none
     else {
       return 0
     }
@@ -61,7 +61,7 @@ extension MasterCore {
   }
 
   private func isToBeRetried(_ end: TaskEnd) -> Bool {
-    guard let activeTask = cluster.state.active[end.task], activeTask.ordered == .none else { return false }
+    guard let activeTask = cluster.state.active[end.task], activeTask.killReason == .none else { return false }
     if end.reason.isEviction || end.memoryStep > 0 { return true }
     if end.reason.isNodeLoss, cluster.state.templates[activeTask.template.index].onNodeLoss != .fail {
       // A node that was shut down in order isn't the fault of its tasks.
@@ -82,7 +82,7 @@ extension MasterCore {
   /// The result waits for the driver's clean-up, which can take seconds. It stands if the command has ended
   /// before the kill command reached it, and no retry would follow.
   func outranksCancel(_ end: TaskEnd, of activeTask: ActiveTask) -> Bool {
-    guard end.detail?.image != nil, activeTask.ordered != .dataMissing else { return false }
+    guard end.detail?.image != nil, activeTask.killReason != .dataMissing else { return false }
     return end.reason == .none
       || [.exitCode, .signal].contains(end.reason) && !allowsRetry(after: end, of: activeTask)
   }
@@ -102,7 +102,7 @@ extension MasterCore {
       guard !end.reason.isEviction, end.reason != .nodeLost, end.memoryStep == 0,
         let retryState = cluster.state.retryStates[end.task]
       else { continue }
-      queue.suspicion.note(retryState)
+      queue.suspicion.recordRetryState(retryState)
       queue.backOff(end.task, retryState, in: cluster.state, at: now)
     }
   }
@@ -118,7 +118,7 @@ extension MasterCore {
     commit(.calledOff(runs, reason, at: wall), into: &effects)
     markChanged(runs)
     dequeue(runs)
-    queue.leave(runs, in: &cluster)
+    queue.releaseEnded(runs, in: &cluster)
     endUnstarted(cascade(of: runs), at: wall, into: &effects)
   }
 
@@ -133,7 +133,7 @@ extension MasterCore {
       for (reason, runs) in rangesByReason {
         commit(.calledOff(runs, reason, at: wall), into: &effects)
         markChanged(runs)
-        queue.leave(runs, in: &cluster)
+        queue.releaseEnded(runs, in: &cluster)
       }
       rangesByReason = self.cascade(of: rangesByReason.flatMap(\.runs)).runs(in: cluster.state)
     }
@@ -195,7 +195,7 @@ extension MasterCore {
     var job = JobNumber(0)
     for run in runs {
       job = cluster.state.jobs.job(of: run.first, guess: job)
-      cascade.add(whatWaitsFor: cluster.state.jobs[job].places(run), of: job, in: cluster.state)
+      cascade.add(dependentsOf: cluster.state.jobs[job].taskIndices(run), of: job, in: cluster.state)
     }
     return cascade
   }
@@ -213,7 +213,7 @@ extension MasterCore {
         if reason != .none { cascade.add(entry: entry, of: number, reason, in: cluster.state) }
       }
       let inner = cluster.state.jobs[number].eachTargets(of: taskIndex, entry).lazy.map {
-        cluster.state.jobs[number].verdict($0.condition, by: $0.place..<$0.place + 1)
+        cluster.state.jobs[number].verdict($0.condition, by: $0.taskIndex..<$0.taskIndex + 1)
       }
       let external = cluster.state.externalEachTargets(of: taskIndex, in: number).lazy.map {
         cluster.state.verdict($0.condition, by: $0.target)

@@ -4,7 +4,7 @@ import ReeveModel
 ///
 /// Other jobs are left out, because they may belong to other users.
 struct UnrunDependents {
-  private var found: Set<TaskNumber> = []
+  private var collectedTasks: Set<TaskNumber> = []
   /// Tasks whose dependents haven't been visited yet.
   private var open: [(job: JobNumber, index: Int)] = []
   /// The first tasks of entries whose edges to all their tasks were followed.
@@ -14,7 +14,7 @@ struct UnrunDependents {
 
   /// - Complexity: O(tasks + edges) of the visited part of the graph.
   init(of failed: [TaskRange], in state: ClusterState) {
-    for (job, ranges) in state.jobs.places(of: failed)
+    for (job, ranges) in state.jobs.taskIndices(of: failed)
     where state.jobs[job].hasDependents || state.externalDependents[job] != nil {
       for index in ranges.joined() { visit(index, of: job, in: state) }
     }
@@ -22,7 +22,7 @@ struct UnrunDependents {
   }
 
   /// The tasks in ascending order. Each range belongs to one job.
-  func ranges(in state: ClusterState) -> [TaskRange] { state.jobs.ranges(ofSorted: found.sorted()) }
+  func ranges(in state: ClusterState) -> [TaskRange] { state.jobs.ranges(ofSorted: collectedTasks.sorted()) }
 
   private mutating func visit(_ index: Int, of job: JobNumber, in state: ClusterState) {
     let layout = state.jobs[job].layout
@@ -30,10 +30,10 @@ struct UnrunDependents {
     let entryTarget = ExternalTarget(layout.indices(ofEntry: entry), of: job)
     let isFirst = followed.insert(state.jobs[job].task(entryTarget.indices.lowerBound)).inserted
     let row = state.jobs[job].dependents(ofEntry: entry)
-    var edges = (isFirst ? row.each + row.whole : row.each).map { ExternalEdge(of: $0, to: entryTarget) }
+    var edges = (isFirst ? row.eachEdges + row.wholeEdges : row.eachEdges).map { ExternalEdge(of: $0, to: entryTarget) }
     state.externalDependents[job]?.forEachTask(in: index..<index + 1) { edges += $0 }
     state.externalDependents[job]?.forEachArray(of: index..<index + 1, layout) {
-      edges += isFirst ? $1.each + $1.whole : $1.each
+      edges += isFirst ? $1.eachEdges + $1.wholeEdges : $1.eachEdges
     }
     for edge in edges where state.jobs[edge.job].head == state.jobs[job].head {
       let waiting = state.jobs[edge.job].layout.indices(ofEntry: edge.entry)
@@ -48,6 +48,6 @@ struct UnrunDependents {
   private mutating func add(_ index: Int, of job: JobNumber, in state: ClusterState) {
     let reason = state.jobs[job].unstartedEnds[index]?.reason
     guard reason == .dependencyFailed || reason == .notNeeded || reason == .dataMissing else { return }
-    if found.insert(state.jobs[job].task(index)).inserted { open.append((job, index)) }
+    if collectedTasks.insert(state.jobs[job].task(index)).inserted { open.append((job, index)) }
   }
 }

@@ -25,12 +25,12 @@ struct ShareRecorder: Sendable {
   func isDue(at now: Instant) -> Bool { since.map { $0 + Self.interval <= now } ?? true }
 
   /// Records the shares that apply from now on.
-  mutating func note(_ shares: [String: SharePair], at now: Instant) {
-    goOn(until: now)
+  mutating func recordShares(_ shares: [String: SharePair], at now: Instant) {
+    advance(until: now)
     values = shares
   }
 
-  private mutating func goOn(until now: Instant) {
+  private mutating func advance(until now: Instant) {
     // Only the last hour is kept.
     let hour = TimeSpan(microseconds: Self.minute.microseconds * Int64(Self.minutesMax))
     var time = max(since ?? now, now - hour)
@@ -51,7 +51,7 @@ struct ShareRecorder: Sendable {
 
   func history(of name: String, at now: Instant) -> ShareHistory {
     var current = self
-    current.goOn(until: now)
+    current.advance(until: now)
     let sums = current.minutes.map { $0.sums[name] ?? SharePair() }
     let total = sums.reduce(SharePair()) {
       SharePair(share: $0.share + $1.share, fairShare: $0.fairShare + $1.fairShare)

@@ -1,7 +1,7 @@
 import ReeveModel
 
 extension Tally {
-  mutating func note(_ entry: JournalEntry, before state: ClusterState) {
+  mutating func recordEntry(_ entry: JournalEntry, before state: ClusterState) {
     switch entry {
     case .assigned(_, _, let tasks): assigned += tasks.count
     case .started(let starts): started += starts.count

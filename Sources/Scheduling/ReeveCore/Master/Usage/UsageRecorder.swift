@@ -11,7 +11,7 @@ struct UsageRecorder: Sendable {
   private var preemptors: [AttemptID: TaskNumber] = [:]
 
   /// Counts the tasks of a journal entry. Call this before the entry is applied to `state`.
-  mutating func note(_ entry: JournalEntry, before state: ClusterState) { tally.note(entry, before: state) }
+  mutating func recordEntry(_ entry: JournalEntry, before state: ClusterState) { tally.recordEntry(entry, before: state) }
 
   // MARK: Preemption
 
@@ -61,11 +61,11 @@ struct UsageRecorder: Sendable {
     let total = cluster.total
     var roles: [String: SharePair] = [:]
     for name in cluster.state.frameworks.roleNames {
-      let usage = frameworks.use(ofRole: name, in: cluster.state.frameworks)
+      let usage = frameworks.usage(ofRole: name, in: cluster.state.frameworks)
       roles[name] = SharePair(share: usage.dominantShare(of: total), fairShare: fairShares[name] ?? 0)
     }
-    roleShares.note(roles, at: now)
-    userShares.note(cluster.state.userShares(of: total), at: now)
+    roleShares.recordShares(roles, at: now)
+    userShares.recordShares(cluster.state.userShares(of: total), at: now)
   }
 
   func history(ofRole name: String, at now: Instant) -> ShareHistory {
@@ -90,7 +90,7 @@ extension ClusterState {
   fileprivate func userShares(of total: ResourceSet) -> [String: SharePair] {
     let users = jobs.users.active
     let totalShare = users.reduce(ResourceSet.zero) { $0 + $1.used }.dominantShare(of: total)
-    let entitledShares = users.map { policy.criteria.due(of: $0.name) }
+    let entitledShares = users.map { policy.criteria.entitledShare(of: $0.name) }
     let sum = entitledShares.reduce(0, +)
     return Dictionary(
       zip(users, entitledShares).map { user, fairAmount in

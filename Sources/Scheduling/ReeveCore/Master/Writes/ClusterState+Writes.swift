@@ -59,7 +59,7 @@ extension ClusterState {
     guard let source = firstSource(among: writes.marked, of: taskIndex, in: job) else {
       return "A power cut had hit a dependency, which has been retried since. Repeat this task with \(retry)."
     }
-    let name = selector(source.places.lowerBound, source.job)
+    let name = selector(source.taskIndices.lowerBound, source.job)
     let advice =
       mayRepeat(source.job, for: job) ? "Repeat both tasks with \(retry)." : "Its owner must repeat it first."
     return
@@ -76,7 +76,7 @@ extension ClusterState {
       _ = tasks(among: next) { dependency, taskIndex, job in
         for run in sources(among: writes.marked, in: dependency.target, of: taskIndex, in: job)
         where mayRepeat(run.job, for: job) {
-          newSources.append(jobs[run.job].run(run.places))
+          newSources.append(jobs[run.job].run(run.taskIndices))
         }
         return false
       }
@@ -105,13 +105,13 @@ extension ClusterState {
     var endedRanges: [NodesOfTasks.EndedRun] = []
     for run in sourceTasks.runs(in: target, jobs) {
       let readsOutputs = readsData(of: run.job, at: taskIndex, in: job)
-      jobs[run.job].forEachRun(in: run.places) { state, _, taskIndices in
+      jobs[run.job].forEachRun(in: run.taskIndices) { state, _, taskIndices in
         var start = taskIndices.lowerBound
         while state != .cancelled, start < taskIndices.upperBound {
           let end = jobs[run.job].end(ofTasksLike: start, before: taskIndices.upperBound)
           let hasOutputs = !templates[jobs.template(at: start, of: run.job).index].outputs.isEmpty
           if !(readsOutputs && hasOutputs && state == .succeeded) {
-            endedRanges.append(NodesOfTasks.EndedRun(job: run.job, places: start..<end, node: run.node))
+            endedRanges.append(NodesOfTasks.EndedRun(job: run.job, taskIndices: start..<end, node: run.node))
           }
           start = end
         }
@@ -133,7 +133,7 @@ extension ClusterState {
     -> [TaskRange]
   {
     var matchingTasks: [TaskRange] = []
-    for (job, ranges) in jobs.places(of: runs) where jobs[job].spec.hasDependencies {
+    for (job, ranges) in jobs.taskIndices(of: runs) where jobs[job].spec.hasDependencies {
       let layout = jobs[job].layout
       var entryResult: (entry: Int, passes: Bool, hasEach: Bool) = (-1, false, false)
       for var remainingIndices in ranges {

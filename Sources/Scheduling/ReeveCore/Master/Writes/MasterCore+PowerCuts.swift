@@ -9,7 +9,7 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
-    queue.powerCuts.note(node)
+    queue.powerCuts.recordStatus(node)
     // The report of a node that isn't up may be older than results that another rack scheduler has passed on.
     guard node.state == .up, let writes = node.writes else { return }
     if cluster.state.writes.isChanged(by: writes, of: node.number) {
@@ -67,7 +67,7 @@ extension MasterCore {
 
   /// The queued tasks of all jobs that depend on the jobs of these tasks.
   func queuedDependents(of tasks: [TaskRange]) -> [TaskRange] {
-    cluster.state.jobsWaiting(for: cluster.state.jobs.places(of: tasks).map(\.job)).flatMap { job in
+    cluster.state.jobsWaiting(for: cluster.state.jobs.taskIndices(of: tasks).map(\.job)).flatMap { job in
       cluster.state.jobs[job].runs(in: 0..<cluster.state.jobs[job].count) { state, _ in state == .queued }
     }
   }
@@ -78,15 +78,15 @@ extension MasterCore {
     guard !blocked.isEmpty else { return }
     markChanged(blocked)
     dequeue(blocked)
-    queue.leave(blocked, in: &cluster)
+    queue.releaseEnded(blocked, in: &cluster)
   }
 
   /// Adds the message to the result of an attempt that was stopped because of a power cut.
   func namePowerCut(in end: inout TaskEnd) {
-    guard let activeTask = cluster.state.active[end.task], activeTask.ordered == .dataMissing else { return }
+    guard let activeTask = cluster.state.active[end.task], activeTask.killReason == .dataMissing else { return }
     var detail = end.detail ?? TaskEnd.Detail()
     detail.message = cluster.state.powerCutMessage(
-      of: cluster.state.jobs[activeTask.job].place(end.task),
+      of: cluster.state.jobs[activeTask.job].taskIndex(end.task),
       in: activeTask.job
     )
     end.detail = detail
@@ -95,7 +95,7 @@ extension MasterCore {
   /// Explains that a task waits for the report of a node. `nil`: it doesn't.
   func waitsForNode(_ view: TaskView, _ job: JobNumber, _ taskIndex: Int) -> Explanation? {
     guard queue.powerCuts.isPaused(view.number),
-      let source = cluster.state.firstSource(among: queue.powerCuts.doubted, of: taskIndex, in: job)
+      let source = cluster.state.firstSource(among: queue.powerCuts.unsyncedTasks, of: taskIndex, in: job)
     else { return nil }
     let sentence =
       "Waiting for node \(cluster.state.registry[source.node].name.quoted) to report, or to be lost. A "

@@ -5,7 +5,7 @@ struct NodesOfTasks: Equatable, Sendable {
   /// Neighbouring tasks of one job and one node.
   struct EndedRun {
     var job: JobNumber
-    var places: Range<Int>
+    var taskIndices: Range<Int>
     var node: NodeNumber
   }
 
@@ -20,7 +20,7 @@ struct NodesOfTasks: Equatable, Sendable {
 
   /// Adds tasks, or removes them if `node` is `nil`.
   mutating func set(_ node: NodeNumber?, of tasks: [TaskRange], in jobs: JobTable) {
-    for (job, indexRanges) in jobs.places(of: tasks.distinct) {
+    for (job, indexRanges) in jobs.taskIndices(of: tasks.distinct) {
       nodes[job, default: RunLengthMap()].set(indexRanges, to: node)
       if nodes[job]?.isEmpty == true { nodes[job] = nil }
     }
@@ -32,7 +32,7 @@ struct NodesOfTasks: Equatable, Sendable {
     var (endedRanges, remainingIndices): ([EndedRun], Range<Int>) = ([], taskIndices)
     while !remainingIndices.isEmpty {
       let run = map.run(in: remainingIndices)
-      if let node = run.value { endedRanges.append(EndedRun(job: job, places: run.indices, node: node)) }
+      if let node = run.value { endedRanges.append(EndedRun(job: job, taskIndices: run.indices, node: node)) }
       remainingIndices = run.indices.upperBound..<remainingIndices.upperBound
     }
     return endedRanges

@@ -13,7 +13,7 @@ struct PowerCutGuard: Sendable {
   /// The nodes with unsynced tasks that aren't up.
   private var absences: [NodeNumber: AbsentNode] = [:]
   /// The unsynced tasks of awaited nodes.
-  private(set) var doubted = NodesOfTasks()
+  private(set) var unsyncedTasks = NodesOfTasks()
   /// Queued tasks that depend on doubted ones. The ranges are distinct.
   private(set) var paused: [TaskRange] = []
   /// Tasks that `screen` has held back because they must fail.
@@ -24,7 +24,7 @@ struct PowerCutGuard: Sendable {
 
   func isPaused(_ task: TaskNumber) -> Bool { !paused.isEmpty && paused.hasTask(task) }
 
-  mutating func note(_ node: NodeStatus) {
+  mutating func recordStatus(_ node: NodeStatus) {
     if node.state != .up || !absences.isEmpty && absences[node.number] != nil { needsReview = true }
   }
 
@@ -35,7 +35,7 @@ struct PowerCutGuard: Sendable {
 
   /// Returns the tasks that may enter the queue, and holds back the others.
   mutating func screen(_ runs: [TaskRange], in state: ClusterState) -> [TaskRange] {
-    let (failing, waiting) = (state.doomedByPowerCut(among: runs), state.dependents(among: runs, of: doubted))
+    let (failing, waiting) = (state.doomedByPowerCut(among: runs), state.dependents(among: runs, of: unsyncedTasks))
     doomed += failing
     if !waiting.isEmpty { paused = (paused + waiting).distinct }
     return runs.subtracting(failing).subtracting(waiting)
@@ -52,19 +52,19 @@ struct PowerCutGuard: Sendable {
       guard !cluster.racks[rack].isSynchronized || !cluster.isUp(node) else { continue }
       absences[node] = previousAbsences[node] ?? .awaited(until: now + limit)
       guard case .awaited(let end) = absences[node] else { continue }
-      let isTakenAway = cluster.racks[rack].nodes[node]?.health.interruption != nil
-      if end <= now || state.registry[node].isLostForGood || isTakenAway {
+      let isInterrupted = cluster.racks[rack].nodes[node]?.health.interruption != nil
+      if end <= now || state.registry[node].isLostForGood || isInterrupted {
         absences[node] = .givenUp(before: state.firstFreeAttempt)
       } else {
         tasks.set(node, of: rows.flatMap(\.tasks), in: state.jobs)
         nextDeadline = min(nextDeadline ?? end, end)
       }
     }
-    guard tasks != doubted else { return [] }
+    guard tasks != unsyncedTasks else { return [] }
     let queued = state.candidates(after: tasks) { state, isHeld in state == .queued && !isHeld }
     let waiting = state.dependents(among: queued, of: tasks).distinct
     let changedTasks = paused.subtracting(waiting) + waiting.subtracting(paused)
-    (doubted, paused) = (tasks, waiting)
+    (unsyncedTasks, paused) = (tasks, waiting)
     return changedTasks
   }
 }

@@ -76,7 +76,7 @@ struct WriteTable: Equatable, Sendable {
     guard !marked.isEmpty else { return [] }
     return tasks.flatMap { run in
       let job = jobs.job(of: run.first)
-      return marked.runs(in: jobs[job].places(run), of: job).map { jobs[job].run($0.places) }
+      return marked.runs(in: jobs[job].taskIndices(run), of: job).map { jobs[job].run($0.taskIndices) }
     }
   }
 
@@ -87,7 +87,7 @@ struct WriteTable: Equatable, Sendable {
     in jobs: JobTable
   ) -> [JobNumber] {
     var released: [JobNumber] = []
-    for (job, ranges) in jobs.places(of: tasks) where !jobs[job].references.isEmpty {
+    for (job, ranges) in jobs.taskIndices(of: tasks) where !jobs[job].references.isEmpty {
       let head = jobs[job].head
       let count = ranges.reduce(readers[head] ?? 0) { $0 + sign * $1.count }
       readers[head] = count == 0 ? nil : count
@@ -102,7 +102,7 @@ struct WriteTable: Equatable, Sendable {
     var tasks: [NodeNumber: [TaskRange]] = [:]
     for job in marked.jobs {
       for run in marked.runs(in: 0..<jobs[job].count, of: job) {
-        tasks[run.node, default: []].append(jobs[job].run(run.places))
+        tasks[run.node, default: []].append(jobs[job].run(run.taskIndices))
       }
     }
     return Set(unsynced.keys).union(lost.keys).sorted().map {

@@ -147,7 +147,7 @@ package struct Backlog: Sendable {
   package mutating func next() -> Head? { round.popMin() }
 
   /// Removes the next launch of a shape. `nil`: another shape has an earlier launch, or none is left.
-  package mutating func take(_ head: Head) -> Int? {
+  package mutating func takeLaunch(_ head: Head) -> Int? {
     guard let first = queues[head.queue].firstSequence, first < round.min?.sequence ?? .max else {
       return nil
     }
@@ -162,7 +162,7 @@ package struct Backlog: Sendable {
   /// Returns a shape to the pass after its turn.
   ///
   /// Shapes that don't fit are left out, because free resources only shrink during a pass.
-  package mutating func keep(_ head: Head) {
+  package mutating func returnToPass(_ head: Head) {
     if let head = self.head(of: head.queue) { round.insert(head) }
   }
 

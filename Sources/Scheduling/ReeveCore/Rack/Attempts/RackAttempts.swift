@@ -77,7 +77,7 @@ package struct RackAttempts: Sendable {
   package private(set) var prioritiesVersion: UInt64 = 0
   private var launched: UInt64 = 0
   /// Number of attempts that hold resources, by role and priority.
-  package private(set) var uses = UsageByPriority()
+  package private(set) var usageByPriority = UsageByPriority()
 
   package init() {}
 
@@ -125,7 +125,7 @@ package struct RackAttempts: Sendable {
     rows[index].node = node
     rows[index].placement = reason
     rows[index].sent = now
-    uses.add(rows[index])
+    usageByPriority.add(rows[index])
   }
 
   /// Why a launch was placed on its node, with the time between sending and start.
@@ -139,17 +139,17 @@ package struct RackAttempts: Sendable {
   }
 
   /// Stores the role and priority that the master reports for an attempt.
-  package mutating func learn(_ facts: AttemptFacts) {
+  package mutating func recordFacts(_ facts: AttemptFacts) {
     guard let index = indexOf[facts.attempt] else { return }
-    uses.remove(rows[index])
+    usageByPriority.remove(rows[index])
     (rows[index].role, rows[index].priority) = (facts.role, facts.priority)
-    uses.add(rows[index])
+    usageByPriority.add(rows[index])
     prioritiesVersion += 1
   }
 
   /// Marks a launch as waiting again, because it didn't arrive or was refused.
   package mutating func takeBack(_ index: Int) {
-    uses.remove(rows[index])
+    usageByPriority.remove(rows[index])
     rows[index].phase = .waiting
     rows[index].node = -1
     rows[index].placement = .unknown
@@ -158,13 +158,13 @@ package struct RackAttempts: Sendable {
   /// Marks an attempt as running. The node can report other resources than the launch requested.
   package mutating func run(_ index: Int, on node: Int, since started: WallTime, holding resources: Resources)
   {
-    uses.remove(rows[index])
+    usageByPriority.remove(rows[index])
     rows[index].phase = .running
     rows[index].node = node
     rows[index].started = started
     rows[index].resources = resources
     rows[index].payload = nil
-    uses.add(rows[index])
+    usageByPriority.add(rows[index])
   }
 
   /// Adds a running attempt that the rack didn't know.
@@ -180,7 +180,7 @@ package struct RackAttempts: Sendable {
   package mutating func end(_ end: TaskEnd, on node: Int) {
     let name = TaskAttempt(attempt: end.attempt, task: end.task)
     let index = indexOf[end.attempt] ?? insert(RackAttempt(name: name))
-    uses.remove(rows[index])
+    usageByPriority.remove(rows[index])
     rows[index].phase = .ended
     rows[index].node = node
     rows[index].payload = nil
@@ -190,7 +190,7 @@ package struct RackAttempts: Sendable {
   package mutating func remove(_ index: Int) {
     indexOf[rows[index].name.attempt] = nil
     if rows[index].phase == .ended { ends.drop(index) }
-    uses.remove(rows[index])
+    usageByPriority.remove(rows[index])
     rows[index].phase = .vacant
     vacant.append(index)
   }
@@ -222,7 +222,7 @@ package struct RackAttempts: Sendable {
 // Queries that scan all rows.
 extension RackAttempts {
   /// Indices of the attempts that hold resources of a node, sorted by attempt ID.
-  package func held(on node: Int) -> [Int] { sorted { $0.node == node && $0.holds } }
+  package func occupying(on node: Int) -> [Int] { sorted { $0.node == node && $0.holds } }
 
   /// Launches that haven't started, by priority and arrival.
   package var unstarted: [TaskAttempt] {
@@ -235,7 +235,7 @@ extension RackAttempts {
   }
 
   /// Indices of the attempts that hold resources, by node index.
-  func held(onEachOf nodes: Int) -> [[Int]] {
+  func occupying(onEachOf nodes: Int) -> [[Int]] {
     var attemptsByNode = Array(repeating: [Int](), count: nodes)
     for index in rows.indices where rows[index].holds { attemptsByNode[rows[index].node].append(index) }
     return attemptsByNode
@@ -274,7 +274,7 @@ extension RackAttempts {
     }
     var recounted = UsageByPriority()
     for (_, row) in all { recounted.add(row) }
-    if recounted != uses { violations.append("what is held at which priority is miscounted") }
+    if recounted != usageByPriority { violations.append("what is held at which priority is miscounted") }
     if all.count != count { violations.append("\(count) attempts are named, \(all.count) are there") }
     if unacknowledged.count != ends.count {
       violations.append("\(ends.count) ends are kept, not all of them ended")

@@ -8,15 +8,15 @@ package struct RackReservations: Sendable {
     package let id: ReservationID
     package let shape: RackShape
     package let suggestedNode: NodeNumber?
-    package fileprivate(set) var takes: [ReservationRequest.Take]
+    package fileprivate(set) var reclaimLimits: [ReservationRequest.ReclaimLimit]
     package let preemption: ReservationRequest.Preemption?
     /// Index in `NodeTable` of the node that grants the reservation or gathers resources for it.
     package fileprivate(set) var node: Int?
-    package fileprivate(set) var isHeld = false
+    package fileprivate(set) var isGranted = false
 
     package var resources: Resources { shape.resources }
     /// Whether attempts can be preempted for the reservation.
-    package var mayTake: Bool { preemption != nil || !takes.isEmpty }
+    package var mayPreempt: Bool { preemption != nil || !reclaimLimits.isEmpty }
   }
 
   package private(set) var rows: [RackReservation] = []
@@ -35,23 +35,23 @@ package struct RackReservations: Sendable {
         id: request.id,
         shape: shape,
         suggestedNode: request.suggestedNode,
-        takes: request.takes,
+        reclaimLimits: request.reclaimLimits,
         preemption: request.preemption
       )
     )
     hasGrown = true
   }
 
-  package mutating func hold(_ reservationIndex: Int, on node: Int) { (rows[reservationIndex].node, rows[reservationIndex].isHeld) = (node, true) }
+  package mutating func hold(_ reservationIndex: Int, on node: Int) { (rows[reservationIndex].node, rows[reservationIndex].isGranted) = (node, true) }
 
   /// Sets the node on which a reservation waits for its victims to end.
-  package mutating func gather(_ reservationIndex: Int, on node: Int) { rows[reservationIndex].node = node }
+  package mutating func reserve(_ reservationIndex: Int, on node: Int) { rows[reservationIndex].node = node }
 
   /// Lowers the amounts that can still be preempted from a role.
   mutating func spend(_ resources: Resources, of role: RoleNumber) {
     for i in rows.indices {
-      guard let take = rows[i].takes.firstIndex(where: { $0.role == role }) else { continue }
-      rows[i].takes[take].most = (rows[i].takes[take].most - resources).orZero
+      guard let take = rows[i].reclaimLimits.firstIndex(where: { $0.role == role }) else { continue }
+      rows[i].reclaimLimits[take].limit = (rows[i].reclaimLimits[take].limit - resources).orZero
     }
   }
 

@@ -18,7 +18,7 @@ package struct TemplateTable: Sendable {
     var constraints: ConstraintNumber
     /// Unique for each template. The number isn't, because it is reused.
     var kind: FailureTracker.Kind
-    var uses = 0
+    var useCount = 0
     var isOfSession = true
   }
 
@@ -61,7 +61,7 @@ package struct TemplateTable: Sendable {
   }
 
   /// The rack's own number for a number of the master. `nil`: unknown.
-  package func own(_ number: TemplateNumber) -> TemplateNumber? { ownNumber[number] }
+  package func localNumber(_ number: TemplateNumber) -> TemplateNumber? { ownNumber[number] }
 
   package subscript(localNumber: TemplateNumber) -> NumberedTemplate { records[localNumber.index].template }
 
@@ -76,10 +76,10 @@ package struct TemplateTable: Sendable {
   /// Constraints that templates still refer to.
   package var constraints: Set<ConstraintNumber> { Set(records.map(\.constraints)) }
 
-  package mutating func use(_ localNumber: TemplateNumber) { records[localNumber.index].uses += 1 }
+  package mutating func retain(_ localNumber: TemplateNumber) { records[localNumber.index].useCount += 1 }
 
   package mutating func release(_ localNumber: TemplateNumber) {
-    records[localNumber.index].uses -= 1
+    records[localNumber.index].useCount -= 1
     dropIfIdle(localNumber)
   }
 
@@ -89,13 +89,13 @@ package struct TemplateTable: Sendable {
   }
 
   private mutating func dropIfIdle(_ localNumber: TemplateNumber) {
-    guard records[localNumber.index].uses == 0, !records[localNumber.index].isOfSession else { return }
+    guard records[localNumber.index].useCount == 0, !records[localNumber.index].isOfSession else { return }
     records[localNumber.index].template.template = TaskTemplate()
     records[localNumber.index].constraints = .none
     vacant.append(localNumber)
   }
 
   /// Number of unstarted launches per template, by the rack's own number.
-  package var uses: [Int] { records.map(\.uses) }
+  package var useCounts: [Int] { records.map(\.useCount) }
   package var count: Int { records.count - vacant.count }
 }

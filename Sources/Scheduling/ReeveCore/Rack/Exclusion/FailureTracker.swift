@@ -14,20 +14,20 @@ package struct FailureTracker: Sendable {
   private struct RecentFailure: Sendable {
     let task: TaskNumber
     let kind: Kind
-    let at: Instant
+    let time: Instant
   }
 
   private struct OutcomeCounts: Sendable {
-    var good = 0
-    var bad = 0
+    var successes = 0
+    var failures = 0
 
     /// Whether at least a quarter of the attempts fail.
     ///
     /// At that rate, five failures in a row happen by chance about once in a thousand.
-    var failsOften: Bool { bad > 0 && 4 * bad >= good + bad }
+    var failsOften: Bool { failures > 0 && 4 * failures >= successes + failures }
 
     static func - (a: OutcomeCounts, b: OutcomeCounts) -> OutcomeCounts {
-      OutcomeCounts(good: a.good - b.good, bad: a.bad - b.bad)
+      OutcomeCounts(successes: a.successes - b.successes, failures: a.failures - b.failures)
     }
   }
 
@@ -36,18 +36,18 @@ package struct FailureTracker: Sendable {
     var streak: [RecentFailure] = []
     /// Attempts that had ended on other nodes when the streak began.
     var othersBefore = OutcomeCounts()
-    var own = OutcomeCounts()
+    var outcomes = OutcomeCounts()
     /// Results on this node of the kinds that have recently failed on any node.
     var kinds: [Kind: OutcomeCounts] = [:]
   }
 
   private struct KindRecord: Sendable {
-    var all = OutcomeCounts()
+    var totalOutcomes = OutcomeCounts()
     var failedAt: Instant
   }
 
   private var nodes: [NodeFailures] = []
-  private var all = OutcomeCounts()
+  private var totalOutcomes = OutcomeCounts()
   /// Results of the kinds that have recently failed. Without failures it is empty, and successes need no
   /// lookup.
   private var kinds: [Kind: KindRecord] = [:]
@@ -69,13 +69,13 @@ package struct FailureTracker: Sendable {
   /// - Returns: `false` if the streak continues.
   package mutating func succeeded(_ kind: Kind, on node: Int, sent: Instant) -> Bool {
     grow(to: node)
-    all.good += 1
-    nodes[node].own.good += 1
+    totalOutcomes.successes += 1
+    nodes[node].outcomes.successes += 1
     if !kinds.isEmpty, kinds[kind] != nil {
-      kinds[kind]?.all.good += 1
-      nodes[node].kinds[kind, default: OutcomeCounts()].good += 1
+      kinds[kind]?.totalOutcomes.successes += 1
+      nodes[node].kinds[kind, default: OutcomeCounts()].successes += 1
     }
-    if let first = nodes[node].streak.first, sent < first.at { return false }
+    if let first = nodes[node].streak.first, sent < first.time { return false }
     nodes[node].streak.removeAll(keepingCapacity: true)
     return true
   }
@@ -83,35 +83,35 @@ package struct FailureTracker: Sendable {
   package mutating func failed(_ task: TaskNumber, _ kind: Kind, on node: Int, at now: Instant) {
     grow(to: node)
     if kinds.count > kindsMax { forgetKinds(before: now - Self.kindsKept) }
-    all.bad += 1
-    nodes[node].own.bad += 1
-    kinds[kind, default: KindRecord(failedAt: now)].all.bad += 1
+    totalOutcomes.failures += 1
+    nodes[node].outcomes.failures += 1
+    kinds[kind, default: KindRecord(failedAt: now)].totalOutcomes.failures += 1
     kinds[kind]?.failedAt = now
-    nodes[node].kinds[kind, default: OutcomeCounts()].bad += 1
-    nodes[node].streak.removeAll { $0.at < now - Self.streakWithin || $0.task == task }
-    if nodes[node].streak.isEmpty { nodes[node].othersBefore = all - nodes[node].own }
+    nodes[node].kinds[kind, default: OutcomeCounts()].failures += 1
+    nodes[node].streak.removeAll { $0.time < now - Self.streakWithin || $0.task == task }
+    if nodes[node].streak.isEmpty { nodes[node].othersBefore = totalOutcomes - nodes[node].outcomes }
     if nodes[node].streak.count == Self.streakMax { nodes[node].streak.removeFirst() }
-    nodes[node].streak.append(RecentFailure(task: task, kind: kind, at: now))
+    nodes[node].streak.append(RecentFailure(task: task, kind: kind, time: now))
   }
 
   /// Number of recent failures in a row on a node.
   package func streak(on node: Int) -> Int { node < nodes.count ? nodes[node].streak.count : 0 }
 
   /// Number of failures in the streak for which the node is at fault.
-  package func telling(against node: Int) -> Int {
-    guard node < nodes.count, !(all - nodes[node].own - nodes[node].othersBefore).failsOften else { return 0 }
-    return nodes[node].streak.count { tells($0, against: node) }
+  package func blamedFailureCount(against node: Int) -> Int {
+    guard node < nodes.count, !(totalOutcomes - nodes[node].outcomes - nodes[node].othersBefore).failsOften else { return 0 }
+    return nodes[node].streak.count { isEvidence($0, against: node) }
   }
 
   /// Whether the node is at fault for its last failure.
-  package func lastTells(against node: Int) -> Bool {
+  package func isLastFailureEvidence(against node: Int) -> Bool {
     guard node < nodes.count, let last = nodes[node].streak.last else { return false }
-    return tells(last, against: node)
+    return isEvidence(last, against: node)
   }
 
-  private func tells(_ failure: RecentFailure, against node: Int) -> Bool {
+  private func isEvidence(_ failure: RecentFailure, against node: Int) -> Bool {
     guard failure.kind != 0, let kindRecord = kinds[failure.kind] else { return false }
-    return !(kindRecord.all - nodes[node].kinds[failure.kind, default: OutcomeCounts()]).failsOften
+    return !(kindRecord.totalOutcomes - nodes[node].kinds[failure.kind, default: OutcomeCounts()]).failsOften
   }
 
   /// Clears the streak of a node.

@@ -3,20 +3,20 @@ import ReeveModel
 // Excludes nodes on which tasks fail that don't fail elsewhere.
 extension RackCore {
   /// Records the result of an attempt, unless Reeve stopped it.
-  mutating func learn(from end: TaskEnd, of row: RackAttempts.RackAttempt, on node: Int, at now: Instant) {
+  mutating func recordOutcome(from end: TaskEnd, of row: RackAttempts.RackAttempt, on node: Int, at now: Instant) {
     guard row.kill == .none else { return }
     if end.reason == .none {
       guard nodes.failures.succeeded(row.kind, on: node, sent: row.sent), nodes[node].trust != .trusted else {
         return
       }
       restoreTrust(in: node)
-    } else if end.reason.mayBeTheNodes {
+    } else if end.reason.mayBeNodeFault {
       nodes.failures.failed(end.task, mayRunElsewhere(row, than: node) ? row.kind : 0, on: node, at: now)
-      judge(node, end, at: now)
+      judgeTrial(node, end, at: now)
       // This failure can show that a task fails on all nodes. Other nodes excluded for it are then
       // readmitted.
       for other in nodes.indices where other != node && nodes[other].trust != .trusted {
-        if nodes.failures.telling(against: other) < FailureTracker.streakMax { restoreTrust(in: other) }
+        if nodes.failures.blamedFailureCount(against: other) < FailureTracker.streakMax { restoreTrust(in: other) }
       }
     }
   }
@@ -26,13 +26,13 @@ extension RackCore {
     nodes.indices.contains { $0 != node && nodes.isInService($0) && nodes.wouldFit(row.shape, on: $0) }
   }
 
-  private mutating func judge(_ node: Int, _ end: TaskEnd, at now: Instant) {
+  private mutating func judgeTrial(_ node: Int, _ end: TaskEnd, at now: Instant) {
     switch nodes[node].trust {
     case .trusted:
-      let countedFailures = nodes.failures.telling(against: node)
+      let countedFailures = nodes.failures.blamedFailureCount(against: node)
       if countedFailures >= FailureTracker.streakMax, mayDistrustAnother { distrust(node, end, at: now) }
     case .trying(let attempt, _) where attempt == end.attempt:
-      if nodes.failures.lastTells(against: node) {
+      if nodes.failures.isLastFailureEvidence(against: node) {
         distrust(node, end, at: now)
       } else {
         // The node isn't at fault, because similar tasks also fail elsewhere. Another trial is needed.
@@ -52,12 +52,12 @@ extension RackCore {
   }
 
   private mutating func distrust(_ node: Int, _ end: TaskEnd, at now: Instant) {
-    let pause = min(max(settings.trialAfter, nodes[node].rest + nodes[node].rest), settings.trialAfterMax)
+    let pause = min(max(settings.trialAfter, nodes[node].exclusionTime + nodes[node].exclusionTime), settings.trialAfterMax)
     let status = end.reason == .exitCode ? " \(end.status)" : ""
     nodes.distrust(
       node,
       until: now + pause,
-      rest: pause,
+      pause: pause,
       because:
         "\(FailureTracker.streakMax) tasks in a row failed only on this node: \(end.reason.code)\(status)"
     )
@@ -112,7 +112,7 @@ extension RackCore {
 
 extension FailureReason {
   /// Whether the node can be the cause, rather than a command or the task itself.
-  fileprivate var mayBeTheNodes: Bool {
+  fileprivate var mayBeNodeFault: Bool {
     switch self {
     case .exitCode, .signal, .couldNotStart, .outOfDisk, .exitUnknown: true
     case .none, .timedOut, .outOfMemory, .nodeLost, .dependencyFailed, .cancelled, .jobStopped, .notNeeded,

@@ -9,7 +9,7 @@ package struct DataCatalogue: Sendable {
   private var vacantEntries: [Int] = []
   private var entryOf: [DataName: Int] = [:]
   /// Files on each node as indices in `entries`, by node index.
-  private var held: [Set<Int>] = []
+  private var entriesByNode: [Set<Int>] = []
   private var sets: [InputSet] = []
   private var vacantSets: [Int] = []
   private var setOf: [[DataName]: InputsNumber] = [:]
@@ -23,7 +23,7 @@ package struct DataCatalogue: Sendable {
     /// Number of launches on their way that need the file there, by node index.
     var expected: [Int: Int] = [:]
     /// Number of input lists that contain the file.
-    var uses = 0
+    var useCount = 0
   }
 
   private struct Copy: Sendable {
@@ -35,7 +35,7 @@ package struct DataCatalogue: Sendable {
     var names: [DataName]
     var entries: [Int]
     /// Number of unstarted launches that read the list.
-    var uses = 0
+    var useCount = 0
   }
 
   package init() {}
@@ -46,12 +46,12 @@ package struct DataCatalogue: Sendable {
 
   /// Adds files that a node has reported.
   /// - Returns: outdated copies, which a later attempt has replaced.
-  package mutating func note(_ items: [DataItem], on node: Int) -> [(node: Int, name: DataName)] {
-    while held.count <= node { held.append([]) }
+  package mutating func recordItems(_ items: [DataItem], on node: Int) -> [(node: Int, name: DataName)] {
+    while entriesByNode.count <= node { entriesByNode.append([]) }
     var superseded: [(node: Int, name: DataName)] = []
     for item in items {
       let entry = entry(of: item.name)
-      held[node].insert(entry)
+      entriesByNode[node].insert(entry)
       let olderItem = entries[entry].copies.first { $0.node == node }?.item
       entries[entry].copies.removeAll { $0.node == node }
       let index = entries[entry].copies.firstIndex { $0.node > node } ?? entries[entry].copies.count
@@ -72,16 +72,16 @@ package struct DataCatalogue: Sendable {
   /// Removes files that a node no longer has.
   package mutating func drop(_ names: [DataName], on node: Int) {
     for name in names {
-      guard let entry = entryOf[name], node < held.count, held[node].remove(entry) != nil else { continue }
+      guard let entry = entryOf[name], node < entriesByNode.count, entriesByNode[node].remove(entry) != nil else { continue }
       removeCopy(of: entry, on: node)
     }
   }
 
   /// Removes all files of a node.
   package mutating func forget(_ node: Int) {
-    guard node < held.count else { return }
-    for entry in held[node] { removeCopy(of: entry, on: node) }
-    held[node] = []
+    guard node < entriesByNode.count else { return }
+    for entry in entriesByNode[node] { removeCopy(of: entry, on: node) }
+    entriesByNode[node] = []
   }
 
   private mutating func removeCopy(of entry: Int, on node: Int) {
@@ -95,8 +95,8 @@ package struct DataCatalogue: Sendable {
     // Files in shared directories take precedence over files written by jobs.
     entries[entry].best =
       counts.max { a, b in
-        let (ofA, ofB) = (a.key.origin, b.key.origin)
-        if ofA != ofB { return ofB == .none || ofA != .none && ofA < ofB }
+        let (firstOrigin, secondOrigin) = (a.key.origin, b.key.origin)
+        if firstOrigin != secondOrigin { return secondOrigin == .none || firstOrigin != .none && firstOrigin < secondOrigin }
         return a.value != b.value ? a.value < b.value : a.key.checksum > b.key.checksum
       }?.key
   }
@@ -114,7 +114,7 @@ package struct DataCatalogue: Sendable {
   }
 
   private mutating func dropIfIdle(_ entry: Int) {
-    guard entries[entry].copies.isEmpty, entries[entry].uses == 0 else { return }
+    guard entries[entry].copies.isEmpty, entries[entry].useCount == 0 else { return }
     entryOf[entries[entry].name] = nil
     vacantEntries.append(entry)
   }
@@ -134,14 +134,14 @@ package struct DataCatalogue: Sendable {
 
   /// Counts a use of an input list.
   /// - Returns: the number of the list, which is valid until its last use is released.
-  package mutating func use(_ names: [DataName]) -> InputsNumber {
+  package mutating func retain(_ names: [DataName]) -> InputsNumber {
     guard !names.isEmpty else { return .none }
     if let existingSet = setOf[names] {
-      sets[existingSet.rawValue].uses += 1
+      sets[existingSet.rawValue].useCount += 1
       return existingSet
     }
-    let set = InputSet(names: names, entries: names.map { entry(of: $0) }, uses: 1)
-    for entry in set.entries { entries[entry].uses += 1 }
+    let set = InputSet(names: names, entries: names.map { entry(of: $0) }, useCount: 1)
+    for entry in set.entries { entries[entry].useCount += 1 }
     let number = InputsNumber(rawValue: vacantSets.popLast() ?? sets.count)
     if number.rawValue < sets.count { sets[number.rawValue] = set } else { sets.append(set) }
     setOf[names] = number
@@ -151,11 +151,11 @@ package struct DataCatalogue: Sendable {
   /// Ends a use of an input list. After the last one, the number is reused for another list.
   package mutating func release(_ number: InputsNumber) {
     guard number != .none else { return }
-    sets[number.rawValue].uses -= 1
-    guard sets[number.rawValue].uses == 0 else { return }
+    sets[number.rawValue].useCount -= 1
+    guard sets[number.rawValue].useCount == 0 else { return }
     setOf[sets[number.rawValue].names] = nil
     for entry in sets[number.rawValue].entries {
-      entries[entry].uses -= 1
+      entries[entry].useCount -= 1
       dropIfIdle(entry)
     }
     sets[number.rawValue] = InputSet(names: [], entries: [])
@@ -220,17 +220,17 @@ package struct DataCatalogue: Sendable {
   }
 
   /// Number of unstarted launches that read each list, by list number.
-  package var uses: [Int] { sets.map(\.uses) }
+  package var useCounts: [Int] { sets.map(\.useCount) }
 
   package func violations() -> [String] {
     var violations: [String] = []
     for (name, entry) in entryOf where entries[entry].name != name { violations.append("\(name) is not found") }
-    for node in held.indices {
-      for entry in held[node] where !entries[entry].copies.contains(where: { $0.node == node }) {
+    for node in entriesByNode.indices {
+      for entry in entriesByNode[node] where !entries[entry].copies.contains(where: { $0.node == node }) {
         violations.append("node at \(node) has no copy of \(entries[entry].name)")
       }
     }
-    if entries.reduce(0, { $0 + $1.copies.count }) != held.reduce(0, { $0 + $1.count }) {
+    if entries.reduce(0, { $0 + $1.copies.count }) != entriesByNode.reduce(0, { $0 + $1.count }) {
       violations.append("copies are miscounted")
     }
     return violations.sorted()

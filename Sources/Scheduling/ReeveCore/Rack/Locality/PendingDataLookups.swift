@@ -7,21 +7,21 @@ package struct PendingDataLookups: Sendable {
   /// Age at which a request is dropped. Agents repeat it every 2 s while they need the file.
   private static let lifeTime = TimeSpan.seconds(10)
   /// Number of requested files from which old requests are dropped.
-  private static let many = 256
+  private static let pruneThreshold = 256
 
   package init() {}
 
   package mutating func add(_ node: Int, for name: DataName, at now: Instant) {
-    if askedAt.count >= Self.many { dropOld(at: now) }
+    if askedAt.count >= Self.pruneThreshold { dropOld(at: now) }
     askedAt[name] = now
     if nodes[name]?.contains(node) != true { nodes[name, default: []].append(node) }
   }
 
   private mutating func dropOld(at now: Instant) {
-    for (name, time) in askedAt where time + Self.lifeTime < now { _ = take(name) }
+    for (name, time) in askedAt where time + Self.lifeTime < now { _ = takeWaitingNodes(name) }
   }
 
-  package mutating func take(_ name: DataName) -> [Int] {
+  package mutating func takeWaitingNodes(_ name: DataName) -> [Int] {
     guard !nodes.isEmpty else { return [] }
     askedAt[name] = nil
     return nodes.removeValue(forKey: name) ?? []

@@ -2,25 +2,25 @@ import ReeveModel
 
 // Locates files for nodes, for other racks and for the master.
 extension RackCore {
-  mutating func take(_ data: NodeData, from node: Int, at now: Instant) {
-    for outdatedCopy in locality.catalogue.note(data.stored, on: node) where nodes[outdatedCopy.node].isConnected {
+  mutating func receive(_ data: NodeData, from node: Int, at now: Instant) {
+    for outdatedCopy in locality.catalogue.recordItems(data.stored, on: node) where nodes[outdatedCopy.node].isConnected {
       outbox.supersede(outdatedCopy.name, on: outdatedCopy.node)
     }
     for item in data.stored { answerDataLookups(of: item.name) }
     locality.catalogue.drop(data.dropped, on: node)
     if !data.stored.isEmpty, !backlog.isEmpty { backlog.hasGrown = true }
-    if let images = data.images { take(images, from: node) }
-    if let figures = data.figures { nodes.note(figures, of: node) }
-    for name in data.wanted { want(name, for: node, at: now) }
+    if let images = data.images { receive(images, from: node) }
+    if let figures = data.figures { nodes.record(figures, of: node) }
+    for name in data.missingInputs { locateInput(name, for: node, at: now) }
   }
 
   /// Locates a file for a node. If this rack has none, the master asks the others.
-  private mutating func want(_ name: DataName, for node: Int, at now: Instant) {
+  private mutating func locateInput(_ name: DataName, for node: Int, at now: Instant) {
     // If the catalogue lists a copy on this node, it is outdated.
     locality.catalogue.drop([name], on: node)
     if let location = location(of: name, for: node) { return outbox.locate(location, for: node) }
     locality.lookups.add(node, for: name, at: now)
-    master.seek(name)
+    master.requestLocation(name)
   }
 
   /// Addresses of the nodes that have a file.
@@ -38,7 +38,7 @@ extension RackCore {
   private static let addressesMax = 8
 
   private mutating func answerDataLookups(of name: DataName) {
-    for node in locality.lookups.take(name) where nodes[node].isConnected {
+    for node in locality.lookups.takeWaitingNodes(name) where nodes[node].isConnected {
       if let location = location(of: name, for: node) { outbox.locate(location, for: node) }
     }
   }
@@ -46,12 +46,12 @@ extension RackCore {
   /// Handles requests and answers from other racks, which arrive through the master.
   mutating func apply(_ exchange: DataExchange) {
     for query in exchange.queries { answer(query) }
-    for name in exchange.sought {
+    for name in exchange.soughtNames {
       if let location = location(of: name, for: nil) { master.located(location) }
     }
     for var location in exchange.located {
       location.isRemote = true
-      for node in locality.lookups.take(location.item.name) where nodes[node].isConnected {
+      for node in locality.lookups.takeWaitingNodes(location.item.name) where nodes[node].isConnected {
         outbox.locate(location, for: node)
       }
     }
@@ -86,6 +86,6 @@ extension RackCore {
       try DataName(parsing: placeholders.expand($0), of: sharedTemplate.job)
     }
     guard let names else { return .none }
-    return locality.catalogue.use(names)
+    return locality.catalogue.retain(names)
   }
 }

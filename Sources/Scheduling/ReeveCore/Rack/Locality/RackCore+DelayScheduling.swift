@@ -37,7 +37,7 @@ extension RackCore {
             locality.overtaken = (first.launch, now + settings.localityWait + settings.localityWait)
           }
           send(head, near: node, at: now, into: &effects)
-          backlog.keep(head)
+          backlog.returnToPass(head)
         }
       }
       next = backlog.next()
@@ -94,7 +94,7 @@ extension RackCore {
       let nearNodes = NearNodes(launch.shape, launch.inputs, locality.catalogue, nodes),
       !nearNodes.isNear(other), let best = nearNodes.bestWithRoom(nodes)
     else { return nil }
-    return NearNodes.isNear(nearNodes.bytes[other], most: nearNodes.bytes[best]) ? nil : best
+    return NearNodes.isNear(nearNodes.bytes[other], mostBytes: nearNodes.bytes[best]) ? nil : best
   }
 
   /// Places a launch by a hash of its attempt ID, so that runs are reproducible.
@@ -112,7 +112,7 @@ extension RackCore {
   }
 
   /// Selects the nodes that can get a launch in advance: only those with its data.
-  func mayGoAhead(_ head: Backlog.Head) -> (Int) -> Bool {
+  func maySendAhead(_ head: Backlog.Head) -> (Int) -> Bool {
     guard head.inputs != .none, settings.locality == .prefer,
       let nearNodes = NearNodes(head.shape, head.inputs, locality.catalogue, nodes)
     else { return { _ in true } }
@@ -127,7 +127,7 @@ struct NearNodes {
   let shape: RackShape
   /// Input bytes by node index.
   let bytes: [Int64]
-  let most: Int64
+  let mostBytes: Int64
   let nodes: [Int]
 
   /// - Returns: `nil` if no suitable node has any of the input.
@@ -138,13 +138,13 @@ struct NearNodes {
     let capableNodes = table.indices.filter { table.isInService($0) && table.wouldFit(shape, on: $0) }
     let mostLocalBytes = capableNodes.map { bytes[$0] }.max() ?? 0
     guard mostLocalBytes > 0 else { return nil }
-    self.most = mostLocalBytes
-    nodes = capableNodes.filter { Self.isNear(bytes[$0], most: mostLocalBytes) }
+    self.mostBytes = mostLocalBytes
+    nodes = capableNodes.filter { Self.isNear(bytes[$0], mostBytes: mostLocalBytes) }
   }
 
-  func isNear(_ node: Int) -> Bool { Self.isNear(bytes[node], most: most) }
+  func isNear(_ node: Int) -> Bool { Self.isNear(bytes[node], mostBytes: mostBytes) }
 
-  static func isNear(_ bytes: Int64, most: Int64) -> Bool { bytes >= most - most / 20 }
+  static func isNear(_ bytes: Int64, mostBytes: Int64) -> Bool { bytes >= mostBytes - mostBytes / 20 }
 
   /// The node with the most input among those with free resources. Ties are decided by the score.
   func bestWithRoom(_ table: NodeTable) -> Int? {

@@ -6,17 +6,17 @@ extension RackCore {
   private static let imageBytesMin: Int64 = 1
 
   /// Replaces the images of a node.
-  mutating func take(_ images: [NodeImage], from node: Int) {
+  mutating func receive(_ images: [NodeImage], from node: Int) {
     let images = Array(images.prefix(Limits.nodeImages))
     locality.catalogue.drop(nodes[node].images.all.flatMap(\.dataNames), on: node)
     for image in images {
       for name in image.dataNames {
         // The catalogue counts only equal copies, but drivers store one image in different sizes.
         let size = locality.catalogue.location(of: name)?.item.size ?? max(image.bytes, Self.imageBytesMin)
-        _ = locality.catalogue.note([DataItem(name: name, size: size, checksum: .zero)], on: node)
+        _ = locality.catalogue.recordItems([DataItem(name: name, size: size, checksum: .zero)], on: node)
       }
     }
-    nodes.note(images, of: node)
+    nodes.record(images, of: node)
   }
 
   /// The image of a template as a list of inputs. `.none`: its image doesn't influence the choice of a node.
@@ -24,7 +24,7 @@ extension RackCore {
     guard settings.locality == .prefer, let name = template.preferredImage(under: nodes.rule) else {
       return .none
     }
-    return locality.catalogue.use([name])
+    return locality.catalogue.retain([name])
   }
 }
 
@@ -36,7 +36,7 @@ struct ReportedImages: Sendable {
 }
 
 extension NodeTable {
-  mutating func note(_ images: [NodeImage], of node: Int) {
+  mutating func record(_ images: [NodeImage], of node: Int) {
     guard images != rows[node].images.all else { return }
     rows[node].images = ReportedImages(all: images, isNew: true)
     changed(node, .figures)

@@ -28,7 +28,7 @@ package struct MasterSession: Sendable {
   var removedNodes: Set<NodeNumber> = []
   var offerReporter = OfferReporter()
   /// When the delayed report must leave. `nil`: no report is delayed.
-  var gatherUntil: Instant?
+  var batchDeadline: Instant?
 
   package init() {}
 
@@ -55,7 +55,7 @@ package struct MasterSession: Sendable {
     shapes = [:]
     version += 1
     offerReporter = OfferReporter()
-    gatherUntil = nil
+    batchDeadline = nil
     return true
   }
 
@@ -104,7 +104,7 @@ package struct MasterSession: Sendable {
   package mutating func lost(_ attempt: LostAttempt) { if isSynchronized { report.lost.append(attempt) } }
   package mutating func changed(_ status: NodeStatus) { if isSynchronized { report.nodes.append(status) } }
 
-  package mutating func seek(_ name: DataName) { if isSynchronized { report.data.sought.append(name) } }
+  package mutating func requestLocation(_ name: DataName) { if isSynchronized { report.data.soughtNames.append(name) } }
   package mutating func located(_ location: DataLocation) {
     if isSynchronized { report.data.located.append(location) }
   }
@@ -114,7 +114,7 @@ package struct MasterSession: Sendable {
     report.data.holders += holders
     report.data.lastAnswered = id
   }
-  package mutating func held(_ room: GrantedReservation) { if isSynchronized { report.held.append(room) } }
+  package mutating func reportGrant(_ room: GrantedReservation) { if isSynchronized { report.grantedReservations.append(room) } }
   package mutating func unheld(_ reservation: ReservationID) {
     if isSynchronized { report.unheld.append(reservation) }
   }
@@ -122,24 +122,24 @@ package struct MasterSession: Sendable {
     if isSynchronized { report.preempted.append(attempt) }
   }
 
-  package var hasNews: Bool { !report.isEmpty }
+  package var hasChanges: Bool { !report.isEmpty }
 
   /// Number of starts and ends from which a report leaves at once.
-  private static let gatherMax = 64
+  private static let batchItemsMax = 64
   /// When the delay of the next report began.
-  private var newsSince: Instant?
+  private var batchStartedAt: Instant?
 
   /// The time until which the next report can be delayed. `nil`: no delay.
   ///
   /// Starts and ends can wait. Returned and lost attempts, reservations, preemptions and file requests can't.
-  package mutating func mayGather(at now: Instant, for interval: TimeSpan) -> Instant? {
-    guard hasNews, report.returned.isEmpty, report.lost.isEmpty, report.held.isEmpty, report.unheld.isEmpty,
+  package mutating func mayBatch(at now: Instant, for interval: TimeSpan) -> Instant? {
+    guard hasChanges, report.returned.isEmpty, report.lost.isEmpty, report.grantedReservations.isEmpty, report.unheld.isEmpty,
       report.preempted.isEmpty,
       report.data.isEmpty,
-      report.started.count + report.ends.count < Self.gatherMax
+      report.started.count + report.ends.count < Self.batchItemsMax
     else { return nil }
-    let since = newsSince ?? now
-    newsSince = since
+    let since = batchStartedAt ?? now
+    batchStartedAt = since
     return now < since + interval ? since + interval : nil
   }
 
@@ -149,7 +149,7 @@ package struct MasterSession: Sendable {
   package mutating func takeReport() -> RackReport {
     var takenReport = RackReport()
     swap(&takenReport, &report)
-    newsSince = nil
+    batchStartedAt = nil
     takenReport.countedIn = countedIn
     return takenReport
   }

@@ -8,7 +8,7 @@ package struct OfferReporter: Sendable {
   private var offeredAt: Instant?
   private var figuresAt: Instant?
   /// Versions for which the last offer was computed, even if it wasn't sent.
-  private var seen = OfferInputs()
+  private var lastInputs = OfferInputs()
 
   /// Versions of everything that an offer depends on.
   package struct OfferInputs: Equatable, Sendable {
@@ -29,7 +29,7 @@ package struct OfferReporter: Sendable {
 
   /// When an offer can leave without other news. `nil`: nothing has changed.
   package func offerDue(_ versions: OfferInputs, every interval: TimeSpan) -> Instant? {
-    guard versions != seen else { return nil }
+    guard versions != lastInputs else { return nil }
     return offeredAt.map { $0 + interval } ?? Instant(microseconds: .min)
   }
 
@@ -40,13 +40,13 @@ package struct OfferReporter: Sendable {
 
   /// Records an offer that is about to be sent.
   /// - Returns: `false` if the master already has the same offer.
-  package mutating func isNews(
+  package mutating func isWorthReporting(
     _ offer: RackOffer,
     countedIn: UInt64,
     as versions: OfferInputs,
     at now: Instant
   ) -> Bool {
-    seen = versions
+    lastInputs = versions
     guard offer != self.offer || countedIn != self.countedIn else { return false }
     self.offer = offer
     self.offer?.nodes = []

@@ -37,7 +37,7 @@ package struct ConstraintTable: Sendable {
   }
 
   private struct ConstraintRow: Sendable {
-    var asked: Requirements
+    var requirements: Requirements
     /// The claims of the placement request, without resources.
     var needs: TaskNeeds
     /// By node index.
@@ -54,7 +54,7 @@ package struct ConstraintTable: Sendable {
     let requirements = Requirements(constraints: constraints, placement: placement)
     if let existingNumber = numbers[requirements] { return existingNumber }
     let record = ConstraintRow(
-      asked: requirements,
+      requirements: requirements,
       needs: TaskNeeds(.zero, placement),
       isMet: nodes.map { constraints.areMet(by: $0) }
     )
@@ -66,7 +66,7 @@ package struct ConstraintTable: Sendable {
 
   /// The placement rule that belongs to a set of constraints. `nil`: the cluster's rule.
   func rule(of number: ConstraintNumber) -> PlacementRule? {
-    number == .none ? nil : records[number.rawValue].asked.placement.rule
+    number == .none ? nil : records[number.rawValue].requirements.placement.rule
   }
 
   func needs(of shape: RackShape) -> TaskNeeds {
@@ -84,17 +84,17 @@ package struct ConstraintTable: Sendable {
   }
 
   /// Attributes that the agent of a node has reported.
-  package func attributes(of node: Int) -> [TaskTemplate.Variable] { nodes[node].own }
+  package func attributes(of node: Int) -> [TaskTemplate.Variable] { nodes[node].reported }
 
   /// Stores the name and attributes of a node. The index is a known one or the next free one.
-  package mutating func note(_ index: Int, name: String, attributes: [TaskTemplate.Variable]) {
-    let node = NodeAttributes(node: name, rack: rack, own: attributes)
+  package mutating func recordNode(_ index: Int, name: String, attributes: [TaskTemplate.Variable]) {
+    let node = NodeAttributes(node: name, rack: rack, reported: attributes)
     if index == nodes.count {
       nodes.append(node)
-      for i in records.indices { records[i].isMet.append(records[i].asked.constraints.areMet(by: node)) }
+      for i in records.indices { records[i].isMet.append(records[i].requirements.constraints.areMet(by: node)) }
     } else if nodes[index] != node {
       nodes[index] = node
-      for i in records.indices { records[i].isMet[index] = records[i].asked.constraints.areMet(by: node) }
+      for i in records.indices { records[i].isMet[index] = records[i].requirements.constraints.areMet(by: node) }
     }
   }
 
@@ -103,14 +103,14 @@ package struct ConstraintTable: Sendable {
     guard self.rack != rack else { return }
     self.rack = rack
     for node in nodes.indices { nodes[node].rack = rack }
-    for i in records.indices { records[i].isMet = nodes.map { records[i].asked.constraints.areMet(by: $0) } }
+    for i in records.indices { records[i].isMet = nodes.map { records[i].requirements.constraints.areMet(by: $0) } }
   }
 
   /// Removes all other constraints, so that their numbers can be reused.
   package mutating func keep(only usedConstraints: Set<ConstraintNumber>) {
     for (requirements, number) in numbers where !usedConstraints.contains(number) {
       numbers[requirements] = nil
-      records[number.rawValue].asked = Requirements()
+      records[number.rawValue].requirements = Requirements()
       vacant.append(number.rawValue)
     }
     // Sorted, so that each run assigns the same numbers.

@@ -9,9 +9,9 @@ package struct NodeCommandQueue: Sendable {
   /// Whether each node has commands. A separate array, because every turn checks it for all nodes.
   private var hasCommands: [Bool] = []
   /// Templates that each node's session has carried, with one bit per template.
-  private var carried: [[UInt64]] = []
+  private var sentTemplates: [[UInt64]] = []
   /// Deadlines of delayed acknowledgements, by node index.
-  private var due: [Instant?] = []
+  private var acknowledgementDeadlines: [Instant?] = []
   /// Number of acknowledgements that are sent without delay.
   private static let acknowledgementsMax = 512
 
@@ -22,16 +22,16 @@ package struct NodeCommandQueue: Sendable {
     while commands.count <= node {
       commands.append(NodeCommands())
       hasCommands.append(false)
-      carried.append([])
-      due.append(nil)
+      sentTemplates.append([])
+      acknowledgementDeadlines.append(nil)
     }
     commands[node] = NodeCommands()
     hasCommands[node] = false
-    carried[node] = []
-    due[node] = nil
+    sentTemplates[node] = []
+    acknowledgementDeadlines[node] = nil
   }
 
-  package var nextDeadline: Instant? { due.lazy.compactMap(\.self).min() }
+  package var nextDeadline: Instant? { acknowledgementDeadlines.lazy.compactMap(\.self).min() }
 
   package mutating func kill(_ command: KillCommand, on node: Int) {
     commands[node].kills.append(command)
@@ -88,24 +88,24 @@ package struct NodeCommandQueue: Sendable {
   /// Marks a template number as reused. Each session must then carry the new template.
   package mutating func redefine(_ template: TemplateNumber) {
     let (word, bit) = (template.index / 64, UInt64(1) << UInt64(template.index % 64))
-    for node in carried.indices where word < carried[node].count { carried[node][word] &= ~bit }
+    for node in sentTemplates.indices where word < sentTemplates[node].count { sentTemplates[node][word] &= ~bit }
   }
 
   /// Removes the commands for a node, which the caller must send. `nil`: nothing to send now.
   ///
   /// Acknowledgements wait up to `acknowledgeWithin` for other commands, because a message costs more than
   /// its content.
-  package mutating func take(_ node: Int, at now: Instant, acknowledgeWithin: TimeSpan) -> NodeCommands? {
+  package mutating func takeCommands(_ node: Int, at now: Instant, acknowledgeWithin: TimeSpan) -> NodeCommands? {
     guard node < commands.count, hasCommands[node] else { return nil }
     if commands[node].launches.isEmpty, commands[node].kills.isEmpty, commands[node].messages.isEmpty,
       commands[node].data.isEmpty, commands[node].recalled.isEmpty, commands[node].recordedPowerCut == .none,
       commands[node].acknowledged.count < Self.acknowledgementsMax
     {
-      let last = due[node] ?? now + acknowledgeWithin
-      due[node] = last
+      let last = acknowledgementDeadlines[node] ?? now + acknowledgeWithin
+      acknowledgementDeadlines[node] = last
       guard now >= last else { return nil }
     }
-    due[node] = nil
+    acknowledgementDeadlines[node] = nil
     hasCommands[node] = false
     var takenCommands = NodeCommands()
     swap(&takenCommands, &commands[node])
@@ -116,9 +116,9 @@ package struct NodeCommandQueue: Sendable {
   /// - Returns: `false` if the session has already carried it.
   private mutating func carry(_ template: TemplateNumber, on node: Int) -> Bool {
     let (word, bit) = (template.index / 64, UInt64(1) << UInt64(template.index % 64))
-    while carried[node].count <= word { carried[node].append(0) }
-    guard carried[node][word] & bit == 0 else { return false }
-    carried[node][word] |= bit
+    while sentTemplates[node].count <= word { sentTemplates[node].append(0) }
+    guard sentTemplates[node][word] & bit == 0 else { return false }
+    sentTemplates[node][word] |= bit
     return true
   }
 }

@@ -18,7 +18,7 @@ extension NodeTable {
     for node in numbers { serve(ServiceChange(node: node, isDrained: true)) }
   }
 
-  package mutating func note(_ health: NodeHealth, of node: Int) {
+  package mutating func record(_ health: NodeHealth, of node: Int) {
     let previousHealth = rows[node].health
     guard previousHealth != health else { return }
     rows[node].health = health
@@ -27,13 +27,13 @@ extension NodeTable {
     hasGrown = true
   }
 
-  package mutating func note(_ usage: NodeUse, of node: Int) {
-    rows[node].use = usage
+  package mutating func record(_ usage: NodeUse, of node: Int) {
+    rows[node].usage = usage
     changed(node, .figures)
   }
 
   /// Changes the disk space that the attempts of a node can request together.
-  mutating func note(usableDisk: Int64, of node: Int) {
+  mutating func record(usableDisk: Int64, of node: Int) {
     var total = rooms[node].total
     total.disk = min(usableDisk, rows[node].diskBytes)
     rooms[node].resize(to: total, units: rows[node].units)
@@ -42,19 +42,19 @@ extension NodeTable {
   }
 
   /// Replaces the attributes of a node that has lost or regained a driver.
-  mutating func note(attributes: [TaskTemplate.Variable], of node: Int) {
-    constraints.note(node, name: rows[node].name, attributes: attributes)
+  mutating func record(attributes: [TaskTemplate.Variable], of node: Int) {
+    constraints.recordNode(node, name: rows[node].name, attributes: attributes)
     hasGrown = true
     changed(node, .state)
   }
 
-  mutating func note(awaitingDriver: [AttemptID], of node: Int) {
+  mutating func record(awaitingDriver: [AttemptID], of node: Int) {
     rows[node].awaitingDriver = awaitingDriver
     // Figures can arrive after the start of an attempt, which would then seem to wait for its clean-up.
     changed(node, .state)
   }
 
-  mutating func note(_ writes: NodeWrites, of node: Int) {
+  mutating func record(_ writes: NodeWrites, of node: Int) {
     rows[node].writes = writes
     // Figures can arrive after results of an epoch that the master doesn't expect yet.
     changed(node, .state)
@@ -67,16 +67,16 @@ extension NodeTable {
   }
 
   /// Excludes a node for a while, because tasks fail there that don't fail elsewhere.
-  mutating func distrust(_ node: Int, until end: Instant, rest: TimeSpan, because reason: String) {
-    rows[node].rest = rest
-    rows[node].doubt = reason
+  mutating func distrust(_ node: Int, until end: Instant, pause: TimeSpan, because reason: String) {
+    rows[node].exclusionTime = pause
+    rows[node].trialReason = reason
     trust(.resting(until: end), in: node)
   }
 
   mutating func trust(_ trust: NodeExclusion, in node: Int) {
     distrusted += (trust == .trusted ? 0 : 1) - (rows[node].trust == .trusted ? 0 : 1)
     rows[node].trust = trust
-    if trust == .trusted { (rows[node].rest, rows[node].doubt) = (.zero, "") }
+    if trust == .trusted { (rows[node].exclusionTime, rows[node].trialReason) = (.zero, "") }
     changed(node, .state)
     refreshOpen(node)
   }
@@ -87,5 +87,5 @@ extension NodeTable {
   }
 
   /// Whether the node is drained or unhealthy.
-  package func isOutOfService(_ node: Int) -> Bool { rows[node].isDrained || !rows[node].health.isWell }
+  package func isOutOfService(_ node: Int) -> Bool { rows[node].isDrained || !rows[node].health.isHealthy }
 }

@@ -56,11 +56,11 @@ extension NodeTable {
       state: row.state,
       total: rooms[node].total,
       free: row.state == .lost ? .zero : rooms[node].free.orZero,
-      running: row.running - min(row.running, ahead(on: node) ?? 0),
+      running: row.running - min(row.running, launchesAhead(on: node) ?? 0),
       address: row.address,
       attributes: constraints.attributes(of: node),
       health: row.health,
-      doubt: row.state == .lost ? row.lostBecause : row.doubt,
+      trialReason: row.state == .lost ? row.lostBecause : row.trialReason,
       units: row.units,
       unitsFree: row.state == .lost
         ? [] : row.units.map { CustomResourceAmount($0.name, rooms[node].idleUnits(of: $0.name)) }
@@ -72,7 +72,7 @@ extension NodeTable {
     status.data = row.data
     status.writes = row.writes
     status.awaitingDriver = row.state == .lost ? [] : row.awaitingDriver
-    status.use = row.state == .lost ? nil : row.use
+    status.usage = row.state == .lost ? nil : row.usage
     return status
   }
 }

@@ -26,10 +26,10 @@ package struct NodeTable: Sendable {
   /// This is so if resources have become free, or if a node has gone and some launches no longer fit
   /// anywhere.
   package var hasGrown = false {
-    didSet { if hasGrown { mayHold = true } }
+    didSet { if hasGrown { needsReservationCheck = true } }
   }
   /// Whether reservations must be checked again. The caller clears this.
-  var mayHold = false
+  var needsReservationCheck = false
 
   package struct RackNode: Sendable {
     package let number: NodeNumber
@@ -41,23 +41,23 @@ package struct NodeTable: Sendable {
     /// Serial number of the last registration.
     var serial: UInt64 = 0
     /// The lowest generation that can command the node, even if the rack's own is lower.
-    package fileprivate(set) var since = Generation.none
+    package fileprivate(set) var lowestGeneration = Generation.none
     /// The generation last sent to the node.
     package var welcomed = Generation.none
     /// The newest session. Its stream may be closed.
     package var session: SessionNumber?
     package var isConnected = false
     /// Time of the last message. Before the first one, when the rack learned about the node.
-    package var seen: Instant
+    package var lastHeardAt: Instant
     /// The node gets no launches before this time.
     package var pausedUntil: Instant?
     package internal(set) var isDrained = false
-    package internal(set) var health = NodeHealth.well
+    package internal(set) var health = NodeHealth.healthy
     package internal(set) var trust = NodeExclusion.trusted
     /// Length of the last exclusion. Zero: the node is trusted.
-    package internal(set) var rest = TimeSpan.zero
+    package internal(set) var exclusionTime = TimeSpan.zero
     /// Why the node is excluded.
-    package internal(set) var doubt = ""
+    package internal(set) var trialReason = ""
     /// Why the node was last lost.
     package fileprivate(set) var lostBecause = ""
     /// Number of attempts on the node, including those that wait there for resources.
@@ -86,13 +86,13 @@ package struct NodeTable: Sendable {
     ///
     /// The node then gets no launches in advance, because it doesn't know about reservations and would start
     /// them.
-    fileprivate(set) var asides = 0
+    fileprivate(set) var grantedReservations = 0
     /// Whether the node was removed from the registry and hasn't registered since.
-    package var isStruckOff = false
+    package var isDeregistered = false
     package var statusChange = StatusChange.none
     var data = DataFigures()
     var images = ReportedImages()
-    package internal(set) var use: NodeUse?
+    package internal(set) var usage: NodeUse?
     /// Attempts that wait on the node for their images or for a slow clean-up.
     var awaitingDriver: [AttemptID] = []
     var writes: NodeWrites?
@@ -120,7 +120,7 @@ package struct NodeTable: Sendable {
   package func index(of number: NodeNumber) -> Int? { indexOf[number] }
 
   /// Whether each expected node has registered or is lost.
-  package var isComplete: Bool { !rows.contains { $0.state == .unknown && !$0.isStruckOff } }
+  package var isComplete: Bool { !rows.contains { $0.state == .unknown && !$0.isDeregistered } }
 
   // MARK: Sessions
 
@@ -130,9 +130,9 @@ package struct NodeTable: Sendable {
     let expected = Set(nodes.map(\.number))
     for node in nodes { expect(node, at: now) }
     let removedNodes = indices.filter {
-      !expected.contains(rows[$0].number) && !rows[$0].isConnected && !rows[$0].isStruckOff
+      !expected.contains(rows[$0].number) && !rows[$0].isConnected && !rows[$0].isDeregistered
     }
-    for index in removedNodes { strikeOff(index) }
+    for index in removedNodes { deregister(index) }
     return removedNodes
   }
 
@@ -140,25 +140,25 @@ package struct NodeTable: Sendable {
   /// - Returns: its index.
   @discardableResult package mutating func expect(_ node: RegisteredNode, at now: Instant) -> Int {
     let index = indexOf[node.number] ?? add(node.number, name: node.name, at: now)
-    rows[index].since = max(rows[index].since, node.since)
-    guard rows[index].isStruckOff || rows[index].state == .lost else { return index }
+    rows[index].lowestGeneration = max(rows[index].lowestGeneration, node.lowestGeneration)
+    guard rows[index].isDeregistered || rows[index].state == .lost else { return index }
     // The node counts as new. A lost one does too, because it may be about to register.
-    rows[index].isStruckOff = false
-    rows[index].seen = now
-    become(.unknown, index)
+    rows[index].isDeregistered = false
+    rows[index].lastHeardAt = now
+    setLiveness(.unknown, index)
     return index
   }
 
   /// Removes a node that no longer belongs to the rack. The master gets no report about it.
-  package mutating func strikeOff(_ node: Int) {
+  package mutating func deregister(_ node: Int) {
     rows[node].isConnected = false
-    become(.lost, node)
-    rows[node].isStruckOff = true
+    setLiveness(.lost, node)
+    rows[node].isDeregistered = true
     rows[node].statusChange = .none
   }
 
   /// The generation under which the rack can command a node.
-  package func generation(of node: Int, in rack: Generation) -> Generation { max(rack, rows[node].since) }
+  package func generation(of node: Int, in rack: Generation) -> Generation { max(rack, rows[node].lowestGeneration) }
 
   /// Opens the session of a node and stores its registration.
   /// - Returns: the index of the node. `nil`: a newer session or registration is known. The message was then
@@ -169,8 +169,8 @@ package struct NodeTable: Sendable {
     if rows[node].incarnation == registration.incarnation, rows[node].serial > registration.serial { return nil }
     rows[node].session = session
     rows[node].isConnected = true
-    rows[node].isStruckOff = false
-    rows[node].seen = now
+    rows[node].isDeregistered = false
+    rows[node].lastHeardAt = now
     rows[node].pausedUntil = nil
     rows[node].aheadShape = .zero
     rows[node].incarnation = registration.incarnation
@@ -179,11 +179,11 @@ package struct NodeTable: Sendable {
     rows[node].address = registration.address
     rows[node].awaitingDriver = []
     rows[node].writes = registration.writes
-    note(registration.health, of: node)
+    record(registration.health, of: node)
     rooms[node].resize(to: registration.total, units: registration.units)
-    constraints.note(node, name: registration.name, attributes: registration.attributes)
+    constraints.recordNode(node, name: registration.name, attributes: registration.attributes)
     (rows[node].units, rows[node].diskBytes) = (registration.units, registration.total.disk)
-    become(.up, node)
+    setLiveness(.up, node)
     return node
   }
 
@@ -197,30 +197,30 @@ package struct NodeTable: Sendable {
     guard let node = indexOf[number], rows[node].isConnected, rows[node].session == session else {
       return nil
     }
-    rows[node].seen = now
-    if rows[node].state == .suspect { become(.up, node) }
+    rows[node].lastHeardAt = now
+    if rows[node].state == .suspect { setLiveness(.up, node) }
     return node
   }
 
   /// Closes the session of a node, which is then suspect at once.
   package mutating func disconnect(_ node: Int) {
     rows[node].isConnected = false
-    become(.suspect, node)
+    setLiveness(.suspect, node)
   }
 
   /// Closes the session of a node, which is then expected to register again.
-  package mutating func doubt(_ node: Int, at now: Instant) {
+  package mutating func requireRegistration(_ node: Int, at now: Instant) {
     rows[node].isConnected = false
-    rows[node].seen = now
-    become(.unknown, node)
+    rows[node].lastHeardAt = now
+    setLiveness(.unknown, node)
   }
 
-  package mutating func suspect(_ node: Int) { become(.suspect, node) }
+  package mutating func suspect(_ node: Int) { setLiveness(.suspect, node) }
 
   package mutating func lose(_ node: Int, because reason: String) {
     rows[node].isConnected = false
     rows[node].lostBecause = reason
-    become(.lost, node)
+    setLiveness(.lost, node)
   }
 
   package mutating func pause(_ node: Int, until end: Instant) {
@@ -240,7 +240,7 @@ package struct NodeTable: Sendable {
   /// Extends the deadlines of all nodes by a time in which this process was suspended.
   package mutating func extendDeadlines(by gap: TimeSpan, at now: Instant) {
     guard gap > .zero else { return }
-    for node in indices { rows[node].seen = min(now, rows[node].seen + gap) }
+    for node in indices { rows[node].lastHeardAt = min(now, rows[node].lastHeardAt + gap) }
   }
 
   // MARK: Resources
@@ -254,13 +254,13 @@ package struct NodeTable: Sendable {
   /// Sets resources aside for a granted reservation.
   package mutating func setAside(_ amount: Resources, on node: Int) {
     rooms.add(TaskNeeds(amount), to: node)
-    rows[node].asides += 1
+    rows[node].grantedReservations += 1
     changed(node, .figures)
   }
 
   package mutating func giveBack(_ amount: Resources, on node: Int) {
     rooms[node].remove(TaskNeeds(amount))
-    rows[node].asides -= 1
+    rows[node].grantedReservations -= 1
     hasGrown = true
     changed(node, .figures)
   }
@@ -295,12 +295,12 @@ package struct NodeTable: Sendable {
   ///
   /// All must have the same resources, and the last end must have freed enough for one of them.
   mutating func aheadRoom(for need: Resources, on node: Int, at now: Instant) -> Int {
-    guard rooms[node].isOpen, rows[node].trust == .trusted, rows[node].asides == 0,
+    guard rooms[node].isOpen, rows[node].trust == .trusted, rows[node].grantedReservations == 0,
       rooms[node].claimed.exclusiveCount == 0,
       need.fits(in: rows[node].endShape)
     else { return 0 }
     guard !rooms[node].free.isNonNegative else { return backlogTarget(on: node, waiting: 0, at: now) }
-    guard rows[node].aheadShape == need, let waiting = ahead(on: node) else { return 0 }
+    guard rows[node].aheadShape == need, let waiting = launchesAhead(on: node) else { return 0 }
     let target = backlogTarget(on: node, waiting: waiting, at: now)
     if 2 * waiting <= target { rows[node].isRefilled = true }
     if waiting >= target { rows[node].isRefilled = false }
@@ -326,7 +326,7 @@ package struct NodeTable: Sendable {
 
   /// Number of launches that wait on a node for resources. `nil`: the node exceeds its resources for another
   /// reason.
-  func ahead(on node: Int) -> Int? {
+  func launchesAhead(on node: Int) -> Int? {
     let count = rows[node].aheadShape.count(lackingIn: rooms[node].free)
     return count == .max ? nil : count
   }
@@ -341,21 +341,21 @@ package struct NodeTable: Sendable {
   mutating func changed(_ node: Int, _ change: StatusChange) {
     version += 1
     rows[node].offerChange = max(rows[node].offerChange, change)
-    if !rows[node].isStruckOff { rows[node].statusChange = max(rows[node].statusChange, change) }
+    if !rows[node].isDeregistered { rows[node].statusChange = max(rows[node].statusChange, change) }
   }
 
   private mutating func add(_ number: NodeNumber, name: String, at now: Instant) -> Int {
     indexOf[number] = rows.count
-    rows.append(RackNode(number: number, name: name, seen: now))
+    rows.append(RackNode(number: number, name: name, lastHeardAt: now))
     rows[rows.count - 1].isDrained = drained.contains(number)
     rooms.append(NodeCapacity(number: number, total: .zero))
     let node = rows.count - 1
-    constraints.note(node, name: name, attributes: [])
+    constraints.recordNode(node, name: name, attributes: [])
     indices.insert(node, at: indices.firstIndex { rows[$0].number > number } ?? indices.count)
     return node
   }
 
-  private mutating func become(_ state: NodeStatus.Liveness, _ node: Int) {
+  private mutating func setLiveness(_ state: NodeStatus.Liveness, _ node: Int) {
     rows[node].state = state
     changed(node, .state)
     refreshOpen(node)
@@ -365,7 +365,7 @@ package struct NodeTable: Sendable {
   mutating func refreshOpen(_ node: Int) {
     let isOpen = isForAll(node)
     if isOpen { hasGrown = true }
-    mayHold = true
+    needsReservationCheck = true
     rooms[node].isOpen = isOpen
     rows[node].offerChange = max(rows[node].offerChange, .figures)
     version += 1

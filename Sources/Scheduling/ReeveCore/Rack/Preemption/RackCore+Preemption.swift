@@ -25,7 +25,7 @@ extension RackCore {
     guard let best = sites.cheapest(for: nodes.needs(of: row.shape), within: remainingLimits) else { return false }
     if row.node == nil {
       nodes.addPreemptors(1, on: sites[best.site].node)
-      reservations.gather(reservationIndex, on: sites[best.site].node)
+      reservations.reserve(reservationIndex, on: sites[best.site].node)
     }
     for index in best.victims.indices {
       end(index, for: .preempted)
@@ -38,8 +38,8 @@ extension RackCore {
   private func limits(of reservation: RackReservations.RackReservation, among attemptsByNode: [[Int]])
     -> VictimSelection.Limits
   {
-    guard !reservation.takes.isEmpty else { return [:] }
-    var remainingLimits = Dictionary(reservation.takes.map { ($0.role, $0.most) }) { a, _ in a }
+    guard !reservation.reclaimLimits.isEmpty else { return [:] }
+    var remainingLimits = Dictionary(reservation.reclaimLimits.map { ($0.role, $0.limit) }) { a, _ in a }
     for index in attemptsByNode.joined() where attempts[index].kill == .preempted {
       remainingLimits[attempts[index].role]? -= attempts[index].resources
     }
@@ -67,7 +67,7 @@ extension RackCore {
         candidates.append(candidate)
       }
     }
-    for other in reservations.rows where other.node == node && !other.isHeld && other.id != reservation.id {
+    for other in reservations.rows where other.node == node && !other.isGranted && other.id != reservation.id {
       room.add(nodes.needs(of: other.shape))
     }
     return PreemptionSite(node: node, room: room, candidates: candidates)

@@ -11,7 +11,7 @@ import Testing
     let tasks = [Resources(cpuMillis: 1_000, memory: 4), Resources(cpuMillis: 3_000, memory: 1)]
     shares.add(FrameworkNumber(1), of: Role(name: "a"))
     shares.add(FrameworkNumber(2), of: Role(name: "b"))
-    for index in 0..<2 { shares.update(index, use: .zero, wants: true) }
+    for index in 0..<2 { shares.update(index, usage: .zero, hasDemand: true) }
     shares.open()
     var free = Resources(cpuMillis: 9_000, memory: 18)
     var counts = [0, 0]
@@ -23,12 +23,12 @@ import Testing
       }
       free -= tasks[i]
       counts[i] += 1
-      shares.take(ResourceSet(tasks[i]), next)
+      shares.addUsage(ResourceSet(tasks[i]), next)
     }
     #expect(counts == [3, 2])
     let due = FairDivision.shares(
       of: ResourceSet(Resources(cpuMillis: 9_000, memory: 18)) * 1_000,
-      among: tasks.map { FairDivision.WeightedDemand(weight: 1, wanted: ResourceSet($0) * 1_000_000) }
+      among: tasks.map { FairDivision.WeightedDemand(weight: 1, demanded: ResourceSet($0) * 1_000_000) }
     )
     #expect(abs(due[0] - 2.0 / 3) < 1e-6)
     #expect(abs(due[1] - 2.0 / 3) < 1e-6)
@@ -40,12 +40,12 @@ import Testing
   private func bisected(_ claims: [FairDivision.WeightedDemand], of total: Resources) -> [Double] {
     func amounts(_ r: Resources) -> [Double] { [Double(r.cpuMillis), Double(r.memory), Double(r.disk)] }
     let rates = claims.map { claim in
-      let dominant = claim.wanted.standard.dominantShare(of: total)
-      return zip(amounts(claim.wanted.standard), amounts(total)).map {
+      let dominant = claim.demanded.standard.dominantShare(of: total)
+      return zip(amounts(claim.demanded.standard), amounts(total)).map {
         $1 > 0 && dominant > 0 ? $0 / $1 / dominant : 0
       }
     }
-    let limits = claims.map { min($0.wanted.standard.dominantShare(of: total), $0.shareMax) }
+    let limits = claims.map { min($0.demanded.standard.dominantShare(of: total), $0.shareMax) }
     var fixed = [Double?](repeating: nil, count: claims.count)
     func shares(at level: Double) -> [Double] {
       claims.indices.map { fixed[$0] ?? min(limits[$0], level * claims[$0].weight) }
@@ -81,7 +81,7 @@ import Testing
       )
       return FairDivision.WeightedDemand(
         weight: Double.random(in: 0.1...5, using: &dice),
-        wanted: ResourceSet(shape) * Int.random(in: 0...300, using: &dice),
+        demanded: ResourceSet(shape) * Int.random(in: 0...300, using: &dice),
         shareMax: Bool.random(using: &dice) ? .infinity : Double.random(in: 0...0.5, using: &dice)
       )
     }
@@ -105,11 +105,11 @@ import Testing
     var shares = DRFSorter(of: total)
     shares.add(FrameworkNumber(1), of: Role(name: "a"))
     shares.add(FrameworkNumber(2), of: Role(name: "b"))
-    shares.update(0, use: training, wants: true)
-    shares.update(1, use: ResourceSet(.cores(40)), wants: true)
+    shares.update(0, usage: training, hasDemand: true)
+    shares.update(1, usage: ResourceSet(.cores(40)), hasDemand: true)
     shares.open()
     #expect(shares.next == FrameworkNumber(2))
-    let claims = [1, 3].map { FairDivision.WeightedDemand(weight: $0, wanted: training * 2) }
+    let claims = [1, 3].map { FairDivision.WeightedDemand(weight: $0, demanded: training * 2) }
     #expect(FairDivision.shares(of: total, among: claims) == [0.25, 0.75])
   }
 }

@@ -28,13 +28,13 @@ import Testing
 
   /// Reports that the rack has granted the reservations `ids` on `nodes`.
   private mutating func hold(on nodes: [NodeNumber], _ ids: [ReservationID]) {
-    master.report { $0.held = zip(ids, nodes).map { GrantedReservation(id: $0, node: $1) } }
+    master.report { $0.grantedReservations = zip(ids, nodes).map { GrantedReservation(id: $0, node: $1) } }
   }
 
   @Test mutating func `pinned slices are reserved on the rack first, and offered with their node`() {
     pinned(3)
     #expect(reservations.map(\.id) == [1, 2, 3])
-    #expect(!reservations.contains { $0.preemption != nil || !$0.takes.isEmpty })
+    #expect(!reservations.contains { $0.preemption != nil || !$0.reclaimLimits.isEmpty })
     #expect(master.offered(on: one) == [])
     hold(on: [1, 2, 1], [1, 2, 3])
     #expect(master.offered(on: one).map(\.node) == ["n1", "n2"])
@@ -50,8 +50,8 @@ import Testing
     master.accept(offers, 2, of: "f", cores: 2, on: one)
     #expect(master.reply == .success(2))
     let commands = ordered.first ?? RackCommands()
-    #expect(Set(commands.uses.map(\.reservation)) == [1, 2])
-    #expect(commands.uses.map(\.attempt).sorted() == master.launches.map(\.attempt))
+    #expect(Set(commands.reservationClaims.map(\.reservation)) == [1, 2])
+    #expect(commands.reservationClaims.map(\.attempt).sorted() == master.launches.map(\.attempt))
     #expect(commands.releases == [1, 2])
     #expect(master.core.violations() == [])
   }
@@ -94,12 +94,12 @@ import Testing
     master.accept(master.offered(on: one).map(\.id), 1, of: "f", cores: 2, on: one)
     let old = ordered.flatMap { $0.launches.newTemplates.map(\.role) }
     master.subscribe("f", on: two, role: "guests")
-    let known = ordered.flatMap(\.known)
+    let known = ordered.flatMap(\.attemptFacts)
     #expect(known.map(\.attempt) == [master.attempt(1)])
     #expect(known.map(\.role) != old)
     // The same role again changes nothing.
     master.subscribe("f", on: one, role: "guests")
-    #expect(ordered.flatMap(\.known) == [])
+    #expect(ordered.flatMap(\.attemptFacts) == [])
   }
 
   @Test mutating func `a demand that becomes pinned replaces its earlier offers`() {
@@ -152,7 +152,7 @@ import Testing
     #expect(master.rescinded(on: one) == [offer])
     #expect(master.core.violations() == [])
     master.connect(on: 2)
-    master.report(on: 2) { $0.held = [GrantedReservation(id: 2, node: 2)] }
+    master.report(on: 2) { $0.grantedReservations = [GrantedReservation(id: 2, node: 2)] }
     #expect(master.offered(on: one) == [])
     #expect(master.core.violations() == [])
   }
@@ -237,7 +237,7 @@ import Testing
     master.turn()
     // The guarantee is four cores.
     #expect(reservations.count == 4)
-    #expect(Set(reservations.map(\.takes)) == [[ReservationRequest.Take(role: 1, most: .cores(4))]])
+    #expect(Set(reservations.map(\.reclaimLimits)) == [[ReservationRequest.ReclaimLimit(role: 1, limit: .cores(4))]])
     // Preempted tasks are queued again and use no retry.
     let ends = (5...8).map { master.end($0, .preempted) }
     master.report { $0.ends = ends }
@@ -265,6 +265,6 @@ import Testing
     registration.started = [start]
     master.connect(on: 2, registering: registration)
     let known = AttemptFacts(attempt: master.attempt(1), role: 1)
-    #expect(ordered.flatMap(\.known) == [known])
+    #expect(ordered.flatMap(\.attemptFacts) == [known])
   }
 }

@@ -167,9 +167,9 @@ import Testing
     )
     let (zero, two) = (try role("gpu=0"), try role("gpu=2"))
     #expect(!zero.allows(.zero, and: half) && zero.allows(half, and: plain))
-    #expect(two.countWithinLimit(of: half, use: half) == 3)
-    #expect(two.countWithinGuarantee(of: half, use: half) == 3)
-    #expect(two.countWithinGuarantee(of: plain, use: half) == 0)
+    #expect(two.countWithinLimit(of: half, usage: half) == 3)
+    #expect(two.countWithinGuarantee(of: half, usage: half) == 3)
+    #expect(two.countWithinGuarantee(of: plain, usage: half) == 0)
     #expect(two.isBelowGuarantee(half * 3) && !two.isBelowGuarantee(half * 4))
   }
 }

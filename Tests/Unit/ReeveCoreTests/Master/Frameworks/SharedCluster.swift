@@ -50,7 +50,7 @@ struct SharedCluster {
   var claims: [FairDivision.WeightedDemand] {
     roles.indices.map { role in
       let wanted = members.filter { $0.role == role }.reduce(Resources.zero) { $0 + $1.shape * $1.count }
-      return FairDivision.WeightedDemand(weight: roles[role].weight, wanted: ResourceSet(wanted))
+      return FairDivision.WeightedDemand(weight: roles[role].weight, demanded: ResourceSet(wanted))
     }
   }
 

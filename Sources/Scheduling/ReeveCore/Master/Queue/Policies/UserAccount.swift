@@ -1,12 +1,12 @@
 package import ReeveModel
 
-/// Resources that a user's tasks hold, and the user's weight (`due`).
+/// Resources that a user's tasks hold, and the user's weight (`entitledShare`).
 package struct UserAccount: Sendable {
   package var used: ResourceSet
-  package var due: Double
+  package var entitledShare: Double
 
-  package init(used: ResourceSet = .zero, due: Double = 1) { (self.used, self.due) = (used, due) }
+  package init(used: ResourceSet = .zero, entitledShare: Double = 1) { (self.used, self.entitledShare) = (used, entitledShare) }
 
   /// Dominant share of the cluster, divided by the user's weight.
-  func share(of total: ResourceSet) -> Double { used.dominantShare(of: total) / due }
+  func share(of total: ResourceSet) -> Double { used.dominantShare(of: total) / entitledShare }
 }

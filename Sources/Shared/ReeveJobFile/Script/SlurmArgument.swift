@@ -1,15 +1,15 @@
 import ReeveModel
 
 /// An option of a `#SBATCH` line.
-struct SlurmGiven {
+struct SlurmArgument {
   var option: SlurmOption
   /// The option as it was written, for messages, such as `--mem` or `-c`.
-  var shown: String
+  var spelling: String
   var value: String
   var line: Int
 
   func refusal(_ message: String, hint: String = "") -> Refusal {
-    Self.refusal(line, "\(shown): \(message)", hint: hint)
+    Self.refusal(line, "\(spelling): \(message)", hint: hint)
   }
 
   static func refusal(_ line: Int, _ message: String, _ code: Refusal.Code = .invalid, hint: String = "")
@@ -19,8 +19,8 @@ struct SlurmGiven {
   }
 
   /// Parses the options of a line.
-  static func all(in words: [String], line: Int) throws(Refusal) -> [SlurmGiven] {
-    var parsedOptions: [SlurmGiven] = []
+  static func all(in words: [String], line: Int) throws(Refusal) -> [SlurmArgument] {
+    var parsedOptions: [SlurmArgument] = []
     var remainingWords = words[...]
     while let word = remainingWords.popFirst() {
       let (option, spelling, attached) = try parse(word, line)
@@ -33,7 +33,7 @@ struct SlurmGiven {
       guard value != nil || option.arity != .one || option.reasonToIgnore != nil else {
         throw refusal(line, "\(spelling) needs a value", hint: "add a value")
       }
-      parsedOptions.append(SlurmGiven(option: option, shown: spelling, value: value ?? "", line: line))
+      parsedOptions.append(SlurmArgument(option: option, spelling: spelling, value: value ?? "", line: line))
     }
     return parsedOptions
   }

@@ -7,7 +7,7 @@ import ReeveRuntime
 import ReeveSimulation
 
 /// `reeve bench`, with the scenarios in its help.
-struct BenchVerb: Verb {
+struct BenchCommand: Command {
   static var configuration: CommandConfiguration {
     var configuration = Bench.configuration
     configuration.commandName = "bench"
@@ -27,7 +27,7 @@ struct BenchVerb: Verb {
 
 extension Bench {
   @concurrent fileprivate func measure() async throws -> Int32 {
-    let selectedScenarios = try wanted()
+    let selectedScenarios = try selectedScenarios()
     var setting = BenchSetting(
       executable: Executable.beside("reeve"),
       nodes: nodes,
@@ -42,13 +42,13 @@ extension Bench {
     let end = Promise<Int32>()
     Task { @concurrent in
       await waitForSignal(among: interruptingSignals())
-      end.give(ExitStatus.interrupted)
+      end.fulfill(ExitStatus.interrupted)
     }
     let running = Task { @concurrent in
-      defer { end.give(ExitStatus.done) }
+      defer { end.fulfill(ExitStatus.done) }
       for scenario in selectedScenarios {
         try Task.checkCancellation()
-        try await scenario.run(setting) { tell($0, orGive: end) }
+        try await scenario.run(setting) { printFigure($0, orGive: end) }
       }
     }
     let status = await end.value
@@ -59,7 +59,7 @@ extension Bench {
     return status
   }
 
-  private func wanted() throws -> [any Scenario] {
+  private func selectedScenarios() throws -> [any Scenario] {
     if scenario.isEmpty { return scenarios }
     var selectedScenarios: [any Scenario] = []
     for name in scenario {
@@ -73,7 +73,7 @@ extension Bench {
   }
 
   /// Prints a figure. If that fails, `end` gets the exit status.
-  private func tell(_ figure: Figure, orGive end: Promise<Int32>) {
+  private func printFigure(_ figure: Figure, orGive end: Promise<Int32>) {
     let fields = [
       Field("name", .text(figure.name)), Field("value", .thousandths(figure.thousandths)),
       Field("unit", .text(figure.unit)),
@@ -81,7 +81,7 @@ extension Bench {
     let line = "\(figure.name) \(JSON.decimal(thousandths: figure.thousandths)) \(figure.unit)"
     do { try StandardOutput.writeNow((json ? JSON.line(.object(fields)) : line) + "\n") } catch {
       error.report()
-      end.give(error.status)
+      end.fulfill(error.status)
     }
   }
 }
