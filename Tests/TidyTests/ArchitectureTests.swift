@@ -54,12 +54,9 @@ import Testing
     #expect(direct["ReeveFramework"]?.sorted() == ["ReeveAPI", "ReeveClient", "ReeveModel", "ReeveRuntime"])
   }
 
-  /// `AsyncSequence` prescribes this name.
-  private static let repeatedNames: Set = ["AsyncIterator"]
-
-  @Test func `each type name is declared once, also in other types`() throws {
+  @Test func `each top-level type name is declared once`() throws {
     var locations: [Substring: [String]] = [:]
-    let type = /^ *(?:[@\w]+ )*(?:struct|class|enum|actor|protocol) ([A-Z]\w*)/
+    let type = /^(?:[@\w]+ )*(?:struct|class|enum|actor|protocol) ([A-Z]\w*)/
     for file in try SourceTree.files(["swift"]) where !file.isTest {
       for (number, line) in file.lines(with: ["struct ", "class ", "enum ", "actor ", "protocol "]) {
         guard let name = line.prefixMatch(of: type)?.output.1 else { continue }
@@ -67,7 +64,7 @@ import Testing
       }
     }
     #expect(locations.count > 500, "the scan sees only \(locations.count) types")
-    for (name, locations) in locations where !Self.repeatedNames.contains(String(name)) {
+    for (name, locations) in locations {
       #expect(locations.count == 1, "\(name) is declared in \(locations.joined(separator: " and in "))")
     }
   }

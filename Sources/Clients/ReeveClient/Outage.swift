@@ -20,19 +20,19 @@ package struct OutagePolicy: Sendable {
 
 /// Measures how long a call has reached no master.
 package final class Outage: Sendable {
-  private struct OutageState {
+  private struct State {
     var outagePolicy: OutagePolicy
     var began: ContinuousClock.Instant?
     var isAnnounced = false
   }
 
-  private let state: Mutex<OutageState>
+  private let state: Mutex<State>
 
   /// Shorter outages aren't announced, because a master's restart takes less.
   package static let silentMax = Duration.seconds(1)
   private static let pauses = Duration.milliseconds(20)...Duration.seconds(2)
 
-  package init(_ outagePolicy: OutagePolicy) { state = Mutex(OutageState(outagePolicy: outagePolicy)) }
+  package init(_ outagePolicy: OutagePolicy) { state = Mutex(State(outagePolicy: outagePolicy)) }
 
   var outagePolicy: OutagePolicy {
     get { state.withLock { $0.outagePolicy } }
@@ -40,7 +40,7 @@ package final class Outage: Sendable {
   }
 
   /// Ends the outage, because a master has answered.
-  package func end() { state.withLock { $0 = OutageState(outagePolicy: $0.outagePolicy) } }
+  package func end() { state.withLock { $0 = State(outagePolicy: $0.outagePolicy) } }
 
   /// Starts the outage, unless it has already started.
   func begin(at start: ContinuousClock.Instant) { state.withLock { $0.began = $0.began ?? start } }

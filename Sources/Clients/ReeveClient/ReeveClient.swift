@@ -21,7 +21,7 @@ package final class ReeveClient: Sendable {
     var channel: Channel { opened.channel }
   }
 
-  private struct ReeveClientState {
+  private struct State {
     var connection: Connection?
     /// Whether a master has ever answered. Before that, the address may be wrong.
     var isKnown = false
@@ -30,7 +30,7 @@ package final class ReeveClient: Sendable {
   private let cluster: ClusterAddress
   private let endpoints: MasterEndpoints
   private let outagePolicy: OutagePolicy
-  private let state = Mutex(ReeveClientState())
+  private let state = Mutex(State())
 
   /// - Parameters:
   ///   - cluster: the addresses of its masters.

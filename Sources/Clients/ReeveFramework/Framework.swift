@@ -33,9 +33,9 @@ public final class Framework: Sendable {
   private let options: FrameworkOptions
   private let cluster: ClusterAddress
   private let mailboxes: Mailboxes
-  private let state = Mutex(FrameworkState())
+  private let state = Mutex(State())
 
-  private struct FrameworkState {
+  private struct State {
     /// Messages for the open stream. `nil`: no stream is open.
     var outbox: Outbox<Request>?
     var lastSerial: UInt64 = 0

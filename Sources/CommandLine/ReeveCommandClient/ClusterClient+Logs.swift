@@ -66,7 +66,7 @@ extension Refusal {
 
 /// Tracks how much output of the last attempt was delivered.
 private final class DeliveredOutput: Sendable {
-  private struct DeliveryState {
+  private struct State {
     var attempt = ""
     /// End positions of standard output and standard error. `nil`: the next part begins the stream.
     var ends: [Int64?]
@@ -75,10 +75,10 @@ private final class DeliveredOutput: Sendable {
     var count = 0
   }
 
-  private let state: Mutex<DeliveryState>
+  private let state: Mutex<State>
 
   /// - Parameter startsAtEnd: Whether the first parts needn't be the beginnings of the streams.
-  init(startsAtEnd: Bool) { state = Mutex(DeliveryState(ends: startsAtEnd ? [nil, nil] : [0, 0])) }
+  init(startsAtEnd: Bool) { state = Mutex(State(ends: startsAtEnd ? [nil, nil] : [0, 0])) }
 
   /// Number of parts delivered so far.
   var count: Int { state.withLock { $0.count } }

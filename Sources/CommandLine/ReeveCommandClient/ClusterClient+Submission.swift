@@ -111,15 +111,15 @@ extension Reeve_V1_SubmitRequest {
 
 /// A counting semaphore that can be closed. Only one task may call `enter`.
 private final class SubmissionWindow: Sendable {
-  private struct SubmissionWindowState {
+  private struct State {
     var free: Int
     var isClosed = false
     var sleeper: CheckedContinuation<Void, Never>?
   }
 
-  private let state: Mutex<SubmissionWindowState>
+  private let state: Mutex<State>
 
-  init(_ size: Int) { state = Mutex(SubmissionWindowState(free: size)) }
+  init(_ size: Int) { state = Mutex(State(free: size)) }
 
   /// Waits for a free slot. `false`: the window is closed.
   func enter() async -> Bool {

@@ -108,16 +108,16 @@ struct ClientLoad: Sendable {
 
 /// The jobs of a client. Each is created when it is sent, and kept until it is answered.
 private final class SubmissionQueue: Sendable {
-  private struct SubmissionQueueState {
+  private struct State {
     var unsentJobs: Range<Int>
     var sent: [JobSpec] = []
     /// The number of sent jobs that must be sent again.
     var resendCount = 0
   }
 
-  private let state: Mutex<SubmissionQueueState>
+  private let state: Mutex<State>
 
-  init(_ jobs: Range<Int>) { state = Mutex(SubmissionQueueState(unsentJobs: jobs)) }
+  init(_ jobs: Range<Int>) { state = Mutex(State(unsentJobs: jobs)) }
 
   var isEmpty: Bool { state.withLock { $0.unsentJobs.isEmpty && $0.sent.isEmpty } }
 

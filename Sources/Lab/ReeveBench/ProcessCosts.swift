@@ -12,7 +12,7 @@ final class ProcessCosts {
   }
 
   /// The state of all counters at some time.
-  private struct CostSample {
+  private struct Sample {
     /// The CPU time of each running process, in seconds.
     var seconds: OrderedDictionary<ClusterProcess, Double> = [:]
     /// The CPU time of all ended roles since their start, in seconds.
@@ -53,9 +53,9 @@ final class ProcessCosts {
     }
   }
 
-  private func takeSample() -> CostSample {
+  private func takeSample() -> Sample {
     noteMemory()
-    var sample = CostSample()
+    var sample = Sample()
     for process in cluster.processes {
       let times = ProcessTimes(of: process.pid)
       sample.seconds[process] = times.ownSeconds

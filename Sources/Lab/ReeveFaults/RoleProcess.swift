@@ -5,7 +5,7 @@ import Synchronization
 
 /// The process of a role. It is started again after each death, like by `reeve up`.
 package final class RoleProcess: Sendable {
-  private struct RoleProcessState {
+  private struct State {
     /// The process ID. 0: no process is running.
     var pid: pid_t = 0
     var absences: [(from: WallTime, to: WallTime?)] = []
@@ -13,7 +13,7 @@ package final class RoleProcess: Sendable {
   }
 
   private let spawn: @Sendable () throws -> pid_t
-  private let state = Mutex(RoleProcessState())
+  private let state = Mutex(State())
   private let clock = BootClock()
 
   /// - Parameter spawn: starts a process, and returns its ID.

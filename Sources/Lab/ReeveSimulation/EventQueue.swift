@@ -3,18 +3,18 @@ import ReeveModel
 /// A queue of events in virtual time. Simultaneous events keep the order in which they were scheduled.
 struct EventQueue<Event: Sendable>: Sendable {
   /// An entry of the heap. The events are large, so they stay in their slots when entries move.
-  private struct HeapEntry: Sendable {
+  private struct Entry: Sendable {
     var time: Instant
     var sequence: UInt64
     var slot: Int
 
-    func precedes(_ other: HeapEntry) -> Bool {
+    func precedes(_ other: Entry) -> Bool {
       time == other.time ? sequence < other.sequence : time < other.time
     }
   }
 
   /// A binary heap: the first at the root.
-  private var entries: [HeapEntry] = []
+  private var entries: [Entry] = []
   private var slots: [Event?] = []
   private var vacant: [Int] = []
   private var scheduled: UInt64 = 0
@@ -24,7 +24,7 @@ struct EventQueue<Event: Sendable>: Sendable {
 
   mutating func schedule(_ event: Event, at time: Instant) {
     scheduled += 1
-    entries.append(HeapEntry(time: time, sequence: scheduled, slot: storeEvent(event)))
+    entries.append(Entry(time: time, sequence: scheduled, slot: storeEvent(event)))
     var child = entries.count - 1
     while child > 0 {
       let parent = (child - 1) / 2

@@ -37,7 +37,7 @@ struct ConnectionID: Hashable, Sendable, CustomStringConvertible {
 
 /// A stream between two processes, which ends when one of them dies.
 struct SimulatedConnection: Sendable {
-  enum ConnectionKind: Sendable {
+  enum Kind: Sendable {
     case rackSession
     case nodeSession
     case directory
@@ -64,7 +64,7 @@ struct SimulatedConnection: Sendable {
     var lastArrival: Instant
   }
 
-  var kind: ConnectionKind
+  var kind: Kind
   /// The node that has registered. Only for the session of a node.
   var node: NodeNumber?
   /// The generation of the rack scheduler. Only for the session of a node.
@@ -110,7 +110,7 @@ extension World {
   private static var openingDelayMax: TimeSpan { .seconds(1) }
 
   /// Opens a stream. The client's end is open at once, before the server knows of the stream.
-  mutating func dial(_ kind: SimulatedConnection.ConnectionKind, from client: ProcessID, to server: ProcessID)
+  mutating func dial(_ kind: SimulatedConnection.Kind, from client: ProcessID, to server: ProcessID)
     -> ConnectionID
   {
     let id = ConnectionID(index: connections.count)

@@ -130,7 +130,7 @@ struct SimulatedRackProcess: Sendable {
 /// An agent and its machine. The machine's part outlives the agent.
 struct AgentProcess: Sendable {
   var lifecycle = Lifecycle()
-  private let node: Workload.WorkloadNode
+  private let node: Workload.Node
   var machine = SimulatedMachine()
   var core: AgentCore?
   var location: NodeLocation?
@@ -146,7 +146,7 @@ struct AgentProcess: Sendable {
   var failedChecks = 0
   var checkedAt = Instant(microseconds: 0)
 
-  init(_ node: Workload.WorkloadNode) { self.node = node }
+  init(_ node: Workload.Node) { self.node = node }
 
   var name: String { node.name }
   /// The rack that the agent requests. `nil`: the master chooses one.

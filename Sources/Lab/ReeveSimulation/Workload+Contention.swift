@@ -75,7 +75,7 @@ extension Workload {
   }
 
   /// A task of which `count` fill the CPUs of a node. Some need a part of a GPU, too.
-  private mutating func part(_ count: Int, of node: WorkloadNode, priority: Int) -> TaskTemplate {
+  private mutating func part(_ count: Int, of node: Node, priority: Int) -> TaskTemplate {
     let resources = Resources(cpuMillis: node.total.cpuMillis / Int64(count), memory: 128 << 20)
     var template = TaskTemplate(command: ["work"], resources: resources)
     (template.priority, template.grace) = (Int32(priority), .milliseconds(500))

@@ -13,7 +13,7 @@ extension Workload {
   }
 
   /// Draws a placement that at least this node can satisfy.
-  mutating func placement(on node: WorkloadNode) -> PlacementRequest {
+  mutating func placement(on node: Node) -> PlacementRequest {
     var request = PlacementRequest()
     guard random.chance(0.3) else { return request }
     if random.chance(0.4) { request.rule = random.pick(PlacementRule.allCases) }

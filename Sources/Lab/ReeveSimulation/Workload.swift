@@ -2,7 +2,7 @@ import ReeveModel
 
 /// The machines of a simulation, and the clients with their requests.
 struct Workload: Sendable {
-  struct WorkloadNode: Sendable {
+  struct Node: Sendable {
     var name: String
     var label: String?
     var total: Resources
@@ -13,7 +13,7 @@ struct Workload: Sendable {
   }
 
   private(set) var racks: [String]
-  private(set) var nodes: [WorkloadNode]
+  private(set) var nodes: [Node]
   var clients: [[Client.PlannedRequest]]
   var random: Generator
   private let span: TimeSpan
@@ -37,7 +37,7 @@ struct Workload: Sendable {
       let zone = TaskTemplate.Variable(name: "zone", value: chance.pick(["a", "b", "c"]))
       let rack = hasEqualRacks || i < rackCount ? i % rackCount : chance.pick([0, 0, i % rackCount])
       nodes.append(
-        WorkloadNode(
+        Node(
           name: "n\(i)",
           label: isLabelled ? racks[rack] : nil,
           total: total,
@@ -140,7 +140,7 @@ struct Workload: Sendable {
   )
 
   /// Draws constraints that at least this node meets while there is no fault.
-  private mutating func constraints(metBy node: WorkloadNode) -> [AttributeConstraint] {
+  private mutating func constraints(metBy node: Node) -> [AttributeConstraint] {
     let other = random.pick(nodes).name
     guard !node.turns, random.chance(0.8) else {
       return [AttributeConstraint("node", in: [node.name, other])]

@@ -50,7 +50,7 @@ package enum PoolMark: Int, Sendable, CaseIterable {
 /// The provider of all pools. It outlives the masters.
 struct SimulatedCloud: Sendable {
   /// Machines by the index of their agent, including those that are gone.
-  var machines: [Int: CloudMachine] = [:]
+  var machines: [Int: Machine] = [:]
   /// The number of machines that each key has started.
   var keys: [String: Int] = [:]
   /// The probability of each fault while faults last.
@@ -62,7 +62,7 @@ struct SimulatedCloud: Sendable {
   /// The newest version of each file in the object storage.
   var bucket: [DataName: DataItem] = [:]
 
-  struct CloudMachine: Sendable {
+  struct Machine: Sendable {
     var pool: String
     var key: String
     var listedFrom: Instant
@@ -205,7 +205,7 @@ extension World {
 
   private mutating func startMachine(of pool: MachinePool, key: String) {
     let i = agents.count
-    let node = Workload.WorkloadNode(
+    let node = Workload.Node(
       name: "n\(i)",
       label: nil,
       total: pool.resources,
@@ -215,7 +215,7 @@ extension World {
     )
     agents.append(AgentProcess(node))
     let hidden = occurs(.listedLate) ? random.span(.seconds(1), .seconds(20)) : .zero
-    cloud.machines[i] = SimulatedCloud.CloudMachine(pool: pool.name, key: key, listedFrom: now + hidden)
+    cloud.machines[i] = SimulatedCloud.Machine(pool: pool.name, key: key, listedFrom: now + hidden)
     invariants.tally[.machineStarted] += 1
     if occurs(.vanished) {
       queue.schedule(.cloud(.vanish(agent: i)), at: now + random.span(.zero, .seconds(30)))

@@ -8,7 +8,7 @@ import Synchronization
 
 /// A client for an etcd cluster. It has one connection at a time, to a member that answers.
 package final class EtcdClient: Sendable {
-  private struct EtcdClientState {
+  private struct State {
     /// The index of the current endpoint.
     var endpoint = 0
     var connection: OpenChannel?
@@ -17,7 +17,7 @@ package final class EtcdClient: Sendable {
   }
 
   let url: EtcdURL
-  private let state = Mutex(EtcdClientState())
+  private let state = Mutex(State())
 
   package init(_ url: EtcdURL) { self.url = url }
 

@@ -12,11 +12,11 @@ import Synchronization
 package final class EtcdLease: Lease {
   let store: EtcdStore
   private let id: Int64
-  private let state: Mutex<EtcdLeaseState>
+  private let state: Mutex<State>
   /// The end of the lease, in microseconds of the boot clock.
   private let until: Atomic<Int64>
 
-  private struct EtcdLeaseState {
+  private struct State {
     var record: MasterRecord
     /// The revision of the key `leader`, which is unique. `nil`: another master leads.
     var term: Int64?
@@ -34,7 +34,7 @@ package final class EtcdLease: Lease {
     self.store = store
     self.id = id
     self.until = Atomic(until)
-    state = Mutex(EtcdLeaseState(record: record))
+    state = Mutex(State(record: record))
   }
 
   /// Registers a master as a standby, for as long as the lease is renewed.

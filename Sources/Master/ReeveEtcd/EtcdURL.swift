@@ -7,7 +7,7 @@ package import ReeveRuntime
 /// `etcd://[USER:PASSWORD@]HOST:PORT[,HOST:PORT…][/PREFIX][?ca=FILE[&cert=FILE&key=FILE]][&quota=SIZE]`. With
 /// `ca`, the connection uses TLS.
 package struct EtcdURL: Sendable {
-  package struct EtcdUser: Sendable {
+  package struct User: Sendable {
     package let name: String
     package let password: String
   }
@@ -20,7 +20,7 @@ package struct EtcdURL: Sendable {
   }
 
   package private(set) var endpoints: [Address] = []
-  package private(set) var user: EtcdUser?
+  package private(set) var user: User?
   package private(set) var security: Security?
   /// The prefix of all keys.
   package private(set) var prefix = "/reeve/"
@@ -44,7 +44,7 @@ package struct EtcdURL: Sendable {
     if let atSignIndex = unparsed.lastIndex(of: "@") {
       let words = unparsed[..<atSignIndex].split(separator: ":", maxSplits: 1).map(String.init)
       guard words.count == 2 else { throw Self.refusal("expected USER:PASSWORD before the @") }
-      user = EtcdUser(name: words[0], password: words[1])
+      user = User(name: words[0], password: words[1])
       unparsed = unparsed[unparsed.index(after: atSignIndex)...]
     }
     if let slash = unparsed.firstIndex(of: "/") {

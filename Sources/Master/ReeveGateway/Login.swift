@@ -29,7 +29,7 @@ struct Login: Sendable {
     }
     router.post("login") { request, context in
       let body = try await readBody(of: request, upTo: Self.bodyMax, within: Self.bodyTime)
-      guard let loginBody = try? JSONDecoder().decode(LoginBody.self, from: Data(body)) else {
+      guard let loginBody = try? JSONDecoder().decode(Body.self, from: Data(body)) else {
         throw Refusal(.invalid, field: "token", "the request has no token", hint: "send {\"token\": \"…\"}")
       }
       let user: UserToken
@@ -64,7 +64,7 @@ struct Login: Sendable {
     )
   }
 
-  private struct LoginBody: Decodable {
+  private struct Body: Decodable {
     var token: String
   }
 }

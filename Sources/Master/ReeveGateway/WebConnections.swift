@@ -12,14 +12,14 @@ final class WebConnections: Sendable {
   /// HTTP clients don't connect again by themselves. If thousands connect at once, each needs time to log in.
   private static let gracePeriod = TimeAmount.seconds(2)
 
-  private struct WebConnectionsState {
+  private struct State {
     var anonymous: Set<ObjectIdentifier> = []
     /// The connections of users below the level `operator`.
     var users: [ObjectIdentifier: String] = [:]
     var counts: [String: Int] = [:]
   }
 
-  private let state = Mutex(WebConnectionsState())
+  private let state = Mutex(State())
 
   /// Counts a connection for its first user.
   /// - Throws: If the user has too many. The connection then still counts as one without a login.

@@ -1,7 +1,7 @@
 /// The reason why a journal can't be opened, read or written.
 package struct JournalError: Error, Equatable, Sendable, CustomStringConvertible {
   /// Stable codes for scripts and the manual.
-  package enum JournalCode: String, CaseIterable, Sendable {
+  package enum Code: String, CaseIterable, Sendable {
     /// Another process has the journal open.
     case locked = "journal.locked"
     /// Durable bytes have changed.
@@ -28,13 +28,13 @@ package struct JournalError: Error, Equatable, Sendable, CustomStringConvertible
     case unusable = "journal.unusable"
   }
 
-  package let code: JournalCode
+  package let code: Code
   /// The problem and its location, in the form of a `Refusal`.
   package let message: String
   /// The next step. Empty: there is none.
   package let hint: String
 
-  package init(_ code: JournalCode, _ message: String, hint: String = "") {
+  package init(_ code: Code, _ message: String, hint: String = "") {
     self.code = code
     self.message = message
     self.hint = hint

@@ -8,14 +8,14 @@ import Synchronization
 /// Both are written to disk before they take effect. The first line of the file contains the format and its
 /// version, the second the cluster's ID in hexadecimal, and the third the generation as `term.number`.
 final class FencingRecord: Sendable {
-  private struct FencingRecordState {
+  private struct State {
     var cluster: ClusterID?
     var obeyed = Generation.none
   }
 
   /// The path of the file. `nil`: the node ends with this process.
   private let path: String?
-  private let state: Mutex<FencingRecordState>
+  private let state: Mutex<State>
   private static let format = "reeve fence 1"
 
   /// Reads the file. A new node has none, and obeys any generation.
@@ -23,7 +23,7 @@ final class FencingRecord: Sendable {
     let path = directory + "/fence"
     self.path = path
     guard FileManager.default.fileExists(atPath: path) else {
-      state = Mutex(FencingRecordState())
+      state = Mutex(State())
       return
     }
     let lines = try String(contentsOfFile: path, encoding: .utf8).split(separator: "\n")
@@ -38,13 +38,13 @@ final class FencingRecord: Sendable {
         hint: "restore the file, or remove the node's directory if none of its tasks is running"
       )
     }
-    state = Mutex(FencingRecordState(cluster: ClusterID(value: cluster), obeyed: obeyed))
+    state = Mutex(State(cluster: ClusterID(value: cluster), obeyed: obeyed))
   }
 
   /// Creates the record of a node that ends with this process.
   init() {
     path = nil
-    state = Mutex(FencingRecordState())
+    state = Mutex(State())
   }
 
   /// The cluster of the node. `nil`: it hasn't met a master yet.
@@ -55,7 +55,7 @@ final class FencingRecord: Sendable {
   func bind(to cluster: ClusterID) throws {
     try state.withLock { state in
       guard let storedCluster = state.cluster else {
-        return try write(FencingRecordState(cluster: cluster, obeyed: state.obeyed), to: &state)
+        return try write(State(cluster: cluster, obeyed: state.obeyed), to: &state)
       }
       guard storedCluster == cluster else {
         throw Refusal(
@@ -70,11 +70,11 @@ final class FencingRecord: Sendable {
 
   func obey(_ generation: Generation) throws {
     try state.withLock { state in
-      try write(FencingRecordState(cluster: state.cluster, obeyed: generation), to: &state)
+      try write(State(cluster: state.cluster, obeyed: generation), to: &state)
     }
   }
 
-  private func write(_ newState: FencingRecordState, to state: inout FencingRecordState) throws {
+  private func write(_ newState: State, to state: inout State) throws {
     // The node obeys no generation before it knows its cluster.
     guard let cluster = newState.cluster else { return }
     if let path {

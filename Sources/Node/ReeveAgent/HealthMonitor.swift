@@ -35,7 +35,7 @@ package struct HealthOptions: Sendable {
 /// Each check has its own thread. If one hangs, the others and the agent continue, and it isn't started a
 /// second time.
 final class HealthMonitor: Sendable {
-  private struct HealthMonitorState {
+  private struct State {
     /// The time at which the running check of the directory started. `nil`: none is running.
     var began: Instant?
     var reportedChecks: Set<HealthCheck> = []
@@ -49,7 +49,7 @@ final class HealthMonitor: Sendable {
   private let disk: NodeDisk
   private let probe: HealthProbe?
   private let path: String
-  private let state = Mutex(HealthMonitorState())
+  private let state = Mutex(State())
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
 

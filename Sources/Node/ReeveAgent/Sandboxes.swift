@@ -10,7 +10,7 @@ import Synchronization
 /// Several threads use them: the core's loop starts tasks, the supervisor's reader ends them, and other
 /// threads read output.
 final class Sandboxes: Sendable {
-  private struct SandboxesState: ~Copyable {
+  private struct State: ~Copyable {
     var slots: SlotPool
     var running: [AttemptID: Slot]
     var readers: [AttemptID: [Outbox<Bool>]] = [:]
@@ -25,7 +25,7 @@ final class Sandboxes: Sendable {
 
   private let directory: String
   let accounts: TaskAccounts
-  private let state: Mutex<SandboxesState>
+  private let state: Mutex<State>
   /// The files of ended attempts.
   let archive: AttemptArchive
   /// Copies them to the object storage. `nil`: the agent has none.
@@ -48,7 +48,7 @@ final class Sandboxes: Sendable {
     self.archive = archive
     self.saver = saver
     let slots = try SlotPool(directory: directory, archive: archive, inUse: Set(running.values))
-    state = Mutex(SandboxesState(slots: slots, running: running))
+    state = Mutex(State(slots: slots, running: running))
     output = OutputLog(directory: directory, archive: archive)
     self.log = log
   }

@@ -3,12 +3,12 @@ import Synchronization
 
 /// Keeps the supervisor's events until the agent can handle them.
 final class StartupEventBuffer: Sendable {
-  private struct StartupEventBufferState {
+  private struct State {
     var waiting: [SupervisorEvent] = []
     var handle: (@Sendable ([SupervisorEvent]) -> Void)?
   }
 
-  private let state = Mutex(StartupEventBufferState())
+  private let state = Mutex(State())
 
   func handle(_ events: [SupervisorEvent]) {
     let handle = state.withLock { state in

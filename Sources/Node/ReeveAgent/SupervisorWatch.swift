@@ -9,7 +9,7 @@ import Synchronization
 /// Checks that the supervisor answers and isn't shutting down. Otherwise the node would get tasks that it
 /// can't start.
 final class SupervisorWatch: Sendable {
-  private struct SupervisorWatchState {
+  private struct State {
     /// The number of pings in a row without an answer.
     var unanswered = 0
     /// The problem that was last reported to the core.
@@ -26,7 +26,7 @@ final class SupervisorWatch: Sendable {
   private let isOutdated: Bool
   /// Whether the kernel can limit the memory of tasks.
   let limitsMemory: Bool
-  private let state = Mutex(SupervisorWatchState())
+  private let state = Mutex(State())
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
 
@@ -173,7 +173,7 @@ final class SupervisorWatch: Sendable {
   private static let acknowledgementWait = Duration.seconds(2)
 
   /// - Returns: Whether the condition became true in time.
-  private func wait(for limit: Duration, until condition: (SupervisorWatchState) -> Bool) async -> Bool {
+  private func wait(for limit: Duration, until condition: (State) -> Bool) async -> Bool {
     let end = ContinuousClock.now + limit
     while !state.withLock({ condition($0) }) {
       guard ContinuousClock.now < end else { return false }

@@ -21,7 +21,7 @@ package final class DriverCall: Sendable {
     case broke(String)
   }
 
-  package struct DriverReply: Sendable {
+  package struct Reply: Sendable {
     package var ending: Ending
     /// The end of the standard output.
     package var output: String
@@ -75,7 +75,7 @@ package final class DriverCall: Sendable {
   package func stop() { isStopped.store(true, ordering: .relaxed) }
 
   /// Runs the program and waits for it.
-  package func run() -> DriverReply {
+  package func run() -> Reply {
     let result = program.run(isStopped: { isStopped.load(ordering: .relaxed) })
     let ending: Ending =
       switch result.ending {
@@ -86,7 +86,7 @@ package final class DriverCall: Sendable {
       case .notStarted(let errno):
         .broke("\(FileError(action: "start \(program.arguments[0])", errno: errno))")
       }
-    return DriverReply(
+    return Reply(
       ending: ending,
       output: String(decoding: result.output, as: UTF8.self),
       lastLine: result.lastLine.map {

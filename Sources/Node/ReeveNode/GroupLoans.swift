@@ -3,14 +3,14 @@ import Synchronization
 
 /// The requests for control groups that wait for the supervisor's answer.
 final class GroupLoans: Sendable {
-  private struct GroupLoansState {
+  private struct State {
     var lastTicket: UInt64 = 0
     var waiting: Set<UInt64> = []
     var answers: [UInt64: [String]] = [:]
     var isClosed = false
   }
 
-  private let state = Mutex(GroupLoansState())
+  private let state = Mutex(State())
 
   /// A supervisor that hangs for this time is replaced.
   private static let timeout = Duration.seconds(60)

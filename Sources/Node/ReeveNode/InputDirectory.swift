@@ -13,7 +13,7 @@ package final class InputDirectory: Sendable {
     var acceptedBytes: UInt64
   }
 
-  private struct InputDirectoryState {
+  private struct State {
     var pipes: [UInt64: InputPipe] = [:]
     /// Whole inputs that the supervisor may not have opened.
     var files: Set<UInt64> = []
@@ -28,7 +28,7 @@ package final class InputDirectory: Sendable {
   }
 
   private let directory: String
-  private let state = Mutex(InputDirectoryState())
+  private let state = Mutex(State())
 
   /// The capacity of a pipe. Linux allows it to all users, and otherwise 64 KiB stay.
   private static let pipeBytes: Int32 = 1 << 20

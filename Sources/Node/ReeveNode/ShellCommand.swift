@@ -23,14 +23,14 @@ package final class ShellCommand: Sendable {
     case notStarted(FileError)
   }
 
-  private struct ShellCommandState {
+  private struct State {
     /// The process group that is running or couldn't be killed.
     var group: pid_t?
     var isClosed = false
   }
 
   private let program: HelperProgram
-  private let state = Mutex(ShellCommandState())
+  private let state = Mutex(State())
 
   /// - Parameters:
   ///   - line: the argument of `/bin/sh -c`.

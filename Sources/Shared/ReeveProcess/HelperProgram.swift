@@ -70,7 +70,7 @@ package struct HelperProgram: Sendable {
 
 /// The end and the output of a `HelperProgram`.
 package struct ProgramResult: Sendable {
-  package enum ProgramEnding: Equatable, Sendable {
+  package enum Ending: Equatable, Sendable {
     case exited(Int32)
     /// A signal has killed the program before it passed a limit.
     case signalled(Int32)
@@ -80,7 +80,7 @@ package struct ProgramResult: Sendable {
     case notStarted(errno: Int32)
   }
 
-  package var ending: ProgramEnding
+  package var ending: Ending
   package var output: [UInt8] = []
   /// The last 4 KiB of standard error.
   package var errors: [UInt8] = []

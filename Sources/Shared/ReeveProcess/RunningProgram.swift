@@ -93,7 +93,7 @@ package final class RunningProgram {
 
   /// Doesn't reap the process, so that the kernel can't reuse its ID before the group is killed.
   /// `nil`: it still runs.
-  private var exit: ProgramResult.ProgramEnding? {
+  private var exit: ProgramResult.Ending? {
     var childStatus = siginfo_t()
     guard waitid(P_PID, id_t(pid), &childStatus, WEXITED | WNOHANG | WNOWAIT) == 0 else {
       return .signalled(SIGKILL)
@@ -103,7 +103,7 @@ package final class RunningProgram {
     return Int(childStatus.si_code) == Int(CLD_EXITED) ? .exited(status) : .signalled(status)
   }
 
-  private func end(_ ending: ProgramResult.ProgramEnding) -> ProgramResult {
+  private func end(_ ending: ProgramResult.Ending) -> ProgramResult {
     if ending != exit || !program.keepsBackgroundProcesses {
       if exit == nil, program.gracePeriod > .zero { signal(SIGTERM, waiting: program.gracePeriod) }
       signal(SIGKILL, waiting: Self.killTimeout)

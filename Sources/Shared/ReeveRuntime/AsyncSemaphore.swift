@@ -2,14 +2,14 @@ import Synchronization
 
 /// A semaphore for tasks. Waiting tasks are admitted in their order.
 package final class AsyncSemaphore: Sendable {
-  private struct AsyncSemaphoreState {
+  private struct State {
     var free: Int
     var waiting: [CheckedContinuation<Void, Never>] = []
   }
 
-  private let state: Mutex<AsyncSemaphoreState>
+  private let state: Mutex<State>
 
-  package init(_ count: Int) { state = Mutex(AsyncSemaphoreState(free: count)) }
+  package init(_ count: Int) { state = Mutex(State(free: count)) }
 
   /// The permission of one task. It ends with `release`, or with the last reference.
   package final class Pass: Sendable {

@@ -59,7 +59,7 @@ package var callOptions: CallOptions {
 /// `distrust` then has the reason.
 package func openChannel(
   to address: Address,
-  _ kind: ProcessName.ProcessKind,
+  _ kind: ProcessName.Kind,
   credentials: Credentials,
   noticesSilence: Bool = false,
   distrust: LatestValue<UntrustedServer> = LatestValue(),
@@ -94,7 +94,7 @@ package struct UntrustedServer: Error, CustomStringConvertible {
   /// `nil`: the certificate is valid.
   fileprivate init?(
     at address: Address,
-    _ kind: ProcessName.ProcessKind,
+    _ kind: ProcessName.Kind,
     _ certificate: [UInt8],
     _ authority: AuthorityKey
   ) {
@@ -151,7 +151,7 @@ package func openChannel(
 /// Runs `body` with a channel, and closes the channel afterwards.
 @concurrent package func withChannel<Result: Sendable>(
   to address: Address,
-  _ kind: ProcessName.ProcessKind,
+  _ kind: ProcessName.Kind,
   credentials: Credentials,
   body: @escaping @concurrent @Sendable (Channel) async throws -> Result
 ) async throws -> Result {

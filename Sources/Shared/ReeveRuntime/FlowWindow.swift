@@ -2,14 +2,14 @@ import Synchronization
 
 /// Limits how many messages are under way. It supports one sender and one receiver.
 package final class FlowWindow: Sendable {
-  private struct FlowWindowState {
+  private struct State {
     var room: Int
     var waiter: CheckedContinuation<Void, Never>?
   }
 
-  private let state: Mutex<FlowWindowState>
+  private let state: Mutex<State>
 
-  package init(_ size: Int) { state = Mutex(FlowWindowState(room: size)) }
+  package init(_ size: Int) { state = Mutex(State(room: size)) }
 
   package func enter() async {
     await withCheckedContinuation { continuation in

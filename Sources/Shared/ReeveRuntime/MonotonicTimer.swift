@@ -12,7 +12,7 @@ package final class MonotonicTimer: Sendable {
     var continuation: CheckedContinuation<Void, Never>
   }
 
-  private struct MonotonicTimerState {
+  private struct State {
     /// Sorted by time, the next one last.
     var sleepers: [(id: UInt64, sleeper: Sleeper)] = []
     var lastID: UInt64 = 0
@@ -21,7 +21,7 @@ package final class MonotonicTimer: Sendable {
 
   package static let shared = MonotonicTimer()
 
-  private let state = Mutex(MonotonicTimerState())
+  private let state = Mutex(State())
   private let isSooner = MonotonicSemaphore()
 
   /// Sleeps for a time, or until the task is cancelled.
@@ -54,7 +54,7 @@ package final class MonotonicTimer: Sendable {
   }
 
   /// - Returns: Whether this sleeper is the next to wake.
-  private func insert(_ sleeper: Sleeper, _ id: UInt64, into state: inout MonotonicTimerState) -> Bool {
+  private func insert(_ sleeper: Sleeper, _ id: UInt64, into state: inout State) -> Bool {
     let index = state.sleepers.partitioningIndex { $0.sleeper.due <= sleeper.due }
     state.sleepers.insert((id, sleeper), at: index)
     let isNext = index == state.sleepers.count - 1

@@ -7,7 +7,7 @@ public import Synchronization
 /// If the stream is idle, a message is written at once. While a write is under way, messages gather and leave
 /// together.
 @usableFromInline package final class Outbox<Message: Sendable>: Sendable {
-  @usableFromInline struct OutboxState {
+  @usableFromInline struct State {
     @usableFromInline var waiting: [Message] = []
     @usableFromInline var sleeper: CheckedContinuation<Void, Never>?
     @usableFromInline var isClosed = false
@@ -15,7 +15,7 @@ public import Synchronization
     var lastSentAt = Instant(microseconds: 0)
   }
 
-  @usableFromInline let state = Mutex(OutboxState())
+  @usableFromInline let state = Mutex(State())
 
   package init() {}
 

@@ -2,13 +2,13 @@ import Synchronization
 
 /// A value that another thread provides once, and for which one task waits.
 package final class Promise<Value: Sendable>: Sendable {
-  private enum PromiseState {
+  private enum State {
     case open
     case awaited(CheckedContinuation<Value, Never>)
     case given(Value)
   }
 
-  private let state = Mutex<PromiseState>(.open)
+  private let state = Mutex<State>(.open)
 
   package init() {}
 

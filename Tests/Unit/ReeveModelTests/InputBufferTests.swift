@@ -8,7 +8,7 @@ import Testing
   private var buffer = InputBuffer(keptMax: 8)
 
   private mutating func note(_ attempt: AttemptID, _ taken: UInt64, isClosed: Bool = false) throws {
-    try buffer.recordReceipt(InputBuffer.InputReceipt(attempt: attempt, taken: taken, isClosed: isClosed))
+    try buffer.recordReceipt(InputBuffer.Receipt(attempt: attempt, taken: taken, isClosed: isClosed))
   }
 
   private func piece(_ attempt: AttemptID, _ offset: UInt64, _ text: String, isLast: Bool = false)

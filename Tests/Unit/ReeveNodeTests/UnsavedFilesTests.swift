@@ -10,7 +10,7 @@ import Testing
     let directory = FileManager.default.temporaryDirectory.appending(path: "reeve-unsaved-\(UUID())")
     try FileManager.default.createDirectory(at: directory, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: directory) }
-    let items: [UnsavedFiles.UnsavedItem] = [
+    let items: [UnsavedFiles.Item] = [
       .attempt(ArchivedAttempt(AttemptID(7), of: "gone/t", hasFailed: false), WallTime(microseconds: 1)),
       .attempt(ArchivedAttempt(AttemptID(8), of: "j/a b", hasFailed: true), WallTime(microseconds: 2)),
       .data(try DataName(parsing: "j:sub/a b")), .data(try DataName(parsing: "j:last")),

@@ -11,7 +11,7 @@ import Testing
     tail: Int? = nil,
     isShared: Bool = false
   ) throws -> LogLines {
-    var format = LogLines.LineFormat()
+    var format = LogLines.Format()
     (format.prefix, format.tail, format.isShared) = (prefix, tail, isShared)
     format.pattern = try grep.map { try LinePattern($0, field: "--grep") }
     return LogLines(format)

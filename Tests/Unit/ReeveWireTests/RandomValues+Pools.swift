@@ -3,8 +3,8 @@ import ReeveModel
 /// Pools, with their commands, changes and views. `kind` chooses the case of the enum.
 extension RandomValues {
   private mutating func price() -> Double { Double(u32()) / 8 }
-  private mutating func phase() -> PoolMachine.MachinePhase {
-    one(of: Array(PoolMachine.MachinePhase.allCases.dropFirst(isFull ? 1 : 0)))
+  private mutating func phase() -> PoolMachine.Phase {
+    one(of: Array(PoolMachine.Phase.allCases.dropFirst(isFull ? 1 : 0)))
   }
 
   private mutating func machinePool() -> MachinePool {

@@ -14,7 +14,7 @@ extension ReeveClient {
     to task: String,
     of job: JobID,
     outagePolicy: OutagePolicy
-  ) async throws -> InputBuffer.InputReceipt {
+  ) async throws -> InputBuffer.Receipt {
     let request = Reeve_Api_V1_WriteStdinRequest.with {
       ($0.jobID, $0.taskID) = (job.text, task)
       if piece.attempt != .none { $0.attemptID = piece.attempt.description }
@@ -27,7 +27,7 @@ extension ReeveClient {
     }.get()
     // The task has ended, but a user may retry it. Without a pause, the caller would ask again at once.
     if reply.closed, reply.attemptID.isEmpty { try await Task.sleep(for: .seconds(1)) }
-    return InputBuffer.InputReceipt(
+    return InputBuffer.Receipt(
       attempt: AttemptID(text: reply.attemptID) ?? AttemptID.none,
       taken: UInt64(clamping: reply.receivedBytes),
       isClosed: reply.closed

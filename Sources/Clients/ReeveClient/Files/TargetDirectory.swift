@@ -14,7 +14,7 @@ package final class TargetDirectory: Sendable {
     package var unreadable: [FetchPlan.OmittedFile] = []
   }
 
-  private struct TargetDirectoryState {
+  private struct State {
     /// The file that is being written. -1: none.
     var file: Int32 = -1
     /// Its name until it is complete.
@@ -31,7 +31,7 @@ package final class TargetDirectory: Sendable {
 
   package let plan: FetchPlan
   private let path: String
-  private let state = Mutex(TargetDirectoryState())
+  private let state = Mutex(State())
 
   /// - Parameters:
   ///   - path: The directory. It is created with the first file.
@@ -156,7 +156,7 @@ package final class TargetDirectory: Sendable {
     }
   }
 
-  private func begin(_ file: TaskFile, _ state: inout TargetDirectoryState) throws(UnwritableFile) {
+  private func begin(_ file: TaskFile, _ state: inout State) throws(UnwritableFile) {
     Self.discard(&state)
     let parent = Self.parent(of: file.path)
     try makeDirectory(parent)
@@ -172,7 +172,7 @@ package final class TargetDirectory: Sendable {
     state.part = part
   }
 
-  private func write(_ part: Reeve_Api_V1_ReadFilesResponse, _ state: inout TargetDirectoryState)
+  private func write(_ part: Reeve_Api_V1_ReadFilesResponse, _ state: inout State)
     throws(UnwritableFile)
   {
     var written = 0
@@ -191,7 +191,7 @@ package final class TargetDirectory: Sendable {
     }
   }
 
-  private func finish(_ source: TaskFile, size: Int64, _ state: inout TargetDirectoryState)
+  private func finish(_ source: TaskFile, size: Int64, _ state: inout State)
     throws(UnwritableFile)
   {
     let name = path(of: source.path)
@@ -222,7 +222,7 @@ package final class TargetDirectory: Sendable {
     state.result.bytes += size
   }
 
-  private static func discard(_ state: inout TargetDirectoryState) {
+  private static func discard(_ state: inout State) {
     guard state.file >= 0 else { return }
     close(state.file)
     if state.isNamed { unlink(state.part) }

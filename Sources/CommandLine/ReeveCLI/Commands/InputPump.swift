@@ -4,7 +4,7 @@ import ReeveRuntime
 
 /// Sends standard input of this process to a task.
 struct InputPump: Sendable {
-  private enum PumpEvent: Sendable {
+  private enum Event: Sendable {
     case read([UInt8])
     case ended
     case failed(UsageError)
@@ -14,7 +14,7 @@ struct InputPump: Sendable {
   let client: ClusterClient
   let job: JobID
   let task: String
-  private let events = Outbox<PumpEvent>()
+  private let events = Outbox<Event>()
   private let window = FlowWindow(Self.chunksMax)
 
   /// Chunks that are read before the task has got the earlier ones.
@@ -70,7 +70,7 @@ struct InputPump: Sendable {
     }
   }
 
-  private func send(_ piece: InputPiece) async throws -> InputBuffer.InputReceipt {
+  private func send(_ piece: InputPiece) async throws -> InputBuffer.Receipt {
     // `reeve run` announces outages itself.
     try await client.connection.write(piece, to: task, of: job, outagePolicy: OutagePolicy())
   }

@@ -60,7 +60,7 @@ struct Logs: Command {
   }
 
   @concurrent func perform() async throws -> Int32 {
-    var format = LogLines.LineFormat()
+    var format = LogLines.Format()
     format.tail = tail
     format.pattern = try grep.map { text throws(Refusal) in try LinePattern(text, field: "--grep") }
     return try await connection.with { [format] client in

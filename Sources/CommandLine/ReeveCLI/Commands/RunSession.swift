@@ -44,7 +44,7 @@ enum RunInterruption {
 ///
 /// If this process is told to end, or can't write the output, it cancels the job first.
 struct RunSession: Sendable {
-  private enum RunEvent: Sendable {
+  private enum Event: Sendable {
     case submitted(Submitted)
     case interrupted(RunInterruption)
     case ended(LogsEnd)
@@ -58,7 +58,7 @@ struct RunSession: Sendable {
   /// Whether the job continues after an interruption.
   private let keepsJob: Bool
   private let client: ClusterClient
-  private let events = Outbox<RunEvent>()
+  private let events = Outbox<Event>()
 
   /// How long an interrupted process waits for the answer to its submission. The job may run already.
   private static let submissionTimeout = Duration.seconds(2)
@@ -115,7 +115,7 @@ struct RunSession: Sendable {
     throw CancellationError()
   }
 
-  private func start(_ body: @escaping @concurrent @Sendable () async throws -> RunEvent) {
+  private func start(_ body: @escaping @concurrent @Sendable () async throws -> Event) {
     Task {
       do { events.post(try await body()) } catch { events.post(.failed(error)) }
     }

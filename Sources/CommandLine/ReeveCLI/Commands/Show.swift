@@ -32,13 +32,13 @@ struct Show: Command {
   @Flag(help: "Show the time of each step of a task")
   var timeline = false
 
-  enum ShowFormat: String, ExpressibleByArgument, CaseIterable { case wide, json }
+  enum Format: String, ExpressibleByArgument, CaseIterable { case wide, json }
 
   @Option(
     name: [.customShort("o"), .customLong("output")],
     help: ArgumentHelp("Print all fields instead of the summary", valueName: "format")
   )
-  var format: ShowFormat?
+  var format: Format?
 
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions

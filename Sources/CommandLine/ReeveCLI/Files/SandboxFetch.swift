@@ -44,9 +44,9 @@ final class SandboxFetch: Sendable {
   let attempt: AttemptChoice?
   let overwrites: Bool
   let outagePolicy: OutagePolicy
-  private let state = Mutex(SandboxFetchState())
+  private let state = Mutex(State())
 
-  private struct SandboxFetchState {
+  private struct State {
     var result = FetchResult()
     /// The first reason why the files of a task can't be fetched.
     var failure: Refusal?

@@ -4,7 +4,7 @@ import Foundation
 /// The documentation of a command, as the parser knows it. Help and man pages are made of it.
 struct CommandPage {
   /// A subcommand, an argument or an option.
-  struct HelpItem {
+  struct Item {
     /// Such as `-c, --cpus <n>`.
     var label: String
     var summary: String
@@ -15,7 +15,7 @@ struct CommandPage {
 
   struct ItemGroup {
     var title: String
-    var items: [HelpItem]
+    var items: [Item]
   }
 
   let path: CommandPath
@@ -80,7 +80,7 @@ struct CommandPage {
     return groups.map { group in
       let items = group.subcommands.filter { $0.configuration.shouldDisplay }.map { command in
         let mark = command == configuration.defaultSubcommand ? " (default)" : ""
-        return HelpItem(label: command._commandName, summary: command.configuration.abstract + mark)
+        return Item(label: command._commandName, summary: command.configuration.abstract + mark)
       }
       return ItemGroup(title: group.name, items: items)
     }
@@ -128,14 +128,14 @@ struct ParserParameter: Decodable {
     (names ?? []).map { ($0.kind == "long" ? "--" : "-") + $0.name }.sorted { $0.count < $1.count }
   }
 
-  var item: CommandPage.HelpItem {
+  var item: CommandPage.Item {
     var summary = abstract ?? ""
     if kind != "flag", let defaultValue, !summary.contains("(default") {
       summary += " (default: \(defaultValue))"
     }
     let values = allValues.map { ["Values: \($0.joined(separator: ", "))."] } ?? []
     let label = spellings.joined(separator: ", ") + (kind == "option" ? " \(value)" : "")
-    return CommandPage.HelpItem(
+    return CommandPage.Item(
       label: isPositional ? value : label,
       summary: summary,
       details: (values + (discussion.map { [$0] } ?? [])).joined(separator: " ")

@@ -58,7 +58,7 @@ struct HelpText {
     if page.path.isRoot {
       let topics = HelpTopic.all.map { ("reeve help \($0.name)", $0.summary) }
       let items = ([("reeve <command> --help", "Examples and options of a command")] + topics).map {
-        CommandPage.HelpItem(label: $0, summary: $1)
+        CommandPage.Item(label: $0, summary: $1)
       }
       return lines(of: [CommandPage.ItemGroup(title: "Learn more", items: items)])[0] + [
         "", "Manual: \(Self.manual)",

@@ -47,7 +47,7 @@ private struct ManPage {
     lines += section("DESCRIPTION", page.paragraphs.flatMap { [".PP"] + paragraph($0) }.dropFirst())
     lines += section("COMMANDS", groups(page.commands)) + section("OPTIONS", groups(page.groups))
     for topic in page.path.isRoot ? HelpTopic.all : [] {
-      let items = topic.items.flatMap { item(CommandPage.HelpItem(label: $0.label, summary: $0.meaning)) }
+      let items = topic.items.flatMap { item(CommandPage.Item(label: $0.label, summary: $0.meaning)) }
       let note = topic.note.split(separator: "\n").map { escaped(String($0)) }
       lines += section(topic.name.uppercased().replacing("-", with: " "), items + [".PP"] + note)
     }
@@ -71,7 +71,7 @@ private struct ManPage {
     groups.flatMap { (groups.count > 1 ? [".SS \($0.title)"] : []) + $0.items.flatMap(item) }
   }
 
-  private func item(_ item: CommandPage.HelpItem) -> [String] {
+  private func item(_ item: CommandPage.Item) -> [String] {
     [".TP", "\\fB\(escaped(item.label))\\fR", escaped(item.summary)]
       + (item.details.isEmpty ? [] : [".br", escaped(item.details)])
   }

@@ -64,7 +64,7 @@ struct OptionLayout {
   func groups(of options: [ParserParameter]) -> [CommandPage.ItemGroup] {
     var ungrouped = options
     let common = common.map { Set($0.split(separator: " ").map(String.init)) }
-    func item(_ option: ParserParameter) -> CommandPage.HelpItem {
+    func item(_ option: ParserParameter) -> CommandPage.Item {
       var item = option.item
       item.isCommon = common?.contains(option.longName ?? "") ?? true
       return item

@@ -30,12 +30,12 @@ struct JSONLog: LogHandler {
 
 /// The option for the log format.
 struct LogOption: ParsableArguments {
-  enum LogEncoding: String, ExpressibleByArgument, CaseIterable {
+  enum Encoding: String, ExpressibleByArgument, CaseIterable {
     case text, json
   }
 
   @Option(help: ArgumentHelp("Format of the log, with one event per line", valueName: "format"))
-  var logFormat = LogEncoding.text
+  var logFormat = Encoding.text
 
   /// Installs the log handler. Call this before anything is logged.
   func begin() {

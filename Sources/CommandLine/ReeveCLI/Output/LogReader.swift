@@ -10,7 +10,7 @@ import Synchronization
 struct LogReader: Sendable {
   let client: ClusterClient
   let selector: TaskSelector
-  var format: LogLines.LineFormat
+  var format: LogLines.Format
   let outagePolicy: OutagePolicy
   var streams = LogStreams.both
   var follows = false
@@ -33,7 +33,7 @@ struct LogReader: Sendable {
   /// Tasks per page.
   private static let page = 1_000
 
-  init(client: ClusterClient, selector: TaskSelector, format: LogLines.LineFormat, outagePolicy: OutagePolicy) {
+  init(client: ClusterClient, selector: TaskSelector, format: LogLines.Format, outagePolicy: OutagePolicy) {
     self.client = client
     self.selector = selector
     self.format = format

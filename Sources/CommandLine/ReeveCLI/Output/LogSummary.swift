@@ -7,7 +7,7 @@ import Synchronization
 
 /// Collects the reasons why output isn't shown.
 final class LogSummary: Sendable {
-  private struct LogSummaryState {
+  private struct State {
     var shownCount = 0
     /// Lines that matched a pattern.
     var matches = 0
@@ -20,7 +20,7 @@ final class LogSummary: Sendable {
     var powerCut: (task: Reeve_Api_V1_Task, count: Int)?
   }
 
-  private let state = Mutex(LogSummaryState())
+  private let state = Mutex(State())
 
   func add(_ end: LogsEnd, matches: Int) {
     state.withLock { state in

@@ -8,14 +8,14 @@ import Synchronization
 ///
 /// On a terminal, a single line is rewritten. Elsewhere, a new line is printed every ten seconds.
 final class ProgressDisplay: Sendable {
-  private struct ProgressDisplayState {
+  private struct State {
     var progress: Progress
     var pace: UpdatePace
     var isLineOpen = false
     var hasEnded = false
   }
 
-  private let state: Mutex<ProgressDisplayState>
+  private let state: Mutex<State>
   private let isQuiet: Bool
   private let isTerminal = StandardError.isTerminal
   private let jobs: Int
@@ -27,7 +27,7 @@ final class ProgressDisplay: Sendable {
     // The first plain line comes after a full pause, so that short jobs print only their last line.
     let pace =
       isTerminal ? UpdatePace(pause: .milliseconds(100)) : UpdatePace(pause: .seconds(10), from: now)
-    state = Mutex(ProgressDisplayState(progress: Progress(at: now), pace: pace))
+    state = Mutex(State(progress: Progress(at: now), pace: pace))
   }
 
   func recordProgress(_ job: Reeve_Api_V1_Job) {
@@ -69,7 +69,7 @@ final class ProgressDisplay: Sendable {
     }
   }
 
-  private func show(_ state: inout ProgressDisplayState, _ now: Instant) {
+  private func show(_ state: inout State, _ now: Instant) {
     state.pace.update(at: now)
     if isTerminal {
       let line = state.progress.line(at: now, width: StandardError.width)
@@ -80,7 +80,7 @@ final class ProgressDisplay: Sendable {
     }
   }
 
-  private func clear(_ state: inout ProgressDisplayState) {
+  private func clear(_ state: inout State) {
     if state.isLineOpen { StandardError.write("\r\u{1b}[K") }
     state.isLineOpen = false
   }

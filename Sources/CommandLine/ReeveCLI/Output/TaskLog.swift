@@ -10,7 +10,7 @@ final class TaskLog: Sendable {
   /// A text for standard output or standard error.
   private typealias Part = (isStderr: Bool, bytes: [UInt8])
 
-  private struct TaskLogState {
+  private struct State {
     /// Standard output and standard error of the task.
     var lines: [LogLines]
     var attempt = ""
@@ -20,7 +20,7 @@ final class TaskLog: Sendable {
     var hasTurn: Bool
   }
 
-  private let state: Mutex<TaskLogState>
+  private let state: Mutex<State>
   private let streams: LogStreams
   private let follows: Bool
   private let name: String
@@ -35,7 +35,7 @@ final class TaskLog: Sendable {
   /// the task's turn comes when that is fulfilled.
   init(
     _ name: String,
-    _ format: LogLines.LineFormat,
+    _ format: LogLines.Format,
     _ streams: LogStreams,
     follows: Bool,
     after previous: Promise<Void>?
@@ -44,7 +44,7 @@ final class TaskLog: Sendable {
     self.streams = streams
     self.follows = follows
     self.previous = previous
-    state = Mutex(TaskLogState(lines: [LogLines(format), LogLines(format)], hasTurn: previous == nil))
+    state = Mutex(State(lines: [LogLines(format), LogLines(format)], hasTurn: previous == nil))
   }
 
   /// Takes the next part of a stream. Waits if too much output is held.
@@ -72,7 +72,7 @@ final class TaskLog: Sendable {
     return state.withLock { $0.lines[0].count + $0.lines[1].count }
   }
 
-  private func endLines(_ state: inout TaskLogState) {
+  private func endLines(_ state: inout State) {
     for stream in 0...1 { write((stream == 1 && streams == .both, state.lines[stream].end()), &state) }
   }
 
@@ -86,7 +86,7 @@ final class TaskLog: Sendable {
     }
   }
 
-  private func write(_ part: Part, _ state: inout TaskLogState) {
+  private func write(_ part: Part, _ state: inout State) {
     guard !part.bytes.isEmpty else { return }
     guard state.hasTurn else {
       state.bufferedParts.append(part)

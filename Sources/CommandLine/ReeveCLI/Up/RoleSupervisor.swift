@@ -20,7 +20,7 @@ final class RoleSupervisor: Sendable {
     var started = Instant(microseconds: 0)
   }
 
-  private struct RoleSupervisorState {
+  private struct State {
     var roles: [SupervisedRole] = []
     var isEnding = false
     /// When the user hears which processes remain, or when they are killed.
@@ -28,7 +28,7 @@ final class RoleSupervisor: Sendable {
     var killsAtDeadline = false
   }
 
-  private let state = Mutex(RoleSupervisorState())
+  private let state = Mutex(State())
   private let ended = Promise<Void>()
   private let logs: String?
   private let parentDeathPipe: ParentDeathPipe
@@ -108,7 +108,7 @@ final class RoleSupervisor: Sendable {
     }
   }
 
-  private func beginEnd(_ state: inout RoleSupervisorState) {
+  private func beginEnd(_ state: inout State) {
     guard !state.isEnding else { return }
     state.isEnding = true
     state.deadline = BootClock.boot() + Self.stopTimeout
@@ -118,7 +118,7 @@ final class RoleSupervisor: Sendable {
     }
   }
 
-  private func killOverdue(_ state: inout RoleSupervisorState) {
+  private func killOverdue(_ state: inout State) {
     guard let deadline = state.deadline, BootClock.boot() >= deadline else { return }
     let runningRoles = state.roles.filter { $0.pid > 0 }.map(\.name)
     guard state.killsAtDeadline || runningRoles.isEmpty else {
@@ -134,7 +134,7 @@ final class RoleSupervisor: Sendable {
     }
   }
 
-  private func reap(_ state: inout RoleSupervisorState) {
+  private func reap(_ state: inout State) {
     for i in state.roles.indices where state.roles[i].pid > 0 {
       var status: Int32 = 0
       guard waitpid(state.roles[i].pid, &status, WNOHANG) == state.roles[i].pid else { continue }
@@ -156,7 +156,7 @@ final class RoleSupervisor: Sendable {
     }
   }
 
-  private func startDue(_ state: inout RoleSupervisorState) {
+  private func startDue(_ state: inout State) {
     guard !state.isEnding else { return }
     let now = BootClock.boot()
     for i in state.roles.indices {

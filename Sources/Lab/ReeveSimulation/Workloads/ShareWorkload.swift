@@ -9,9 +9,9 @@ package struct ShareWorkload: MeasuredWorkload {
   /// The length of the run. The first quarter doesn't count, because the first to arrive takes everything.
   package var duration = TimeSpan.seconds(600)
   package var seed: UInt64 = 1
-  private let competitors: [ShareCompetitor]
+  private let competitors: [Competitor]
 
-  private struct ShareCompetitor {
+  private struct Competitor {
     var name: String
     var cpus = 1
     var memoryGiB: Int64 = 1
@@ -28,7 +28,7 @@ package struct ShareWorkload: MeasuredWorkload {
   }
 
   /// Each framework has its own role. Users share one role, so a mix with frameworks has at most one user.
-  private static let competitorsByMix: [String: [ShareCompetitor]] = [
+  private static let competitorsByMix: [String: [Competitor]] = [
     "sizes": [.init(name: "small"), .init(name: "whole", cpus: 8)],
     "memory": [.init(name: "cpu", cpus: 2), .init(name: "memory", memoryGiB: 8)],
     "gpus": [.init(name: "light", gpus: 1), .init(name: "heavy", cpus: 3, gpus: 2), .init(name: "cpu")],

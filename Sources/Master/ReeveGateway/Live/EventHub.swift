@@ -44,14 +44,14 @@ package final class EventHub: Sendable {
     var task: Task<Void, Never>?
   }
 
-  private struct EventHubState {
+  private struct State {
     var sources: [Topic: TopicSource] = [:]
     var serial: UInt64 = 0
   }
 
   private let convert: Convert
   private let sources: FeedSources
-  private let state = Mutex(EventHubState())
+  private let state = Mutex(State())
 
   package init(_ cluster: any ClusterAPI, convert: @escaping Convert) {
     sources = FeedSources(cluster: cluster)
@@ -151,14 +151,14 @@ extension EventHub {
 
 /// Buffers the events of one subscriber, at most one per topic.
 package final class EventSubscriber: Sendable {
-  private struct EventSubscriberState {
+  private struct State {
     var waiting: [EventHub.Topic: EventHub.TopicEvent] = [:]
     var sleeper: CheckedContinuation<Void, Never>?
     var isWoken = false
   }
 
   let topics: Set<EventHub.Topic>
-  private let state = Mutex(EventSubscriberState())
+  private let state = Mutex(State())
 
   init(_ topics: Set<EventHub.Topic>) { self.topics = topics }
 

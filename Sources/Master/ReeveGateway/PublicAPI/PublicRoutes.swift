@@ -36,7 +36,7 @@ struct PublicRoutes: RouterMiddleware {
   private static let smallBodyMax = 4 << 20
   private static let bodyTime = Duration.seconds(60)
 
-  private struct RouteMatch {
+  private struct Match {
     let method: MethodSchema
     let route: HTTPRoute
     let handler: PublicHandler
@@ -82,11 +82,11 @@ struct PublicRoutes: RouterMiddleware {
     return Content(bytes: json).response(from: request, context: context)
   }
 
-  private func find(_ request: Request) throws(APIFailure) -> RouteMatch {
+  private func find(_ request: Request) throws(APIFailure) -> Match {
     let path = request.uri.path
-    var matches = APISchema.shared.services.flatMap(\.methods).compactMap { method -> RouteMatch? in
+    var matches = APISchema.shared.services.flatMap(\.methods).compactMap { method -> Match? in
       guard let route = method.route, let handler = handlers[method.fullName] else { return nil }
-      return route.match(path).map { RouteMatch(method: method, route: route, handler: handler, values: $0) }
+      return route.match(path).map { Match(method: method, route: route, handler: handler, values: $0) }
     }
     // Otherwise `nightly:cancel` would also count as the ID of a job.
     if matches.contains(where: { !$0.route.verb.isEmpty }) { matches.removeAll { $0.route.verb.isEmpty } }
@@ -100,7 +100,7 @@ struct PublicRoutes: RouterMiddleware {
   }
 
   /// Reads the whole request, and returns it in the binary encoding.
-  private func read(_ request: Request, for match: RouteMatch, by cluster: GuardedCluster) async throws
+  private func read(_ request: Request, for match: Match, by cluster: GuardedCluster) async throws
     -> [UInt8]
   {
     let binding = RequestBinding(schema: .shared, route: match.route, type: match.handler.requestType)

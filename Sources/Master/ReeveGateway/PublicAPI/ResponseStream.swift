@@ -25,7 +25,7 @@ final class ResponseStream: Sendable {
     }
   }
 
-  private enum StreamPart: Sendable {
+  private enum Part: Sendable {
     case messages([PublicResponse])
     /// Time has passed. The login is checked again, and proxies see that the connection is in use.
     case heartbeat
@@ -45,7 +45,7 @@ final class ResponseStream: Sendable {
   private let request: Request
   private let admission: Admission
   private let framing: Framing
-  private let parts = AsyncChannel<StreamPart>()
+  private let parts = AsyncChannel<Part>()
 
   init(_ request: Request, _ admission: Admission, of method: MethodSchema) {
     (self.request, self.admission) = (request, admission)
@@ -112,7 +112,7 @@ final class ResponseStream: Sendable {
     }
   }
 
-  @concurrent private func write(from first: StreamPart, to writer: inout any ResponseBodyWriter) async throws
+  @concurrent private func write(from first: Part, to writer: inout any ResponseBodyWriter) async throws
   {
     var (next, iterator, count) = (Optional(first), parts.makeAsyncIterator(), 0)
     var buffer = ByteBuffer(string: framing == .list ? "[\n" : "")

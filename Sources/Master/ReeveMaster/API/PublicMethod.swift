@@ -13,7 +13,7 @@ struct PublicMethod: Sendable {
   typealias EncodedRequests = RPCAsyncSequence<[UInt8], any Error>
 
   /// The handlers take encoded requests, so that the transports need no generic code for each method.
-  enum MethodBody: Sendable {
+  enum Body: Sendable {
     case unary(@Sendable ([UInt8], UserCall) async throws -> any Message)
     case serverStream(@Sendable ([UInt8], UserCall, @escaping PublicHandler.Send) async throws -> Void)
     case clientStream(@Sendable (EncodedRequests, UserCall) async throws -> any Message)
@@ -25,14 +25,14 @@ struct PublicMethod: Sendable {
   let descriptor: MethodDescriptor
   let action: AccessAction
   let requestType: any Message.Type
-  let handler: MethodBody
+  let handler: Body
 
   static func unary<Request: Message, Response: Message>(
     _ descriptor: MethodDescriptor,
     _ action: AccessAction,
     _ body: @escaping @Sendable (Request, UserCall) async throws -> Response
   ) -> PublicMethod {
-    let handler = MethodBody.unary { try await body(APISchema.shared.decode($0), $1) }
+    let handler = Body.unary { try await body(APISchema.shared.decode($0), $1) }
     return PublicMethod(descriptor: descriptor, action: action, requestType: Request.self, handler: handler)
   }
 
@@ -42,7 +42,7 @@ struct PublicMethod: Sendable {
     _ action: AccessAction,
     _ body: @escaping @Sendable (Request, UserCall, RPCWriter<Response>) async throws -> Void
   ) -> PublicMethod {
-    let handler = MethodBody.serverStream {
+    let handler = Body.serverStream {
       try await body(APISchema.shared.decode($0), $1, RPCWriter(wrapping: ResponseSender(send: $2)))
     }
     return PublicMethod(descriptor: descriptor, action: action, requestType: Request.self, handler: handler)
@@ -53,7 +53,7 @@ struct PublicMethod: Sendable {
     _ action: AccessAction,
     _ body: @escaping @Sendable (RPCAsyncSequence<Request, any Error>, UserCall) async throws -> Response
   ) -> PublicMethod {
-    let handler = MethodBody.clientStream { try await body(decoded($0), $1) }
+    let handler = Body.clientStream { try await body(decoded($0), $1) }
     return PublicMethod(descriptor: descriptor, action: action, requestType: Request.self, handler: handler)
   }
 
@@ -64,7 +64,7 @@ struct PublicMethod: Sendable {
       @escaping @Sendable (RPCAsyncSequence<Request, any Error>, UserCall, RPCWriter<Response>) async throws
       -> Void
   ) -> PublicMethod {
-    let handler = MethodBody.bidirectional {
+    let handler = Body.bidirectional {
       try await body(decoded($0), $1, RPCWriter(wrapping: ResponseSender(send: $2)))
     }
     return PublicMethod(descriptor: descriptor, action: action, requestType: Request.self, handler: handler)

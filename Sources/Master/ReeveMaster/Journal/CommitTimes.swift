@@ -5,13 +5,13 @@ import Synchronization
 
 /// Remembers when the latest jobs and assignments became durable. The details of a task contain these times.
 final class CommitTimes: Sendable {
-  private struct CommitTimesState {
+  private struct State {
     /// Both sorted in ascending order.
     var jobs: Deque<(tasks: Range<UInt64>, at: WallTime)> = []
     var assignments: Deque<(first: AttemptID, at: WallTime)> = []
   }
 
-  private let state = Mutex(CommitTimesState())
+  private let state = Mutex(State())
   private static let count = 10_000
 
   func recordEntry(_ entry: JournalEntry) {

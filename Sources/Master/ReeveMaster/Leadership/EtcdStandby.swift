@@ -22,7 +22,7 @@ final class EtcdStandby: Sendable {
   /// Whether the process must end.
   let isEnding: LatestValue<Bool>
 
-  private let lastLoggedError = Mutex<(code: JournalError.JournalCode, at: ContinuousClock.Instant)?>(nil)
+  private let lastLoggedError = Mutex<(code: JournalError.Code, at: ContinuousClock.Instant)?>(nil)
 
   private static let reminder = Duration.seconds(30)
   private static let pause = Duration.milliseconds(50)

@@ -114,12 +114,12 @@ func firstFree<R: Sendable>(
 
 /// The open connections, both from clients and to the leader.
 private final class Connections: Sendable {
-  private struct ProxyState {
+  private struct State {
     var open: [ObjectIdentifier: any NIOCore.Channel] = [:]
     var isClosed = false
   }
 
-  private let state = Mutex(ProxyState())
+  private let state = Mutex(State())
 
   /// Registers a connection, or closes it if `close` was called before. Otherwise its client would wait
   /// forever.

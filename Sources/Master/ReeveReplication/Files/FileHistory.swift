@@ -11,11 +11,11 @@ import Synchronization
 /// replay therefore writes missing records again. If the disk is full, records stay in memory. The journal
 /// isn't trimmed until they are written.
 package final class FileHistory: Sendable {
-  private let state: Mutex<FileHistoryState>
+  private let state: Mutex<State>
   private let ends: Descriptor
   private let details: Descriptor
 
-  fileprivate struct FileHistoryState {
+  fileprivate struct State {
     /// Records that couldn't be written yet.
     var pending: [TaskNumber: PendingEnd] = [:]
     /// The offset for the next details. It is never 0, because 0 means that there are none.
@@ -39,7 +39,7 @@ package final class FileHistory: Sendable {
     ends = try Descriptor(opening: folder + "/ends", flags: O_RDWR | O_CREAT)
     details = try Descriptor(opening: folder + "/details", flags: O_RDWR | O_CREAT)
     state = Mutex(
-      FileHistoryState(detailsEnd: max(8, try details.size()), nodes: [], racks: [], rackNames: [])
+      State(detailsEnd: max(8, try details.size()), nodes: [], racks: [], rackNames: [])
     )
   }
 
@@ -155,7 +155,7 @@ package final class FileHistory: Sendable {
     return ends
   }
 
-  private func write(_ ends: [TaskEnd], _ state: inout FileHistoryState) {
+  private func write(_ ends: [TaskEnd], _ state: inout State) {
     var start = 0
     // Tasks often end in the order of their numbers, so neighbouring records are written with one call.
     while start < ends.count {
@@ -166,7 +166,7 @@ package final class FileHistory: Sendable {
     }
   }
 
-  private func write(_ run: ArraySlice<TaskEnd>, _ state: inout FileHistoryState) {
+  private func write(_ run: ArraySlice<TaskEnd>, _ state: inout State) {
     guard let first = run.first, run.count > 1, state.pending.isEmpty else {
       for end in run { write(end, state.rack(of: end.node), &state) }
       return
@@ -181,7 +181,7 @@ package final class FileHistory: Sendable {
     }
   }
 
-  private func write(_ end: TaskEnd, _ rack: RackNumber, _ state: inout FileHistoryState) {
+  private func write(_ end: TaskEnd, _ rack: RackNumber, _ state: inout State) {
     do {
       let record = try record(of: end, rack, &state)
       try ends.write(record.encoded[...], at: HistoryRecord.offset(of: end.task))
@@ -191,7 +191,7 @@ package final class FileHistory: Sendable {
     }
   }
 
-  private func record(of end: TaskEnd, _ rack: RackNumber, _ state: inout FileHistoryState) throws
+  private func record(of end: TaskEnd, _ rack: RackNumber, _ state: inout State) throws
     -> HistoryRecord
   {
     var record = HistoryRecord(end, rack: rack)
@@ -227,7 +227,7 @@ package final class FileHistory: Sendable {
   }
 }
 
-extension FileHistory.FileHistoryState {
+extension FileHistory.State {
   fileprivate func fill(_ view: inout TaskView, _ end: TaskEnd, _ rack: RackNumber) {
     view.reason = end.reason
     view.status = end.status

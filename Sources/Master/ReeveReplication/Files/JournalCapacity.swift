@@ -5,7 +5,7 @@ import Synchronization
 ///
 /// The owner of the journal and any number of threads share it.
 package final class JournalCapacity: Sendable {
-  private struct JournalCapacityState {
+  private struct State {
     /// The free bytes in the first half of the current segment. The other half is kept for entries that can't
     /// be refused.
     var spare = 0
@@ -13,7 +13,7 @@ package final class JournalCapacity: Sendable {
     var promised = 0
   }
 
-  private let state = Mutex(JournalCapacityState())
+  private let state = Mutex(State())
   private let preparer: SegmentPreparer
 
   init(_ preparer: SegmentPreparer) { self.preparer = preparer }

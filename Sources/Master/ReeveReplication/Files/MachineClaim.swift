@@ -59,14 +59,14 @@ package final class MachineClaim: Sendable {
     package static let usual = Timing(silence: .seconds(20), validity: .seconds(15), interval: .seconds(1))
   }
 
-  private struct MachineClaimState {
+  private struct State {
     var renewed = ContinuousClock.now
     var isLost = false
   }
 
   let fileSystem: String
   private let timing: Timing
-  private let state = Mutex(MachineClaimState())
+  private let state = Mutex(State())
 
   init(on fileSystem: String, _ timing: Timing) { (self.fileSystem, self.timing) = (fileSystem, timing) }
 

@@ -8,7 +8,7 @@ import Synchronization
 /// commit metadata (measured on ext4: 155 µs instead of 100). The file has a temporary name until it is used,
 /// so that an incomplete one never counts as a segment.
 final class SegmentPreparer: Sendable {
-  private enum SegmentPreparerState {
+  private enum State {
     case none
     /// Contains the previous failure, because a shortage ends only when a segment is ready.
     case underWay(after: JournalError?)
@@ -24,7 +24,7 @@ final class SegmentPreparer: Sendable {
   private let directory: String
   /// The temporary path of the next segment.
   private let path: String
-  private let state = Mutex(SegmentPreparerState.none)
+  private let state = Mutex(State.none)
   private let stopping = Atomic(false)
   private let queue = DispatchQueue(label: "reeve.journal.segment")
 

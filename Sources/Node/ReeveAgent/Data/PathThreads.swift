@@ -24,7 +24,7 @@ final class PathThreads: Sendable {
     var path: Substring
   }
 
-  private struct PathThreadsState {
+  private struct State {
     var waiting: [Call] = []
     /// One entry for each running call.
     var busy: [UserDirectory] = []
@@ -46,7 +46,7 @@ final class PathThreads: Sendable {
   static let usualDeadline = Duration.seconds(10)
   private static let (perDirectoryMax, perUserMax) = (2, 64)
 
-  private let state = Mutex(PathThreadsState())
+  private let state = Mutex(State())
   private let numbers = SequenceGenerator()
 
   /// Runs `body` on a thread of its own.

@@ -44,12 +44,12 @@ struct DriverCaller: Sendable {
   func name(of attempt: AttemptID) -> String { "\(attempt)-\(suffix)" }
 
   /// Runs a command of a driver, and waits for it. `account` is the task's user. `nil`: the agent's.
-  func call(_ program: DriverProgram, _ arguments: String..., for account: Account?) -> DriverCall.DriverReply
+  func call(_ program: DriverProgram, _ arguments: String..., for account: Account?) -> DriverCall.Reply
   {
     do {
       let limit = Duration.microseconds(timeout.microseconds)
       return try prepare(program, arguments, for: account, .total(limit)).run()
-    } catch { return DriverCall.DriverReply(ending: .broke("\(error)")) }
+    } catch { return DriverCall.Reply(ending: .broke("\(error)")) }
   }
 
   /// The built-in drivers that can't work, each with the name of its missing program, socket or setting.
@@ -126,7 +126,7 @@ struct DriverCaller: Sendable {
   }()
 }
 
-extension DriverCall.DriverReply {
+extension DriverCall.Reply {
   /// The exit code of a driver that doesn't support a command.
   private static let notSupported: Int32 = 64
 

@@ -11,7 +11,7 @@ import Synchronization
 /// Each driver has its own thread, so that one that hangs doesn't delay the others. A built-in driver gets
 /// its thread only when its tool is installed, because most machines lack most tools.
 final class DriverMonitor: Sendable {
-  private struct DriverMonitorState {
+  private struct State {
     /// The drivers that have been checked at least once.
     var checked: Set<String> = []
     var isStopped = false
@@ -21,7 +21,7 @@ final class DriverMonitor: Sendable {
   private let attempts: DriverAttempts
   private let interval: TimeSpan
   private let alarms: [String: MonotonicSemaphore]
-  private let state = Mutex(DriverMonitorState())
+  private let state = Mutex(State())
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
 
@@ -115,7 +115,7 @@ final class DriverMonitor: Sendable {
     }
   }
 
-  private func recordReply(_ reply: DriverCall.DriverReply, of program: DriverProgram, isQuiet: Bool, isFirst: Bool)
+  private func recordReply(_ reply: DriverCall.Reply, of program: DriverProgram, isQuiet: Bool, isFirst: Bool)
   {
     if reply.hasSucceeded {
       let version = reply.output.prefix(100).prefix { !$0.isNewline }

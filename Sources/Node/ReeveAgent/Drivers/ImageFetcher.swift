@@ -65,7 +65,7 @@ final class ImageFetcher: Sendable {
     } catch { post(.driver(.fetchFailed(key, .couldNotStart, "\(error)"))) }
   }
 
-  private func message(of reply: DriverCall.DriverReply, _ key: ImageKey, _ program: DriverProgram) -> String
+  private func message(of reply: DriverCall.Reply, _ key: ImageKey, _ program: DriverProgram) -> String
   {
     let start = "The driver \(key.driver.quoted) couldn't fetch the image \(key.name.quoted)"
     guard reply.ending != .late else {

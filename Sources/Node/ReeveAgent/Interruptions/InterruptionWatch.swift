@@ -8,7 +8,7 @@ import Synchronization
 
 /// Tells the core when the machine will be taken away, and copies the node's files elsewhere until then.
 final class InterruptionWatch: Sendable {
-  private struct InterruptionState {
+  private struct State {
     var notice: InterruptionNotice?
     /// The core has no attempt left, and waits for the last copies.
     var isHandingOver = false
@@ -17,7 +17,7 @@ final class InterruptionWatch: Sendable {
     var isServiceFailing = false
   }
 
-  private let state = Mutex(InterruptionState())
+  private let state = Mutex(State())
   private let service: NoticeService?
   private let shutdownGrace: TimeSpan?
   private let plannedEnd: (drain: WallTime, deadline: WallTime)?
@@ -115,7 +115,7 @@ final class InterruptionWatch: Sendable {
   private func withdraw() {
     state.withLock { state in
       guard state.notice?.endsAgent == false else { return }
-      state = InterruptionState()
+      state = State()
       unlink(file)
       copies?.isInterrupted.value = false
       post(.interruptionWithdrawn)

@@ -35,7 +35,7 @@ struct FileCopier: Sendable {
 
   /// Stores the first attempts of a job in one batch.
   /// - Returns: their number.
-  @concurrent func saveBatch(from items: some Sequence<UnsavedFiles.UnsavedItem> & Sendable, of job: JobID)
+  @concurrent func saveBatch(from items: some Sequence<UnsavedFiles.Item> & Sendable, of job: JobID)
     async throws -> Int
   {
     var writer = BatchWriter(of: job, on: node, in: storage)

@@ -12,7 +12,7 @@ import Synchronization
 /// Data is copied at once, because other tasks depend on it. Attempts are collected for a while, so that
 /// those of a job need only a few requests.
 final class FileSaver: Sendable {
-  private struct FileSaverState {
+  private struct State {
     /// The pass that is under way, with the jobs that it copies.
     var pass: (task: Task<Void, Never>, jobs: Set<JobID>, since: ContinuousClock.Instant)?
     /// The error of the last pass. Empty: it had none.
@@ -26,7 +26,7 @@ final class FileSaver: Sendable {
   private let fence: FencingRecord
   private let node: String
   private let unsaved: UnsavedFiles
-  private let state = Mutex(FileSaverState())
+  private let state = Mutex(State())
   /// Requests for a pass. `true`: it includes attempts.
   private let requests = Outbox<Bool>()
   private let log: Logger
@@ -186,6 +186,6 @@ final class FileSaver: Sendable {
   }
 }
 
-extension UnsavedFiles.UnsavedItem {
+extension UnsavedFiles.Item {
   fileprivate var data: DataName? { if case .data(let name) = self { name } else { nil } }
 }

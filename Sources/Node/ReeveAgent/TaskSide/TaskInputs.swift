@@ -37,7 +37,7 @@ struct TaskInputs: Sendable {
   }
 
   /// Writes a piece, and waits for a while if the task doesn't read.
-  func write(_ piece: InputPiece) async -> InputBuffer.InputReceipt {
+  func write(_ piece: InputPiece) async -> InputBuffer.Receipt {
     let (attempt, end) = (piece.attempt.rawValue, piece.offset + UInt64(piece.bytes.count))
     let deadline = ContinuousClock.now + Self.writeTimeout
     var pause = Self.pauses.lowerBound
@@ -51,7 +51,7 @@ struct TaskInputs: Sendable {
       guard !isComplete, !progress.isClosed, ContinuousClock.now < deadline,
         (try? await Task.sleep(for: pause)) != nil
       else {
-        return InputBuffer.InputReceipt(
+        return InputBuffer.Receipt(
           attempt: piece.attempt,
           taken: progress.acceptedBytes,
           isClosed: progress.isClosed || isComplete && piece.isLast

@@ -26,7 +26,7 @@ import ReeveWire
       tasks: VirtualExecutor.NodeExecutor(index: i, sharedExecutor: tasks),
       fence: FencingRecord(),
       log: log,
-      post: { loop.post(AgentFleet.FleetEvent(i, $0)) }
+      post: { loop.post(AgentFleet.Event(i, $0)) }
     )
   }
   let lines = VirtualNodeSessions(of: runtimes, log: log)
@@ -110,7 +110,7 @@ private struct NoFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
   ) async throws -> Reeve_V1_WriteInputReply {
     let attempt = AttemptID(request.attempt)
     var reply = Reeve_V1_WriteInputReply(
-      InputBuffer.InputReceipt(attempt: attempt, taken: request.offset, isClosed: true)
+      InputBuffer.Receipt(attempt: attempt, taken: request.offset, isClosed: true)
     )
     // Simulated tasks don't miss uploaded files.
     reply.stored = request.hasUpload

@@ -12,12 +12,12 @@ final class VirtualExecutor: Sendable {
   private let clock: BootClock
   /// Signals an end that is earlier than the one that the thread waits for.
   private let isSooner = MonotonicSemaphore()
-  fileprivate let post: @Sendable ([AgentFleet.FleetEvent]) -> Void
+  fileprivate let post: @Sendable ([AgentFleet.Event]) -> Void
 
   /// Ends within this time are reported together.
   private static let batchInterval = TimeSpan.milliseconds(1)
 
-  init(_ tasks: VirtualTasks, clock: BootClock, post: @escaping @Sendable ([AgentFleet.FleetEvent]) -> Void) {
+  init(_ tasks: VirtualTasks, clock: BootClock, post: @escaping @Sendable ([AgentFleet.Event]) -> Void) {
     self.tasks = Mutex(tasks)
     self.clock = clock
     self.post = post
@@ -40,7 +40,7 @@ final class VirtualExecutor: Sendable {
     func signal(_ attempt: AttemptID, _ number: Int32) {}
     func resize(_ attempt: AttemptID, to resources: Resources) {}
     func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) {}
-    func save(_ attempt: AttemptID) { sharedExecutor.post([AgentFleet.FleetEvent(index, .checkpointMade(attempt))]) }
+    func save(_ attempt: AttemptID) { sharedExecutor.post([AgentFleet.Event(index, .checkpointMade(attempt))]) }
     func notify(_ messages: [TaskMessage]) {}
     func forget(_ attempts: [AttemptID]) {}
     func fetch(_ item: DataItem, from address: String) {}
@@ -55,7 +55,7 @@ final class VirtualExecutor: Sendable {
 
   private func start(_ spawns: [AgentEffect.Spawn], at index: Int) {
     let now = clock.now()
-    var events: [AgentFleet.FleetEvent] = []
+    var events: [AgentFleet.Event] = []
     events.reserveCapacity(2 * spawns.count)
     let isSooner = tasks.withLock { tasks in
       let previousDeadline = tasks.nextDeadline
@@ -65,9 +65,9 @@ final class VirtualExecutor: Sendable {
         let attempt = spawns[i].attempt
         // The start and the end are reported as for real processes, so that simulated nodes cause the same
         // load.
-        events.append(AgentFleet.FleetEvent(index, .started(attempt, now.wall)))
+        events.append(AgentFleet.Event(index, .started(attempt, now.wall)))
         if let end = tasks.start(attempt, of: spawns[i].task, on: index, at: now) {
-          events.append(AgentFleet.FleetEvent(index, .ended(end)))
+          events.append(AgentFleet.Event(index, .ended(end)))
         }
       }
       post(events)
@@ -79,7 +79,7 @@ final class VirtualExecutor: Sendable {
   private func kill(_ attempt: AttemptID, _ reason: FailureReason, at index: Int) {
     tasks.withLock { tasks in
       guard let end = tasks.kill(attempt, reason, at: clock.now().wall) else { return }
-      post([AgentFleet.FleetEvent(index, .ended(end))])
+      post([AgentFleet.Event(index, .ended(end))])
     }
   }
 
@@ -94,7 +94,7 @@ final class VirtualExecutor: Sendable {
       isSooner.wait()
     }
     tasks.withLock { tasks in
-      post(tasks.takeEnded(at: clock.now()).map { AgentFleet.FleetEvent($0.node, .ended($0.end)) })
+      post(tasks.takeEnded(at: clock.now()).map { AgentFleet.Event($0.node, .ended($0.end)) })
     }
   }
 }

@@ -113,7 +113,7 @@ extension AttemptArchive {
 
   /// Moves everything of a job to the trash.
   @discardableResult
-  private func discard(_ job: String, in group: String, _ state: inout AttemptArchiveState) -> DiscardedFiles
+  private func discard(_ job: String, in group: String, _ state: inout State) -> DiscardedFiles
   {
     let pack = "\(group)/output/\(job)"
     if state.pack?.path == pack { state.closePack() }
@@ -126,7 +126,7 @@ extension AttemptArchive {
 
   /// - Returns: whether there was such a file.
   @discardableResult
-  private func moveToTrash(_ path: String, _ state: inout AttemptArchiveState) -> Bool {
+  private func moveToTrash(_ path: String, _ state: inout State) -> Bool {
     mkdir(trash, 0o700)
     while true {
       state.trashed += 1
@@ -138,7 +138,7 @@ extension AttemptArchive {
   }
 
   /// Notes that files of a group were removed.
-  private func recordRemoval(_ group: FileGroup, in state: inout AttemptArchiveState) {
+  private func recordRemoval(_ group: FileGroup, in state: inout State) {
     let last = state.removed[group.hasFailed]
     guard group.end > last ?? .none else { return }
     let marker = FileGroup(start: group.end, end: group.end, hasFailed: group.hasFailed)

@@ -138,7 +138,7 @@ extension AttemptArchive {
     }
   }
 
-  private func append(_ record: [UInt8], to path: String, _ state: inout AttemptArchiveState)
+  private func append(_ record: [UInt8], to path: String, _ state: inout State)
     throws(FileError)
   {
     if state.pack?.path != path {

@@ -8,7 +8,7 @@ import Synchronization
 /// `output/JOB` with short outputs, and `files/JOB` with everything else: the directory `ATTEMPT`, and long
 /// output in `ATTEMPT.stdout` and `ATTEMPT.stderr`. Attempts without output and files leave nothing.
 package final class AttemptArchive: Sendable {
-  struct AttemptArchiveState {
+  struct State {
     /// All groups, the oldest first.
     var groups: [FileGroup]
     /// The pack that got the last record.
@@ -29,7 +29,7 @@ package final class AttemptArchive: Sendable {
   }
 
   let root: String
-  let state: Mutex<AttemptArchiveState>
+  let state: Mutex<State>
   private let clock: @Sendable () -> WallTime
 
   /// Opens the archive of a node, and closes the groups of earlier agents.
@@ -44,7 +44,7 @@ package final class AttemptArchive: Sendable {
     self.root = root
     // On a full disk, nothing could be removed without the trash.
     for path in [root, "\(root)/trash"] { try Files.makeDirectory(path) }
-    var state = AttemptArchiveState(groups: [])
+    var state = State(groups: [])
     for name in try Files.list(root) {
       if let group = FileGroup(directoryName: name) { state.groups.append(group) }
       if let removed = FileGroup(markerName: name) { state.removed[removed.hasFailed] = removed.end }
@@ -88,7 +88,7 @@ package final class AttemptArchive: Sendable {
   }
 
   /// The path of the open group for new files. It is created if necessary.
-  func openGroup(hasFailed: Bool, in state: inout AttemptArchiveState) throws(FileError) -> String {
+  func openGroup(hasFailed: Bool, in state: inout State) throws(FileError) -> String {
     if let group = state.groups.last(where: { $0.isOpen && $0.hasFailed == hasFailed }) {
       return "\(root)/\(group.directoryName)"
     }
@@ -104,7 +104,7 @@ package final class AttemptArchive: Sendable {
   }
 
   /// The current time, or a little later. Two groups with the same start could get the same name.
-  func unusedStart(hasFailed: Bool, in state: AttemptArchiveState) -> WallTime {
+  func unusedStart(hasFailed: Bool, in state: State) -> WallTime {
     var start = clock()
     while state.groups.contains(where: { $0.start == start && $0.hasFailed == hasFailed }) {
       start.microseconds += 1
@@ -159,7 +159,7 @@ package final class AttemptArchive: Sendable {
   }
 
   /// The paths of all groups that may contain files of a job, the newest first.
-  func paths(with job: String, in state: inout AttemptArchiveState) -> [String] {
+  func paths(with job: String, in state: inout State) -> [String] {
     let closedGroups: [FileGroup]
     if let last = state.lastJob, last.job == job {
       closedGroups = last.groups
@@ -176,7 +176,7 @@ package final class AttemptArchive: Sendable {
   /// The maximum number of records whose positions are kept in memory, except for the last pack.
   private static let recordsMax = 1_000_000
 
-  private func extents(of attempt: AttemptID, in pack: String, _ state: inout AttemptArchiveState)
+  private func extents(of attempt: AttemptID, in pack: String, _ state: inout State)
     -> [OutputPack.Extent]?
   {
     let file = open(pack, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)

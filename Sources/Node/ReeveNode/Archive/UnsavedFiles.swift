@@ -7,7 +7,7 @@ import Synchronization
 /// The file `unsaved` in the node's directory has a line for each, so that a restarted agent continues. It
 /// isn't synced, because neither are the files that it lists.
 package final class UnsavedFiles: Sendable {
-  package enum UnsavedItem: Hashable, Sendable {
+  package enum Item: Hashable, Sendable {
     /// The output and the sandbox of an attempt, with the time of its end.
     case attempt(ArchivedAttempt, WallTime)
     case data(DataName)
@@ -22,16 +22,16 @@ package final class UnsavedFiles: Sendable {
   }
 
   /// An item with a number that rises with each one. The same data may be added again with new content.
-  package typealias Numbered = (serial: Int, item: UnsavedItem)
+  package typealias Numbered = (serial: Int, item: Item)
 
-  private struct UnsavedFilesState {
+  private struct State {
     var items: [Numbered]
     var lastSerial: Int
     var file: Int32 = -1
   }
 
   private let path: String
-  private let state: Mutex<UnsavedFilesState>
+  private let state: Mutex<State>
 
   /// Reads the items that an earlier agent has left in the node's directory.
   /// - Throws: if the file can't be opened.
@@ -41,9 +41,9 @@ package final class UnsavedFiles: Sendable {
     guard file >= 0, let text = Files.text(path) else {
       throw FileError(action: "open \(path)", errno: errno)
     }
-    let items = text.split(separator: "\n").compactMap { UnsavedItem(line: $0) }
+    let items = text.split(separator: "\n").compactMap { Item(line: $0) }
     state = Mutex(
-      UnsavedFilesState(items: zip(1..., items).map { ($0, $1) }, lastSerial: items.count, file: file)
+      State(items: zip(1..., items).map { ($0, $1) }, lastSerial: items.count, file: file)
     )
   }
 
@@ -58,7 +58,7 @@ package final class UnsavedFiles: Sendable {
   }
 
   /// Adds an item. If the disk is full, only this process knows it.
-  package func add(_ item: UnsavedItem) {
+  package func add(_ item: Item) {
     state.withLock { state in
       state.lastSerial += 1
       state.items.append((state.lastSerial, item))
@@ -82,7 +82,7 @@ package final class UnsavedFiles: Sendable {
   }
 }
 
-extension UnsavedFiles.UnsavedItem {
+extension UnsavedFiles.Item {
   /// The line break comes first, so that an incomplete line doesn't damage the next one.
   fileprivate var line: String {
     switch self {

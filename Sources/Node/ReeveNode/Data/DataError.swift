@@ -1,6 +1,6 @@
 /// An error with data or a checkpoint, described for users.
 package struct DataError: Error, Hashable, CustomStringConvertible {
-  package enum DataErrorKind: Sendable {
+  package enum Kind: Sendable {
     /// The data doesn't exist.
     case missing
     /// The content differs from what was expected.
@@ -9,10 +9,10 @@ package struct DataError: Error, Hashable, CustomStringConvertible {
     case system
   }
 
-  package var kind: DataErrorKind
+  package var kind: Kind
   package var description: String
 
-  package init(_ kind: DataErrorKind, _ description: String) {
+  package init(_ kind: Kind, _ description: String) {
     self.kind = kind
     self.description = description
   }

@@ -29,7 +29,7 @@ extension DataStore {
       guard !matchingPaths.isEmpty else { throw missing(pattern, in: files) }
       paths += matchingPaths.filter { !paths.contains($0) }
     }
-    var rows: [StoreRow] = []
+    var rows: [Row] = []
     var limit = limit
     do throws(DataError) {
       for path in paths { rows.append(try stage(path, of: files, set: set, origin: origin, &limit)) }
@@ -54,7 +54,7 @@ extension DataStore {
     set: String,
     origin: AttemptID,
     _ limit: inout ReadingLimit
-  ) throws(DataError) -> StoreRow {
+  ) throws(DataError) -> Row {
     let name: DataName
     do throws(Refusal) { name = try DataName(set: set, path: path) } catch {
       throw DataError(.missing, error.message)
@@ -94,6 +94,6 @@ extension DataStore {
           + "new content"
       )
     }
-    return StoreRow(held: HeldData(item, isCopy: false), stamp: stamp, path: staged)
+    return Row(held: HeldData(item, isCopy: false), stamp: stamp, path: staged)
   }
 }

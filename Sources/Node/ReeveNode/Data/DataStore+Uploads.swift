@@ -50,7 +50,7 @@ extension DataStore {
   }
 
   /// `nil`: the store doesn't have this content.
-  func matchingRow(_ item: DataItem) -> StoreRow? {
+  func matchingRow(_ item: DataItem) -> Row? {
     guard let row = row(item.name), row.held.item.checksum == item.checksum,
       FileStamp(path: row.path) == row.stamp
     else { return nil }
@@ -58,7 +58,7 @@ extension DataStore {
   }
 
   /// Makes a copy from another node an original, which isn't deleted to free space.
-  func keepForGood(_ copy: StoreRow) throws(DataError) -> HeldData {
+  func keepForGood(_ copy: Row) throws(DataError) -> HeldData {
     var row = copy
     row.held.isCopy = false
     row.path = part(of: copy.held.item) + "-kept"
@@ -69,7 +69,7 @@ extension DataStore {
   }
 
   /// Sets the access time. The modification time must stay, because it shows changes.
-  private func noteUse(of row: StoreRow) {
+  private func noteUse(of row: Row) {
     // `UTIME_NOW` and `UTIME_OMIT` of <sys/stat.h>.
     let times = [timespec(tv_sec: 0, tv_nsec: (1 << 30) - 1), timespec(tv_sec: 0, tv_nsec: (1 << 30) - 2)]
     utimensat(AT_FDCWD, row.path, times, 0)

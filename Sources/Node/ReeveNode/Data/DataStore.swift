@@ -8,20 +8,20 @@ import Synchronization
 /// replaces the old one by renaming. If a file is modified anyway, its stamp shows that, and the file is
 /// dropped.
 package final class DataStore: Sendable {
-  struct StoreRow: Sendable {
+  struct Row: Sendable {
     var held: HeldData
     var stamp: FileStamp
     /// The file's location.
     var path: String
   }
 
-  private struct DataStoreState {
-    var rows: [DataName: StoreRow] = [:]
+  private struct State {
+    var rows: [DataName: Row] = [:]
     var index: DataIndex
   }
 
   let directory: String
-  private let state: Mutex<DataStoreState>
+  private let state: Mutex<State>
   /// Held while a part of an uploaded archive is written.
   let uploading = Mutex(())
 
@@ -35,17 +35,17 @@ package final class DataStore: Sendable {
     self.directory = "\(directory)/store"
     for path in ["", "/objects", "/incoming"] { try Files.makeDirectory(self.directory + path) }
     var (index, indexedFiles, isOfThisBoot) = try DataIndex.open(directory: self.directory)
-    var rows: [DataName: StoreRow] = [:]
+    var rows: [DataName: Row] = [:]
     for row in indexedFiles {
       let path = Self.object(row.held.item.name, in: self.directory)
       guard FileStamp(path: path) == row.stamp, isOfThisBoot || Self.isWhole(path, row.held.item) else {
         continue
       }
-      rows[row.held.item.name] = StoreRow(held: row.held, stamp: row.stamp, path: path)
+      rows[row.held.item.name] = Row(held: row.held, stamp: row.stamp, path: path)
     }
     try index.rewrite(rows.values.map { DataIndex.IndexedFile(held: $0.held, stamp: $0.stamp) })
     try GroupSync.shared.sync([self.directory])
-    state = Mutex(DataStoreState(rows: rows, index: index))
+    state = Mutex(State(rows: rows, index: index))
     // A power cut may have left holes in incomplete files, and objects of S3 have no known checksum.
     removeOldParts(all: !isOfThisBoot)
   }
@@ -77,9 +77,9 @@ package final class DataStore: Sendable {
     state.withLock { $0.rows.values.map(\.held) }.sorted { $0.item.name < $1.item.name }
   }
 
-  var rows: [StoreRow] { state.withLock { Array($0.rows.values) } }
+  var rows: [Row] { state.withLock { Array($0.rows.values) } }
 
-  func row(_ name: DataName) -> StoreRow? { state.withLock { $0.rows[name] } }
+  func row(_ name: DataName) -> Row? { state.withLock { $0.rows[name] } }
 
   /// Returns the path of a stored file.
   ///
@@ -95,7 +95,7 @@ package final class DataStore: Sendable {
   }
 
   /// Moves a complete file into the store. If the store has a newer one, the file is deleted.
-  func install(_ staged: StoreRow) throws(DataError) {
+  func install(_ staged: Row) throws(DataError) {
     let name = staged.held.item.name
     var row = staged
     row.path = Self.object(name, in: directory)
@@ -126,12 +126,12 @@ package final class DataStore: Sendable {
     var sum = RunningChecksum()
     let size = try sum.add(all: file, called: path)
     let item = DataItem(name: name, size: size, checksum: try sum.value())
-    try install(StoreRow(held: HeldData(item, isCopy: true), stamp: stamp, path: path))
+    try install(Row(held: HeldData(item, isCopy: true), stamp: stamp, path: path))
     return item
   }
 
   /// Adds and removes files of a shared directory. The store's own files take precedence.
-  func share(_ rows: [StoreRow], insteadOf removedNames: [DataName]) {
+  func share(_ rows: [Row], insteadOf removedNames: [DataName]) {
     state.withLock { state in
       for name in removedNames where state.rows[name]?.isShared(in: directory) == true { state.rows[name] = nil }
       for row in rows where state.rows[row.held.item.name]?.isShared(in: directory) ?? true {
@@ -143,7 +143,7 @@ package final class DataStore: Sendable {
   /// Deletes files from the store. Files in shared directories are only forgotten.
   package func drop(_ names: [DataName]) {
     for name in names {
-      let row = state.withLock { state -> StoreRow? in
+      let row = state.withLock { state -> Row? in
         guard let row = state.rows.removeValue(forKey: name) else { return nil }
         if !row.isShared(in: directory) { state.index.remove(name) }
         return row
@@ -205,7 +205,7 @@ package final class DataStore: Sendable {
   }
 }
 
-extension DataStore.StoreRow {
+extension DataStore.Row {
   /// Returns whether the file lies in a shared directory.
   func isShared(in directory: String) -> Bool { !path.hasPrefix("\(directory)/objects/") }
 }

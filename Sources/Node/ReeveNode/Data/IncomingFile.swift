@@ -74,6 +74,6 @@ package struct IncomingFile: ~Copyable, Sendable {
     }
     _ = fchmod(file, isExecutable ? 0o555 : 0o444)
     guard let stamp = FileStamp(file: file) else { throw DataError(.system, "\(path) isn't a regular file") }
-    try store.install(DataStore.StoreRow(held: HeldData(item, isCopy: isCopy), stamp: stamp, path: path))
+    try store.install(DataStore.Row(held: HeldData(item, isCopy: isCopy), stamp: stamp, path: path))
   }
 }

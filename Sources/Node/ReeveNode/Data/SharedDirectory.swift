@@ -7,7 +7,7 @@ package import ReeveModel
 package struct SharedDirectory: Sendable {
   package let set: String
   package let path: String
-  private var rows: [DataName: DataStore.StoreRow] = [:]
+  private var rows: [DataName: DataStore.Row] = [:]
 
   /// - Throws: if the name of the set is invalid or the path isn't an absolute path of a directory.
   package init(set: String, path: String, field: String) throws(Refusal) {
@@ -42,8 +42,8 @@ package struct SharedDirectory: Sendable {
   /// Scans the directory and updates the store.
   package mutating func scan(into store: DataStore) -> Scan {
     var scan = Scan()
-    var scannedRows: [DataName: DataStore.StoreRow] = [:]
-    var newRows: [DataStore.StoreRow] = []
+    var scannedRows: [DataName: DataStore.Row] = [:]
+    var newRows: [DataStore.Row] = []
     var bytes: Int64 = 0
     for (relative, stamp) in files(below: "") {
       guard let name = try? DataName(set: set, path: relative) else { continue }
@@ -82,7 +82,7 @@ package struct SharedDirectory: Sendable {
     return stampedFiles
   }
 
-  private func read(_ name: DataName, _ stamp: FileStamp) -> DataStore.StoreRow? {
+  private func read(_ name: DataName, _ stamp: FileStamp) -> DataStore.Row? {
     guard let file = try? SandboxFiles(root: "\(path)/.").open(name.path) else { return nil }
     defer { close(file) }
     var sum = RunningChecksum()
@@ -90,6 +90,6 @@ package struct SharedDirectory: Sendable {
       FileStamp(file: file) == stamp, size == stamp.size
     else { return nil }
     let item = DataItem(name: name, size: size, checksum: checksum)
-    return DataStore.StoreRow(held: HeldData(item, isCopy: false), stamp: stamp, path: "\(path)/\(name.path)")
+    return DataStore.Row(held: HeldData(item, isCopy: false), stamp: stamp, path: "\(path)/\(name.path)")
   }
 }

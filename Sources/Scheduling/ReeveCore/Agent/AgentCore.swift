@@ -281,7 +281,7 @@ extension AgentCore {
     let sharedTemplate = spawn.shared
     spawn.units = attempts.hold(
       spawn.attempt,
-      AttemptTable.AgentAttempt(
+      AttemptTable.Attempt(
         task: spawn.task,
         resources: sharedTemplate.template.resources,
         memoryMax: sharedTemplate.template.memoryMax,

@@ -6,13 +6,13 @@ import ReeveModel
 /// The deadline of an ended attempt stays until it expires, or until most entries are outdated. Ending an
 /// attempt therefore needs no search.
 struct AttemptDeadlines: Sendable {
-  private var heap = Heap<AttemptDeadline>()
+  private var heap = Heap<Deadline>()
 
-  private struct AttemptDeadline: Comparable, Sendable {
+  private struct Deadline: Comparable, Sendable {
     let due: Instant
     let attempt: AttemptID
 
-    static func < (a: AttemptDeadline, b: AttemptDeadline) -> Bool { (a.due, a.attempt) < (b.due, b.attempt) }
+    static func < (a: Deadline, b: Deadline) -> Bool { (a.due, a.attempt) < (b.due, b.attempt) }
   }
 
   var count: Int { heap.count }
@@ -20,7 +20,7 @@ struct AttemptDeadlines: Sendable {
   var attempts: Set<AttemptID> { Set(heap.unordered.map(\.attempt)) }
 
   mutating func insert(_ attempt: AttemptID, at dueAt: Instant) {
-    heap.insert(AttemptDeadline(due: dueAt, attempt: attempt))
+    heap.insert(Deadline(due: dueAt, attempt: attempt))
   }
 
   /// Removes and returns attempts whose deadline has passed, the earliest first. Outdated entries at the

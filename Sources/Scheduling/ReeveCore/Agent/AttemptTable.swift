@@ -6,7 +6,7 @@ package struct AttemptTable: Sendable {
   /// The part of the total disk that attempts can request now. Other files occupy the rest.
   package private(set) var usableDisk: Int64
   package private(set) var free: Resources
-  private var rows: [AttemptID: AgentAttempt] = [:]
+  private var rows: [AttemptID: Attempt] = [:]
   package private(set) var units: CustomResourcePool
   /// The number of attempts that have the node for themselves. More than one is possible only after a
   /// recovery.
@@ -16,7 +16,7 @@ package struct AttemptTable: Sendable {
   /// The times at which started attempts get a warning.
   private var warnings = AttemptDeadlines()
 
-  package struct AgentAttempt: Hashable, Sendable {
+  package struct Attempt: Hashable, Sendable {
     package var task: TaskNumber
     package var resources: Resources
     /// The memory to which the attempt may grow, in bytes. `nil`: no more than requested.
@@ -71,14 +71,14 @@ package struct AttemptTable: Sendable {
     (free, usableDisk) = (total, total.disk)
   }
 
-  package subscript(attempt: AttemptID) -> AgentAttempt? { rows[attempt] }
+  package subscript(attempt: AttemptID) -> Attempt? { rows[attempt] }
   package var count: Int { rows.count }
   /// All attempts, sorted.
   package var names: [AttemptID] { rows.keys.sorted() }
   /// The number of time limits in the heap, including those of some ended attempts.
   package var watched: Int { limits.count }
 
-  package mutating func hold(_ attempt: AttemptID, _ row: AgentAttempt) {
+  package mutating func hold(_ attempt: AttemptID, _ row: Attempt) {
     rows[attempt] = row
     free -= row.resources
     if row.isExclusive { exclusives += 1 }
@@ -86,7 +86,7 @@ package struct AttemptTable: Sendable {
 
   /// Adds an attempt with custom resources, exclusive use or anti-affinity.
   /// - Returns: the custom resources that it got.
-  package mutating func hold(_ attempt: AttemptID, _ row: AgentAttempt, asking: PlacementRequest)
+  package mutating func hold(_ attempt: AttemptID, _ row: Attempt, asking: PlacementRequest)
     -> [CustomResourceAmount]
   {
     var row = row
@@ -127,7 +127,7 @@ package struct AttemptTable: Sendable {
   /// Its time limit is counted in wall time. If that clock was set back, the attempt gets at most one more
   /// full limit. Warnings aren't recorded, so that the attempt may get a second one.
   package mutating func recover(_ recovered: RecoveredAttempt, at now: Now) {
-    var row = AgentAttempt(
+    var row = Attempt(
       task: recovered.start.task,
       resources: recovered.resources,
       memoryMax: recovered.memoryMax,
@@ -215,7 +215,7 @@ package struct AttemptTable: Sendable {
     }
   }
 
-  private mutating func limit(_ attempt: AttemptID, _ row: AgentAttempt, from start: Instant) {
+  private mutating func limit(_ attempt: AttemptID, _ row: Attempt, from start: Instant) {
     guard let limit = row.timeLimit else { return }
     limits.insert(attempt, at: start + limit)
     guard let warning = row.warning else { return }

@@ -66,7 +66,7 @@ extension MasterCore {
     guard leadership.isLeading, !leadership.isDiskLow, queue.pending.isEmpty else { return [] }
     let keys =
       allocator.plan.nodesByRequest.keys
-      + allocator.reservations.pending.map { AllocationRequest.RequestKey(name: $0.name, lane: $0.lane) }
+      + allocator.reservations.pending.map { AllocationRequest.Key(name: $0.name, lane: $0.lane) }
     return keys.compactMap { key in
       guard let lane = key.lane else { return nil }
       if let run = queue.ready.run(at: lane), run.shape == key.name.shape {

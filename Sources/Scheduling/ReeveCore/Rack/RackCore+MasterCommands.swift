@@ -257,7 +257,7 @@ extension RackCore {
     forget(index, returned: true)
   }
 
-  mutating func leaveBacklog(_ row: RackAttempts.RackAttempt) {
+  mutating func leaveBacklog(_ row: RackAttempts.Attempt) {
     backlog.remove(sequence: row.sequence, shape: row.shape, inputs: row.inputs)
   }
 

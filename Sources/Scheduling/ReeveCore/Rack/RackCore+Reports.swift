@@ -86,8 +86,8 @@ extension RackCore {
     )
   }
 
-  private var versions: OfferReporter.OfferInputs {
-    OfferReporter.OfferInputs(
+  private var versions: OfferReporter.Inputs {
+    OfferReporter.Inputs(
       nodes: nodes.version,
       backlog: backlog.version,
       master: master.version,

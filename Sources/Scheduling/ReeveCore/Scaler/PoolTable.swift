@@ -45,7 +45,7 @@ package struct PoolTable: Equatable, Sendable {
   package var allMachines: [PoolMachine] { machines.keys.sorted().flatMap { machines(of: $0) } }
 
   /// Whether a machine with this node is in a phase.
-  func hasMachine(ofNode node: String, in phase: PoolMachine.MachinePhase) -> Bool {
+  func hasMachine(ofNode node: String, in phase: PoolMachine.Phase) -> Bool {
     machines.values.contains { $0.values.contains { $0.phase == phase && $0.node == node } }
   }
 

@@ -40,7 +40,7 @@ extension ScalerCore {
 
   private mutating func move(
     _ machine: PoolMachine,
-    to phase: PoolMachine.MachinePhase,
+    to phase: PoolMachine.Phase,
     into effects: inout [ScalerEffect]
   ) {
     var machine = machine

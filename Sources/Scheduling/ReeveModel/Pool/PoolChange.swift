@@ -56,7 +56,7 @@ package struct MachineOrder: Hashable, Sendable {
 /// A machine that its provider has listed.
 package struct PoolMachine: Hashable, Sendable {
   /// The raw values are part of the journal and the API.
-  package enum MachinePhase: String, Sendable, CaseIterable {
+  package enum Phase: String, Sendable, CaseIterable {
     /// Its node hasn't joined yet.
     case starting
     case running
@@ -71,7 +71,7 @@ package struct PoolMachine: Hashable, Sendable {
   /// The key of its order.
   package var key: String
   package var node: String
-  package var phase: MachinePhase
+  package var phase: Phase
   /// The time of its order, or at which it left the provider's queue. If neither is known, the time at which it
   /// was first listed.
   package var since: WallTime
@@ -80,7 +80,7 @@ package struct PoolMachine: Hashable, Sendable {
   /// Its node has reported that the machine is about to be taken away.
   package var isInterrupted = false
 
-  package init(pool: String, id: String, key: String, node: String, phase: MachinePhase, since: WallTime) {
+  package init(pool: String, id: String, key: String, node: String, phase: Phase, since: WallTime) {
     self.pool = pool
     self.id = id
     self.key = key

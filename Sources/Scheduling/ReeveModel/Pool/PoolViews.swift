@@ -45,7 +45,7 @@ package struct PoolView: Hashable, Sendable {
 package struct MachineView: Hashable, Sendable {
   package var id: String
   package var node: String
-  package var phase: PoolMachine.MachinePhase
+  package var phase: PoolMachine.Phase
   /// The time of its order.
   package var since: WallTime
   /// Why the idle machine isn't stopped, such as `has outputs of job "a"`. Empty: it isn't kept.
@@ -53,7 +53,7 @@ package struct MachineView: Hashable, Sendable {
   /// The machine is about to be taken away.
   package var isInterrupted = false
 
-  package init(id: String, node: String, phase: PoolMachine.MachinePhase, since: WallTime) {
+  package init(id: String, node: String, phase: PoolMachine.Phase, since: WallTime) {
     self.id = id
     self.node = node
     self.phase = phase

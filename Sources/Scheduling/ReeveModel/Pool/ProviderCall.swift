@@ -39,7 +39,7 @@ package enum ProviderReply: Hashable, Sendable {
 
 /// A machine as its provider lists it.
 package struct ListedMachine: Hashable, Sendable {
-  package enum ListedState: Sendable {
+  package enum State: Sendable {
     /// It waits in the queue of a batch system.
     case queued
     /// It is starting or running.
@@ -55,7 +55,7 @@ package struct ListedMachine: Hashable, Sendable {
   package var key: String
   /// The name under which its agent joins.
   package var node: String
-  package var state: ListedState
+  package var state: State
   /// Why it is queued or has ended, as one line without a final period. Empty: unknown.
   package var reason = ""
 

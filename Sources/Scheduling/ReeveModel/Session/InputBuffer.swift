@@ -20,7 +20,7 @@ package struct InputPiece: Equatable, Sendable {
 /// It keeps the beginning, so that another attempt can read everything again.
 package struct InputBuffer: Sendable {
   /// The answer of the node.
-  package struct InputReceipt: Equatable, Sendable {
+  package struct Receipt: Equatable, Sendable {
     /// The current attempt. `.none`: the task isn't running.
     package var attempt: AttemptID
     /// Number of bytes that it has got.
@@ -40,7 +40,7 @@ package struct InputBuffer: Sendable {
   private var bytes: [UInt8] = []
   private var start: UInt64 = 0
   private var isWhole = false
-  private var progress = InputReceipt(attempt: .none, taken: 0, isClosed: false)
+  private var progress = Receipt(attempt: .none, taken: 0, isClosed: false)
 
   /// - Parameter keptMax: the number of bytes that are kept for another attempt.
   package init(keptMax: Int = Limits.inputBytes) { self.keptMax = keptMax }
@@ -77,7 +77,7 @@ package struct InputBuffer: Sendable {
 
   /// Takes over the answer of the node.
   /// - Throws: if another attempt needs input that isn't kept any more.
-  package mutating func recordReceipt(_ newReceipt: InputReceipt) throws(Refusal) {
+  package mutating func recordReceipt(_ newReceipt: Receipt) throws(Refusal) {
     guard newReceipt.attempt != .none else { return }
     guard newReceipt.taken >= start else {
       throw Refusal(

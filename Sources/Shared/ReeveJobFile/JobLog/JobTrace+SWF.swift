@@ -74,7 +74,7 @@ extension JobTrace {
 /// The line of a job.
 private struct SWFLine {
   /// The columns that are read, with their numbers in the format.
-  enum SWFColumn: Int {
+  enum Column: Int {
     case job = 1
     case submit = 2
     case runTime = 4
@@ -120,7 +120,7 @@ private struct SWFLine {
   }
 
   /// Reads a number. Some logs write whole numbers with a fraction.
-  private func value(_ column: SWFColumn) throws(Refusal) -> Double {
+  private func value(_ column: Column) throws(Refusal) -> Double {
     let text = String(decoding: words[column.rawValue - 1], as: UTF8.self)
     guard let value = Double(text), abs(value) <= Self.largest else {
       throw Refusal(
@@ -133,9 +133,9 @@ private struct SWFLine {
     return value
   }
 
-  func wholeNumber(_ column: SWFColumn) throws(Refusal) -> Int { Int(try value(column)) }
+  func wholeNumber(_ column: Column) throws(Refusal) -> Int { Int(try value(column)) }
 
-  func time(_ column: SWFColumn) throws(Refusal) -> TimeSpan {
+  func time(_ column: Column) throws(Refusal) -> TimeSpan {
     TimeSpan(microseconds: Int64((try value(column) * 1e6).rounded()))
   }
 }

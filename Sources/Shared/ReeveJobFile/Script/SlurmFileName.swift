@@ -2,13 +2,13 @@ import ReeveModel
 
 /// The file name of `--output` or `--error`, in which Slurm replaces patterns such as `%j`.
 package struct SlurmFileName: Hashable, Sendable {
-  private enum NamePart: Hashable, Sendable {
+  private enum Part: Hashable, Sendable {
     case text(String)
     /// The letter after a `%`.
     case pattern(Character)
   }
 
-  private var parts: [NamePart] = []
+  private var parts: [Part] = []
 
   /// - Throws: the reason why Reeve can't use the name.
   init(_ name: String, of directive: SlurmArgument) throws(Refusal) {
@@ -38,7 +38,7 @@ package struct SlurmFileName: Hashable, Sendable {
 
   /// Whether all tasks of an array would write to this file.
   package var isSharedByArray: Bool {
-    !parts.contains { ["j", "J", "a"].map(NamePart.pattern).contains($0) }
+    !parts.contains { ["j", "J", "a"].map(Part.pattern).contains($0) }
   }
 
   /// Returns the name with Reeve's placeholders.

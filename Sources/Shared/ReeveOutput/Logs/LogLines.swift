@@ -1,7 +1,7 @@
 /// The output of one stream of a task, divided into lines to select and to mark them.
 package struct LogLines: Sendable {
   /// Selects and marks the lines.
-  package struct LineFormat: Sendable {
+  package struct Format: Sendable {
     /// Precedes each line.
     package var prefix = ""
     /// `nil`: all lines.
@@ -14,7 +14,7 @@ package struct LogLines: Sendable {
     package init() {}
   }
 
-  private let format: LineFormat
+  private let format: Format
   private let prefix: [UInt8]
   private var tailLines: LastLines?
   /// The beginning of an incomplete line.
@@ -27,7 +27,7 @@ package struct LogLines: Sendable {
   /// Longer lines are divided, so that binary output doesn't fill the memory.
   private static let lineMax = 1 << 20
 
-  package init(_ format: LineFormat) {
+  package init(_ format: Format) {
     self.format = format
     prefix = Array(format.prefix.utf8)
     tailLines = format.tail.map { LastLines($0) }

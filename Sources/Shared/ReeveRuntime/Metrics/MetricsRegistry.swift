@@ -5,7 +5,7 @@ import Synchronization
 ///
 /// It has counters, gauges, and histograms for durations from 10 µs to 10 s.
 package final class MetricsRegistry: MetricsFactory {
-  private struct MetricKey: Hashable {
+  private struct Key: Hashable {
     var label: String
     var dimensions: [String]
   }
@@ -16,7 +16,7 @@ package final class MetricsRegistry: MetricsFactory {
     case times(Times)
   }
 
-  private let instruments = Mutex<[MetricKey: Instrument]>([:])
+  private let instruments = Mutex<[Key: Instrument]>([:])
 
   /// The registry of this process.
   package static let shared: MetricsRegistry = {
@@ -34,7 +34,7 @@ package final class MetricsRegistry: MetricsFactory {
     _ wrap: (I) -> Instrument,
     _ unwrap: (Instrument) -> I?
   ) -> I {
-    let key = MetricKey(label: label, dimensions: dimensions.map { "\($0.0)=\(MetricsText.quoted($0.1))" })
+    let key = Key(label: label, dimensions: dimensions.map { "\($0.0)=\(MetricsText.quoted($0.1))" })
     return instruments.withLock { instruments in
       if let existingInstrument = instruments[key].flatMap(unwrap) { return existingInstrument }
       let newInstrument = make()

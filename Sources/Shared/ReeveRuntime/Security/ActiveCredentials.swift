@@ -4,12 +4,12 @@ import Synchronization
 ///
 /// This is an allow list. A credential that the journal doesn't know is rejected.
 package final class ActiveCredentials: Sendable {
-  private struct ActiveCredentialsState {
+  private struct State {
     var ids: Set<UInt64> = []
     var observers: [@Sendable (Set<UInt64>) -> Void] = []
   }
 
-  private let state = Mutex(ActiveCredentialsState())
+  private let state = Mutex(State())
 
   package init() {}
 

@@ -100,7 +100,7 @@ package struct CertifiedProcess: Hashable, Sendable {
     guard let names = try? certificate.extensions.subjectAlternativeNames else { return nil }
     for case .uniformResourceIdentifier(let uri) in names {
       let parts = uri.utf8.split(separator: UInt8(ascii: "/")).map { String(decoding: $0, as: UTF8.self) }
-      guard parts.count == 5, parts[0] == "reeve:", let kind = ProcessName.ProcessKind(rawValue: parts[2]),
+      guard parts.count == 5, parts[0] == "reeve:", let kind = ProcessName.Kind(rawValue: parts[2]),
         let name = parts[3].removingPercentEncoding, let id = UInt64(parts[4])
       else { continue }
       return (CertifiedProcess(ProcessName(kind, name), id: id), parts[1])

@@ -18,7 +18,7 @@ final class ConnectionTable: Sendable {
     var credentials: Set<UInt64> = []
   }
 
-  private struct ConnectionTableState {
+  private struct State {
     var last: UInt64 = 0
     var numbers: [ObjectIdentifier: UInt64] = [:]
     var entries: [UInt64: TrackedConnection] = [:]
@@ -50,7 +50,7 @@ final class ConnectionTable: Sendable {
   /// The header that tells the interceptor the connection of a call.
   static let header = "reeve-connection"
 
-  private let state = Mutex(ConnectionTableState())
+  private let state = Mutex(State())
   /// Connections of all users. The other descriptors remain for racks, nodes, HTTP and the journal.
   private let allUsersMax = fileLimit() / 2
 
@@ -169,7 +169,7 @@ final class ConnectionTable: Sendable {
     return LimitTicket { self.state.withLock { $0.calls.decrement(client) } }
   }
 
-  private func admit(_ peer: Peer, _ number: UInt64, _ state: inout ConnectionTableState) throws(Refusal) {
+  private func admit(_ peer: Peer, _ number: UInt64, _ state: inout State) throws(Refusal) {
     let (limit, isUser) = (min(Self.connectionsMax, allUsersMax / 4), peer.caller != nil)
     guard !peer.isLimited || state.connections[peer.account, default: 0] < limit else {
       throw Refusal(

@@ -13,7 +13,7 @@ package struct Peer: Sendable, ServerContext.TransportSpecific {
   package enum Category: Hashable, Sendable {
     case anonymous
     case user
-    case process(ProcessName.ProcessKind)
+    case process(ProcessName.Kind)
   }
 
   package var identity: Identity

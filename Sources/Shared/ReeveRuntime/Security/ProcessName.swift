@@ -1,6 +1,6 @@
 /// The kind and name of a process, as its certificate states them.
 package struct ProcessName: Hashable, Sendable, CustomStringConvertible {
-  package enum ProcessKind: String, Sendable {
+  package enum Kind: String, Sendable {
     case master
     case rack
     case node
@@ -21,10 +21,10 @@ package struct ProcessName: Hashable, Sendable, CustomStringConvertible {
     }
   }
 
-  package var kind: ProcessKind
+  package var kind: Kind
   package var name: String
 
-  package init(_ kind: ProcessKind, _ name: String) {
+  package init(_ kind: Kind, _ name: String) {
     self.kind = kind
     self.name = name
   }

@@ -138,7 +138,7 @@ extension PoolMachine {
       id: wire.id,
       key: wire.key,
       node: wire.node,
-      phase: try MachinePhase(wire: wire.phase),
+      phase: try Phase(wire: wire.phase),
       since: try WallTime("since_micros", wire: wire.sinceMicros)
     )
     isQueued = wire.queued
@@ -146,7 +146,7 @@ extension PoolMachine {
   }
 }
 
-extension PoolMachine.MachinePhase {
+extension PoolMachine.Phase {
   init(wire word: String) throws(WireError) {
     guard let phase = Self(rawValue: word) else { throw WireError("phase", "unknown phase \(word.quoted)") }
     self = phase

@@ -13,7 +13,7 @@ extension InputPiece {
 }
 
 extension Reeve_V1_WriteInputReply {
-  package init(_ progress: InputBuffer.InputReceipt) {
+  package init(_ progress: InputBuffer.Receipt) {
     self.init()
     attempt = progress.attempt.rawValue
     taken = progress.taken

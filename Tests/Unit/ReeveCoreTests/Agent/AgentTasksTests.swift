@@ -223,7 +223,7 @@ import Testing
     for i in 1...10_000 as ClosedRange<UInt64> {
       table.hold(
         AttemptID(i),
-        AttemptTable.AgentAttempt(
+        AttemptTable.Attempt(
           task: 1,
           resources: .cores(1),
           timeLimit: .seconds(86_400),
@@ -248,7 +248,7 @@ import Testing
       let limit = Int64.random(in: 1...50, using: &random)
       table.hold(
         attempt,
-        AttemptTable.AgentAttempt(
+        AttemptTable.Attempt(
           task: 1,
           resources: .cores(1),
           timeLimit: .milliseconds(limit),

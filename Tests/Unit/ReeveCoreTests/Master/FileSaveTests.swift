@@ -15,7 +15,7 @@ import Testing
   /// The requests that the test hasn't answered yet.
   private var requests: [FileSaveRequest] = []
 
-  private var phases: [PoolMachine.MachinePhase] { master.core.state.pools.table.allMachines.map(\.phase) }
+  private var phases: [PoolMachine.Phase] { master.core.state.pools.table.allMachines.map(\.phase) }
 
   private static func settings(hasStorage: Bool) -> MasterCore.Settings {
     var settings = MasterCore.Settings.prompt

@@ -19,7 +19,7 @@ import Testing
     }
   }
 
-  private var phases: [PoolMachine.MachinePhase] { master.core.state.pools.table.allMachines.map(\.phase) }
+  private var phases: [PoolMachine.Phase] { master.core.state.pools.table.allMachines.map(\.phase) }
 
   private mutating func wait(_ seconds: Int = 1) {
     for _ in 0..<seconds {

@@ -14,7 +14,7 @@ import Testing
     scaler.wait(2)
   }
 
-  private mutating func list(_ states: ListedMachine.ListedState..., key: String = "1-1") {
+  private mutating func list(_ states: ListedMachine.State..., key: String = "1-1") {
     scaler.listings["a"] = .success(
       zip(["x", "y"], states).map { id, state in
         var machine = ListedMachine(id: id, key: key, node: id)
@@ -71,9 +71,9 @@ import Testing
     #expect(scaler.calls == ["a: start 2 as 1-2", "a: stop x y"])
   }
 
-  @Test(arguments: [ListedMachine.ListedState.stopping, .ended])
+  @Test(arguments: [ListedMachine.State.stopping, .ended])
   mutating func `a machine that has ended before the first list fails at once`(
-    state: ListedMachine.ListedState
+    state: ListedMachine.State
   ) {
     scaler = ScalerStory(.named("a"))
     scaler.demand(8)

@@ -85,7 +85,7 @@ struct ScalerStory {
   }
 
   var view: PoolView? { core.view(at: .ms(seconds * 1_000)).pools.first }
-  var phases: [PoolMachine.MachinePhase] { core.table.allMachines.map(\.phase) }
+  var phases: [PoolMachine.Phase] { core.table.allMachines.map(\.phase) }
 
   /// The calls, such as `a: start 2 as 1-1` and `a: stop m`.
   var calls: [String] {

@@ -37,7 +37,7 @@ import Testing
     await expect(.unreachable, "doesn't answer", of: try etcd.store())
   }
 
-  private func expect(_ code: JournalError.JournalCode, _ words: String, of store: EtcdStore) async {
+  private func expect(_ code: JournalError.Code, _ words: String, of store: EtcdStore) async {
     let error = await #expect(throws: JournalError.self) {
       _ = try await store.cluster(orElse: 8, token: "t")
     }

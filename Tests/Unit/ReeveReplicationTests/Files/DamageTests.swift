@@ -8,7 +8,7 @@ import Testing
   init() throws { files = try TemporaryJournal(segmentBytes: 8 << 10) }
 
   /// Expects that opening fails with `code` and these words, and changes nothing.
-  private func expectRefusal(_ code: JournalError.JournalCode, _ words: [String]) throws {
+  private func expectRefusal(_ code: JournalError.Code, _ words: [String]) throws {
     let before = try files.segments().map(files.read)
     let refusal = files.refusal()
     #expect(refusal?.code == code)

@@ -6,15 +6,15 @@ package import ReeveModel
 /// task continues elsewhere. If the rule has a warning, the program gets its signal first. The save then
 /// begins after the time in the rule, or when the program requests it.
 package struct CheckpointSchedule: Sendable {
-  private var rows: [AttemptID: ScheduleRow] = [:]
+  private var rows: [AttemptID: Row] = [:]
   private var deadlines = AttemptDeadlines()
 
   /// The longest delay of a kill command by the last save, in addition to the program's own time.
   package static let lastSaveMax = TimeSpan.seconds(60)
 
-  private struct ScheduleRow: Sendable {
+  private struct Row: Sendable {
     let rule: CheckpointRule
-    var step = CheckpointStep.idle
+    var step = Step.idle
     /// The end of `step`. `nil`: a save is in progress.
     var due: Instant?
     /// The start of the last save, or of the attempt if there was none.
@@ -26,7 +26,7 @@ package struct CheckpointSchedule: Sendable {
     var endDue: Instant?
   }
 
-  private enum CheckpointStep: Sendable {
+  private enum Step: Sendable {
     case idle
     /// The program is writing its state, or has written it.
     case warned
@@ -43,7 +43,7 @@ package struct CheckpointSchedule: Sendable {
   package init() {}
 
   package mutating func start(_ attempt: AttemptID, _ rule: CheckpointRule, at now: Instant) {
-    rows[attempt] = ScheduleRow(rule: rule, began: now)
+    rows[attempt] = Row(rule: rule, began: now)
     plan(attempt, .idle, at: now + rule.timeToFirstStep)
   }
 
@@ -129,7 +129,7 @@ package struct CheckpointSchedule: Sendable {
 
   package var nextDeadline: Instant? { deadlines.next }
 
-  private mutating func plan(_ attempt: AttemptID, _ step: CheckpointStep, at dueAt: Instant) {
+  private mutating func plan(_ attempt: AttemptID, _ step: Step, at dueAt: Instant) {
     rows[attempt]?.step = step
     rows[attempt]?.due = dueAt
     deadlines.insert(attempt, at: dueAt)

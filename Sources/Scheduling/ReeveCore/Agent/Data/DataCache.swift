@@ -6,7 +6,7 @@ package import ReeveModel
 /// Fetched files are a cache. If it is full, the least recently used file that no launch needs is deleted
 /// first. Files that tasks wrote here and files in shared directories stay.
 package struct DataCache: Sendable {
-  private var rows: [DataName: CacheRow] = [:]
+  private var rows: [DataName: Row] = [:]
   private let cacheBytes: Int64
   /// Files with changes to report to the rack scheduler.
   private var unreported = OrderedSet<DataName>()
@@ -15,7 +15,7 @@ package struct DataCache: Sendable {
   /// Counts of files and bytes, in total and for fetched copies, and of the traffic.
   package private(set) var figures = DataFigures()
 
-  private struct CacheRow: Sendable {
+  private struct Row: Sendable {
     var held: HeldData
     /// The number of waiting launches that need the file.
     var pins = 0
@@ -49,7 +49,7 @@ package struct DataCache: Sendable {
     let heldData = heldData.replacing(rows[name]?.held)
     let pins = remove(name)?.pins ?? 0
     useClock += 1
-    rows[name] = CacheRow(held: heldData, pins: pins, usedAt: useClock, addedAt: useClock, source: source)
+    rows[name] = Row(held: heldData, pins: pins, usedAt: useClock, addedAt: useClock, source: source)
     count(heldData, 1)
     unreported.append(name)
     return true
@@ -59,7 +59,7 @@ package struct DataCache: Sendable {
     if remove(name) != nil { unreported.append(name) }
   }
 
-  private mutating func remove(_ name: DataName) -> CacheRow? {
+  private mutating func remove(_ name: DataName) -> Row? {
     guard let row = rows.removeValue(forKey: name) else { return nil }
     count(row.held, -1)
     return row

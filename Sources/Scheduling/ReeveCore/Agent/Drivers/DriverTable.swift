@@ -20,7 +20,7 @@ struct DriverTable: Sendable {
     }
   }
 
-  enum DriverChoice: Equatable {
+  enum Choice: Equatable {
     case driver(String)
     /// The rack placed the launch before it learned that the driver is lost.
     case lost
@@ -53,7 +53,7 @@ struct DriverTable: Sendable {
   }
 
   /// Chooses the driver of a task. If several could run it, one that has the image is preferred.
-  func choose(for container: ContainerSpec, hasImage: (String) -> Bool) -> DriverChoice {
+  func choose(for container: ContainerSpec, hasImage: (String) -> Bool) -> Choice {
     let capableDrivers = rows.filter { $0.supports(container) }
     guard !capableDrivers.isEmpty else {
       let missingText = container.driver.map { "working driver \($0.quoted)" } ?? "driver for this image"

@@ -2,13 +2,13 @@ import ReeveModel
 
 /// The images of a node, the users that may run them, and the choice of those to remove.
 struct ImageCache: Sendable {
-  private var rows: [ImageKey: ImageCacheRow] = [:]
+  private var rows: [ImageKey: Row] = [:]
   /// The images of attempts, including some that have ended.
   private var pins: [AttemptID: ImageUse] = [:]
   private var isUnstored = false
   private(set) var isUnreported = false
 
-  private struct ImageCacheRow: Sendable {
+  private struct Row: Sendable {
     var image: CachedImage
     /// The job for which the driver last confirmed the image. `nil`: the next task needs a fetch.
     var confirmedFor: JobID?
@@ -24,7 +24,7 @@ struct ImageCache: Sendable {
   private static let removalDelay = TimeSpan.seconds(600)
 
   init(_ images: [CachedImage] = []) {
-    for image in images { rows[image.key] = ImageCacheRow(image: image, publishedUse: image.lastUsed) }
+    for image in images { rows[image.key] = Row(image: image, publishedUse: image.lastUsed) }
   }
 
   func has(_ key: ImageKey) -> Bool { rows[key] != nil }
@@ -66,11 +66,11 @@ struct ImageCache: Sendable {
     } else if var cachedImage = rows[key]?.image, cachedImage.isFetched, DriverSettings.usesEngine(key.driver) {
       // The engine keeps the replaced version without a name.
       cachedImage.key.name = cachedImage.digest
-      if !cachedImage.digest.isEmpty { rows[cachedImage.key] = ImageCacheRow(image: cachedImage, publishedUse: cachedImage.lastUsed) }
+      if !cachedImage.digest.isEmpty { rows[cachedImage.key] = Row(image: cachedImage, publishedUse: cachedImage.lastUsed) }
     }
     var previousRow = rows[key]
     previousRow?.image.lastUsed = now
-    rows[key] = ImageCacheRow(image: image, confirmedFor: job, publishedUse: previousRow?.publishedUse ?? now)
+    rows[key] = Row(image: image, confirmedFor: job, publishedUse: previousRow?.publishedUse ?? now)
     if previousRow?.image != image { noteChange() }
   }
 

@@ -13,7 +13,7 @@ struct InterruptionSchedule: Sendable {
   /// The time at which all remaining processes get SIGKILL.
   let killAt: Instant
   private let graceMax: TimeSpan
-  var step = InterruptionStep.draining
+  var step = Step.draining
   /// The times at which attempts get their warning, and at which they are stopped.
   var warnings = AttemptDeadlines()
   var stops = AttemptDeadlines()
@@ -21,7 +21,7 @@ struct InterruptionSchedule: Sendable {
   /// The longest time that is kept free for copies and results. A large checkpoint needs seconds.
   private static let reserveMax = TimeSpan.seconds(10)
 
-  enum InterruptionStep: Sendable {
+  enum Step: Sendable {
     case draining
     /// The remaining processes have got SIGKILL.
     case killed

@@ -24,7 +24,7 @@ extension AgentCore {
 }
 
 extension MemoryGrowth {
-  package enum GrowthStep: Equatable {
+  package enum Step: Equatable {
     case nothing
     /// Grow to this number of bytes.
     case grow(Int64)
@@ -34,7 +34,7 @@ extension MemoryGrowth {
 
   /// Grows memory by half when it is nearly full, up to `memoryLimit` and within the node's free memory.
   package static func next(having memory: Int64, using bytes: Int64, upTo memoryLimit: Int64, of free: Int64)
-    -> GrowthStep
+    -> Step
   {
     guard memory < memoryLimit, bytes >= nearlyFull(memory) else { return .nothing }
     let extraBytes = min(memory / 2, memoryLimit - memory, free)

@@ -15,7 +15,7 @@ package struct AgentFleet: Core {
   private var outages: Outages?
 
   /// An event for the agent with this index.
-  package struct FleetEvent: Sendable {
+  package struct Event: Sendable {
     package var index: Int
     package var event: AgentEvent
 
@@ -50,7 +50,7 @@ package struct AgentFleet: Core {
     for index in agents.indices { watch(index) }
   }
 
-  package mutating func handle(_ event: FleetEvent, at now: Now, into effects: inout [Effect]) {
+  package mutating func handle(_ event: Event, at now: Now, into effects: inout [Effect]) {
     guard !isDown(event.index) else { return }
     markChanged(event.index)
     agents[event.index].handle(event.event, at: now, into: &scratch)

@@ -3,15 +3,15 @@ import ReeveModel
 /// Equal tasks that compete for nodes: a lane of the queue, or a demand or the returned tasks of a framework.
 struct AllocationRequest: Sendable {
   /// Identifies a request from round to round.
-  struct RequestKey: Hashable, Sendable {
+  struct Key: Hashable, Sendable {
     var name: StarvationTable.Name
     var lane: ReadyQueue.LaneIndex?
 
-    var owner: RequestOwner { RequestOwner(framework: name.framework, userQueue: lane?.queue) }
+    var owner: Owner { Owner(framework: name.framework, userQueue: lane?.queue) }
   }
 
   /// A framework, or a user of the queue.
-  struct RequestOwner: Hashable, Sendable {
+  struct Owner: Hashable, Sendable {
     var framework: FrameworkNumber
     var userQueue: Int?
   }
@@ -22,7 +22,7 @@ struct AllocationRequest: Sendable {
   /// The only racks that the tasks may use. Empty: all.
   var racks: [RackNumber] = []
 
-  var key: RequestKey { RequestKey(name: name, lane: run?.laneIndex) }
+  var key: Key { Key(name: name, lane: run?.laneIndex) }
   var shape: ShapeNumber { name.shape }
 }
 
@@ -50,7 +50,7 @@ struct AllocationRound: Sendable {
   /// Indices in `blocked` of the requests that may need more reservations.
   var unreserved: [Int] = []
   /// Lanes that wait for their inputs. They keep their reservations.
-  var postponed: Set<AllocationRequest.RequestKey> = []
+  var postponed: Set<AllocationRequest.Key> = []
   /// Nodes that are reserved for the blocked requests. All later requests must respect that.
   private(set) var binding = NodeBitset()
   private(set) var bindingCount = 0

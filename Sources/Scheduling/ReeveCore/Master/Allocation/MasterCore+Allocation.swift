@@ -93,7 +93,7 @@ extension MasterCore {
     round.shares.addUsage(amounts * count, name.framework)
     // A node that was freed for the framework is pinned, too. Otherwise the backlog could take it.
     guard !demand.isPinned, allocator.plan[node]?.request != search.request.key else {
-      var row = ReservationTable.MasterReservation(name: name, rack: rack)
+      var row = ReservationTable.Reservation(name: name, rack: rack)
       if charge(count, to: node, in: &search).cause != nil { row.predictedNode = node }
       for _ in 0..<count { reserve(row) }
       return

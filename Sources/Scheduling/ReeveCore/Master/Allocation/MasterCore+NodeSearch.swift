@@ -89,7 +89,7 @@ extension MasterCore {
   mutating func charge(
     _ count: Int,
     to node: Int,
-    for owner: NodeCharge.ChargeOwner? = nil,
+    for owner: NodeCharge.Owner? = nil,
     in search: inout NodeSearch
   ) -> PredictedPlacement {
     var placement = PredictedPlacement(node: node, count: count)

@@ -69,7 +69,7 @@ extension MasterCore {
         )
         break
       }
-      var row = ReservationTable.MasterReservation(
+      var row = ReservationTable.Reservation(
         name: request.name,
         rack: cluster.nodes.rows[nodes[site]].rack,
         lane: run.laneIndex,
@@ -114,7 +114,7 @@ extension MasterCore {
   private mutating func preemptionSite(
     _ node: Int,
     _ preemption: ReservationRequest.Preemption,
-    after pending: [ReservationTable.MasterReservation],
+    after pending: [ReservationTable.Reservation],
     at now: Instant
   ) -> PreemptionSite {
     let earlierRequests = pending.filter { $0.predictedNode == node }
@@ -186,7 +186,7 @@ extension MasterCore {
   }
 
   /// Whether the next task of a reservation's lane has its shape, and the priority for which it preempts.
-  mutating func mayBePlaced(_ row: ReservationTable.MasterReservation) -> Bool {
+  mutating func mayBePlaced(_ row: ReservationTable.Reservation) -> Bool {
     guard let lane = row.lane else { return true }
     guard let run = queue.firstReady(at: lane, in: cluster), run.shape == row.shape else { return false }
     return row.preemption.map { cluster.state.policy.preempts && priority(of: run.front.first) >= $0.below }

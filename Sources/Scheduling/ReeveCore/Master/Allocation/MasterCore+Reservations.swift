@@ -4,7 +4,7 @@ import ReeveModel
 // Reservations that racks grant. They serve pinned offers, preemptors, and roles below their guarantee.
 extension MasterCore {
   /// Asks a rack to reserve resources for one task of a shape. They count as the framework's use from now on.
-  mutating func reserve(_ row: ReservationTable.MasterReservation) {
+  mutating func reserve(_ row: ReservationTable.Reservation) {
     let request = ReservationRequest(
       id: allocator.reservations.add(row),
       shape: row.shape,
@@ -30,7 +30,7 @@ extension MasterCore {
     frameworks[row.framework].offer(-1, of: row.key, row.shape, cluster.shapes.amounts(of: row.shape))
   }
 
-  mutating func dropReservations(where isVoid: (ReservationTable.MasterReservation) -> Bool) {
+  mutating func dropReservations(where isVoid: (ReservationTable.Reservation) -> Bool) {
     for id in allocator.reservations.all(where: { !$0.isOffered && isVoid($0) }) { drop(id) }
   }
 
@@ -110,7 +110,7 @@ extension MasterCore {
   }
 
   /// The next ready task for a reservation, if there still is one.
-  private mutating func takeReady(of row: ReservationTable.MasterReservation) -> [TaskNumber] {
+  private mutating func takeReady(of row: ReservationTable.Reservation) -> [TaskNumber] {
     let isReady = queue.readiness(as: row.shape, in: cluster).isReady
     if let lane = row.lane {
       return queue.firstReady(at: lane, in: cluster).map {
@@ -160,7 +160,7 @@ extension MasterCore {
       (request.racks.isEmpty || request.racks.contains($0)) && cluster.hasRoomForTask(request.shape, on: $0)
     }
     guard !racks.isEmpty else { return }
-    var row = ReservationTable.MasterReservation(
+    var row = ReservationTable.Reservation(
       name: request.name,
       rack: racks[turn / dueRequests.count % racks.count],
       lane: request.run?.laneIndex

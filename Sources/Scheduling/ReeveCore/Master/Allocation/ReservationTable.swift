@@ -3,7 +3,7 @@ import ReeveModel
 
 /// Reservations that racks were asked for. They end with the session of their rack.
 struct ReservationTable: Sendable {
-  struct MasterReservation: Sendable {
+  struct Reservation: Sendable {
     /// The demand to offer it for, or the ready tasks to assign to it.
     let name: StarvationTable.Name
     var rack: RackNumber
@@ -28,30 +28,30 @@ struct ReservationTable: Sendable {
     var shape: ShapeNumber { name.shape }
   }
 
-  private(set) var rows: OrderedDictionary<ReservationID, MasterReservation> = [:]
+  private(set) var rows: OrderedDictionary<ReservationID, Reservation> = [:]
   private var next: UInt64 = 1
 
-  subscript(id: ReservationID) -> MasterReservation? { rows[id] }
+  subscript(id: ReservationID) -> Reservation? { rows[id] }
 
-  mutating func add(_ row: MasterReservation) -> ReservationID {
+  mutating func add(_ row: Reservation) -> ReservationID {
     defer { next += 1 }
     rows[ReservationID(next)] = row
     return ReservationID(next)
   }
 
-  mutating func remove(_ id: ReservationID) -> MasterReservation? { rows.removeValue(forKey: id) }
-  mutating func change(_ id: ReservationID, _ body: (inout MasterReservation) -> Void) {
+  mutating func remove(_ id: ReservationID) -> Reservation? { rows.removeValue(forKey: id) }
+  mutating func change(_ id: ReservationID, _ body: (inout Reservation) -> Void) {
     guard var row = rows[id] else { return }
     body(&row)
     rows[id] = row
   }
 
-  func all(where isWanted: (MasterReservation) -> Bool) -> [ReservationID] {
+  func all(where isWanted: (Reservation) -> Bool) -> [ReservationID] {
     rows.filter { isWanted($0.value) }.map(\.key)
   }
 
   /// The reservations whose racks are preempting attempts.
-  var pending: [MasterReservation] {
+  var pending: [Reservation] {
     rows.values.filter { $0.node == nil && ($0.preemption != nil || !$0.reclaimLimits.isEmpty) }
   }
 

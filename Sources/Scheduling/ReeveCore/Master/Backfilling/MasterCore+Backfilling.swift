@@ -124,7 +124,7 @@ extension MasterCore {
   /// With `raisesShare`, nodes come last on which the task would only replace one of the same owner.
   private mutating func rankForReservation(
     _ nodes: [Int],
-    for request: AllocationRequest.RequestKey,
+    for request: AllocationRequest.Key,
     raisesShare: Bool,
     in round: inout AllocationRound
   ) -> [NodeForecast] {
@@ -211,7 +211,7 @@ extension MasterCore {
   mutating func settleReservedNodes(after round: AllocationRound) {
     guard allocator.plan.count > 0 else { return }
     var needed = round.postponed
-    var owners: Set<AllocationRequest.RequestOwner> = []
+    var owners: Set<AllocationRequest.Owner> = []
     for request in round.blocked where !allocator.plan.nodes(of: request.key).isEmpty {
       needed.insert(request.key)
       allocator.plan.trim(request.key, to: waitingCount(of: request))
@@ -249,7 +249,7 @@ private struct NodeForecast {
   var validUntil: Instant?
 
   func reservation(
-    for request: AllocationRequest.RequestKey,
+    for request: AllocationRequest.Key,
     reviewedAfter interval: TimeSpan,
     at now: Instant
   ) -> ReservationPlan.ReservedNode {

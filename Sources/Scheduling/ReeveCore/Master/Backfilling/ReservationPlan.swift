@@ -3,7 +3,7 @@ import ReeveModel
 /// The nodes that are reserved for tasks that don't fit yet, each for one task.
 struct ReservationPlan: Sendable {
   struct ReservedNode: Sendable {
-    let request: AllocationRequest.RequestKey
+    let request: AllocationRequest.Key
     /// Whether the node was chosen so that the owner of the task catches up with the share of another.
     let raisesShare: Bool
     /// The rank of the task, if this is the first reservation of its user or framework.
@@ -29,7 +29,7 @@ struct ReservationPlan: Sendable {
   private(set) var nodes = NodeBitset()
   private(set) var count = 0
   /// The nodes of each request, the oldest reservation first.
-  private(set) var nodesByRequest: [AllocationRequest.RequestKey: [Int]] = [:]
+  private(set) var nodesByRequest: [AllocationRequest.Key: [Int]] = [:]
   /// Nodes that were reserved or released since the racks were told.
   var changedNodes: [Int] = []
   /// Nodes on which an endless attempt was in the way of each shape. They are examined again later.
@@ -41,7 +41,7 @@ struct ReservationPlan: Sendable {
     _modify { yield &rows[node] }
   }
 
-  func nodes(of request: AllocationRequest.RequestKey) -> [Int] {
+  func nodes(of request: AllocationRequest.Key) -> [Int] {
     count == 0 ? [] : nodesByRequest[request] ?? []
   }
 
@@ -68,7 +68,7 @@ struct ReservationPlan: Sendable {
   }
 
   /// Releases the newest nodes of a request, until at most `count` are left.
-  mutating func trim(_ request: AllocationRequest.RequestKey, to count: Int) {
+  mutating func trim(_ request: AllocationRequest.Key, to count: Int) {
     for node in nodes(of: request).dropFirst(max(0, count)) { release(node) }
   }
 

@@ -4,13 +4,13 @@ import ReeveModel
 ///
 /// A framework that submits its tasks one by one sends a template with each.
 struct TemplateInterner: Sendable {
-  private var first: [TemplateKey: TemplateNumber] = [:]
+  private var first: [Key: TemplateNumber] = [:]
   private var last: (own: TemplateNumber, shared: TemplateNumber)?
 
   /// Size at which the table is cleared, to limit its memory.
   private static let countMax = 1_024
 
-  private struct TemplateKey: Hashable, Sendable {
+  private struct Key: Hashable, Sendable {
     var job: JobNumber
     var template: TaskTemplate
   }
@@ -25,7 +25,7 @@ struct TemplateInterner: Sendable {
   {
     if let last, last.own == jobTemplate { return last.shared }
     if first.count >= Self.countMax { first.removeAll(keepingCapacity: true) }
-    let key = TemplateKey(job: head, template: template)
+    let key = Key(job: head, template: template)
     let sharedTemplate = first[key] ?? jobTemplate
     first[key] = sharedTemplate
     last = (jobTemplate, sharedTemplate)

@@ -14,7 +14,7 @@ struct NodeOccupancy: Sendable {
   static let endlessThresholdMin = TimeSpan.seconds(60)
 
   private struct OccupiedNode: Sendable {
-    var entries: [OccupancyEntry] = []
+    var entries: [Entry] = []
     var pruneAt = 32
     /// Whether a registration may have added an attempt again.
     var mayRepeat = false
@@ -23,7 +23,7 @@ struct NodeOccupancy: Sendable {
     var endlessThreshold: (span: TimeSpan, until: Instant)?
   }
 
-  private struct OccupancyEntry: Sendable {
+  private struct Entry: Sendable {
     var name: TaskAttempt
     var since: Instant
     /// Whether the node is only predicted. The entry then ends when the attempt starts.
@@ -41,7 +41,7 @@ struct NodeOccupancy: Sendable {
     guard state.registry.has(node) else { return }
     while nodes.count <= node.index { nodes.append(OccupiedNode()) }
     if nodes[node.index].entries.count >= nodes[node.index].pruneAt { prune(node, state) }
-    nodes[node.index].entries.append(OccupancyEntry(name: name, since: since, isPredicted: isPredicted))
+    nodes[node.index].entries.append(Entry(name: name, since: since, isPredicted: isPredicted))
     nodes[node.index].revision += 1
   }
 

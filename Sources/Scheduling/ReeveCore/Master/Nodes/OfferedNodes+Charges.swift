@@ -2,7 +2,7 @@ import ReeveModel
 
 /// Tasks that the master has promised to a rack, and that the rack's last offer doesn't include.
 struct NodeCharge: Sendable {
-  enum ChargeOwner: Equatable, Sendable {
+  enum Owner: Equatable, Sendable {
     /// Launches or reservations in a numbered message. The charge ends when an offer counts the message.
     case batch(UInt64)
     /// Slices for a framework, by a number of the allocator. The charge ends with their offer.
@@ -11,7 +11,7 @@ struct NodeCharge: Sendable {
     case round
   }
 
-  var owner: ChargeOwner
+  var owner: Owner
   var shape: ShapeNumber
   var count: Int
   /// The predicted node. `nil`: the tasks fit on no node of the rack now.
@@ -30,8 +30,8 @@ extension OfferedNodes {
 
   mutating func moveCharges(
     of rack: RackNumber,
-    from oldOwner: NodeCharge.ChargeOwner,
-    to newOwner: NodeCharge.ChargeOwner
+    from oldOwner: NodeCharge.Owner,
+    to newOwner: NodeCharge.Owner
   ) {
     guard rack.index <= racks.count else { return }
     for index in racks[rack.index - 1].charges.indices where racks[rack.index - 1].charges[index].owner == oldOwner
@@ -42,7 +42,7 @@ extension OfferedNodes {
 
   /// Removes and returns charges. Their resources are free after the next `applyCharges`.
   @discardableResult
-  mutating func removeCharges(of rack: RackNumber, where isOver: (NodeCharge.ChargeOwner) -> Bool)
+  mutating func removeCharges(of rack: RackNumber, where isOver: (NodeCharge.Owner) -> Bool)
     -> [NodeCharge]
   {
     guard rack.index <= racks.count else { return [] }

@@ -32,7 +32,7 @@ package struct RackAttempts: Sendable {
     }
   }
 
-  package struct RackAttempt: Sendable {
+  package struct Attempt: Sendable {
     package var name: TaskAttempt
     package var phase = Phase.vacant
     /// Reason of a kill, which is sent again after a reconnect. `.none`: no kill.
@@ -68,7 +68,7 @@ package struct RackAttempts: Sendable {
     package var resources: Resources
   }
 
-  private var rows: [RackAttempt] = []
+  private var rows: [Attempt] = []
   private var vacant: [Int] = []
   private var indexOf: [AttemptID: Int] = [:]
   private var ends = UnacknowledgedEnds()
@@ -82,7 +82,7 @@ package struct RackAttempts: Sendable {
   package init() {}
 
   package func index(of attempt: AttemptID) -> Int? { indexOf[attempt] }
-  package subscript(index: Int) -> RackAttempt { rows[index] }
+  package subscript(index: Int) -> Attempt { rows[index] }
 
   /// Adds a launch to the backlog, behind all others of its priority.
   /// - Returns: its index.
@@ -95,7 +95,7 @@ package struct RackAttempts: Sendable {
     payload: PayloadRef
   ) -> Int {
     launched += 1
-    var row = RackAttempt(name: name, phase: .waiting, resources: shape.resources, payload: payload)
+    var row = Attempt(name: name, phase: .waiting, resources: shape.resources, payload: payload)
     row.constraints = shape.constraints
     row.sequence = Self.sequence(launched, priority)
     (row.role, row.priority) = (role, priority)
@@ -170,7 +170,7 @@ package struct RackAttempts: Sendable {
   /// Adds a running attempt that the rack didn't know.
   package mutating func adopt(_ reportedAttempt: NodeRegistration.HeldAttempt, on node: Int) {
     let name = TaskAttempt(attempt: reportedAttempt.start.attempt, task: reportedAttempt.start.task)
-    let index = insert(RackAttempt(name: name))
+    let index = insert(Attempt(name: name))
     run(index, on: node, since: reportedAttempt.start.started, holding: reportedAttempt.resources)
   }
 
@@ -179,7 +179,7 @@ package struct RackAttempts: Sendable {
   /// Stores an end until it is acknowledged. An unknown attempt is added.
   package mutating func end(_ end: TaskEnd, on node: Int) {
     let name = TaskAttempt(attempt: end.attempt, task: end.task)
-    let index = indexOf[end.attempt] ?? insert(RackAttempt(name: name))
+    let index = indexOf[end.attempt] ?? insert(Attempt(name: name))
     usageByPriority.remove(rows[index])
     rows[index].phase = .ended
     rows[index].node = node
@@ -195,7 +195,7 @@ package struct RackAttempts: Sendable {
     vacant.append(index)
   }
 
-  private mutating func insert(_ row: RackAttempt) -> Int {
+  private mutating func insert(_ row: Attempt) -> Int {
     let index = vacant.popLast() ?? rows.count
     if index < rows.count { rows[index] = row } else { rows.append(row) }
     indexOf[row.name.attempt] = index
@@ -230,7 +230,7 @@ extension RackAttempts {
   }
 
   /// Visits the attempts that hold resources. Nothing is copied, because this can run in every turn.
-  func forEachHeld(_ body: (RackAttempt) -> Void) {
+  func forEachHeld(_ body: (Attempt) -> Void) {
     for index in rows.indices where rows[index].holds { body(rows[index]) }
   }
 
@@ -241,7 +241,7 @@ extension RackAttempts {
     return attemptsByNode
   }
 
-  package var running: [RackAttempt] { sorted { $0.phase == .running }.map { rows[$0] } }
+  package var running: [Attempt] { sorted { $0.phase == .running }.map { rows[$0] } }
 
   /// Ends that aren't acknowledged yet, sorted by attempt ID.
   package var unacknowledged: [TaskEnd] { sorted { $0.phase == .ended }.compactMap { ends[$0] } }
@@ -252,11 +252,11 @@ extension RackAttempts {
   package var constraints: Set<ConstraintNumber> { Set(indexOf.values.lazy.map { rows[$0].constraints }) }
 
   /// All rows in use, with their indices.
-  package var all: [(index: Int, row: RackAttempt)] {
+  package var all: [(index: Int, row: Attempt)] {
     rows.indices.filter { rows[$0].phase != .vacant }.map { ($0, rows[$0]) }
   }
 
-  private func sorted(where isWanted: (RackAttempt) -> Bool) -> [Int] {
+  private func sorted(where isWanted: (Attempt) -> Bool) -> [Int] {
     rows.indices.filter { rows[$0].phase != .vacant && isWanted(rows[$0]) }
       .sorted { rows[$0].name.attempt < rows[$1].name.attempt }
   }

@@ -4,7 +4,7 @@ package import ReeveModel
 ///
 /// They are few, so all of them are checked when resources become free.
 package struct RackReservations: Sendable {
-  package struct RackReservation: Sendable {
+  package struct Reservation: Sendable {
     package let id: ReservationID
     package let shape: RackShape
     package let suggestedNode: NodeNumber?
@@ -19,7 +19,7 @@ package struct RackReservations: Sendable {
     package var mayPreempt: Bool { preemption != nil || !reclaimLimits.isEmpty }
   }
 
-  package private(set) var rows: [RackReservation] = []
+  package private(set) var rows: [Reservation] = []
   /// Whether a reservation was added or changed since the caller cleared this.
   package var hasGrown = false
 
@@ -27,11 +27,11 @@ package struct RackReservations: Sendable {
 
   package var isEmpty: Bool { rows.isEmpty }
 
-  package subscript(id: ReservationID) -> RackReservation? { rows.first { $0.id == id } }
+  package subscript(id: ReservationID) -> Reservation? { rows.first { $0.id == id } }
 
   package mutating func add(_ request: ReservationRequest, _ shape: RackShape) {
     rows.append(
-      RackReservation(
+      Reservation(
         id: request.id,
         shape: shape,
         suggestedNode: request.suggestedNode,
@@ -55,7 +55,7 @@ package struct RackReservations: Sendable {
     }
   }
 
-  package mutating func remove(_ id: ReservationID) -> RackReservation? {
+  package mutating func remove(_ id: ReservationID) -> Reservation? {
     rows.firstIndex { $0.id == id }.map { rows.remove(at: $0) }
   }
 }

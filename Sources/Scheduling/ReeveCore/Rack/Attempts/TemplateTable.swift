@@ -6,14 +6,14 @@ package import ReeveModel
 /// kept while the master's session can refer to it or an unstarted launch needs it. Then its number is
 /// reused, and each node's session carries the new template.
 package struct TemplateTable: Sendable {
-  private var records: [TemplateRow] = []
+  private var records: [Row] = []
   private var vacant: [TemplateNumber] = []
   /// The rack's own numbers by the master's numbers in this session.
   private var ownNumber: [TemplateNumber: TemplateNumber] = [:]
   private var lastKind: FailureTracker.Kind = 0
   private var lastEnvironment: [TaskTemplate.Variable] = []
 
-  private struct TemplateRow: Sendable {
+  private struct Row: Sendable {
     var template: NumberedTemplate
     var constraints: ConstraintNumber
     /// Unique for each template. The number isn't, because it is reused.
@@ -44,7 +44,7 @@ package struct TemplateTable: Sendable {
     lastKind &+= 1
     var template = incoming.template
     template.shareEnvironment(with: &lastEnvironment)
-    let record = TemplateRow(
+    let record = Row(
       template: NumberedTemplate(
         number: localNumber,
         job: incoming.job,

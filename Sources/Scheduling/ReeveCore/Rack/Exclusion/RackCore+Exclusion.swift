@@ -3,7 +3,7 @@ import ReeveModel
 // Excludes nodes on which tasks fail that don't fail elsewhere.
 extension RackCore {
   /// Records the result of an attempt, unless Reeve stopped it.
-  mutating func recordOutcome(from end: TaskEnd, of row: RackAttempts.RackAttempt, on node: Int, at now: Instant) {
+  mutating func recordOutcome(from end: TaskEnd, of row: RackAttempts.Attempt, on node: Int, at now: Instant) {
     guard row.kill == .none else { return }
     if end.reason == .none {
       guard nodes.failures.succeeded(row.kind, on: node, sent: row.sent), nodes[node].trust != .trusted else {
@@ -22,7 +22,7 @@ extension RackCore {
   }
 
   /// Whether another node could run the attempt. Otherwise its failure can't be compared.
-  private func mayRunElsewhere(_ row: RackAttempts.RackAttempt, than node: Int) -> Bool {
+  private func mayRunElsewhere(_ row: RackAttempts.Attempt, than node: Int) -> Bool {
     nodes.indices.contains { $0 != node && nodes.isInService($0) && nodes.wouldFit(row.shape, on: $0) }
   }
 

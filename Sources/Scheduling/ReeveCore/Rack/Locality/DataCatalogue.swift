@@ -5,7 +5,7 @@ package import ReeveModel
 /// Files and lists have numbers, so that placement compares no strings. If copies of a file differ, the one
 /// from the latest attempt counts. In shared directories, the version on most nodes counts.
 package struct DataCatalogue: Sendable {
-  private var entries: [CatalogueEntry] = []
+  private var entries: [Entry] = []
   private var vacantEntries: [Int] = []
   private var entryOf: [DataName: Int] = [:]
   /// Files on each node as indices in `entries`, by node index.
@@ -14,7 +14,7 @@ package struct DataCatalogue: Sendable {
   private var vacantSets: [Int] = []
   private var setOf: [[DataName]: InputsNumber] = [:]
 
-  private struct CatalogueEntry: Sendable {
+  private struct Entry: Sendable {
     var name: DataName
     /// Sorted by node index.
     var copies: [Copy] = []
@@ -105,9 +105,9 @@ package struct DataCatalogue: Sendable {
     if let existingEntry = entryOf[name] { return existingEntry }
     let entry = vacantEntries.popLast() ?? entries.count
     if entry < entries.count {
-      entries[entry] = CatalogueEntry(name: name)
+      entries[entry] = Entry(name: name)
     } else {
-      entries.append(CatalogueEntry(name: name))
+      entries.append(Entry(name: name))
     }
     entryOf[name] = entry
     return entry

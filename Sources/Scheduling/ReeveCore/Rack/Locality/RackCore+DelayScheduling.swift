@@ -89,7 +89,7 @@ extension RackCore {
   }
 
   /// A node with free resources that has clearly more of a launch's input than another node. `nil`: none.
-  func nodeWithMoreInput(of launch: RackAttempts.RackAttempt, than other: Int) -> Int? {
+  func nodeWithMoreInput(of launch: RackAttempts.Attempt, than other: Int) -> Int? {
     guard settings.locality == .prefer,
       let nearNodes = NearNodes(launch.shape, launch.inputs, locality.catalogue, nodes),
       !nearNodes.isNear(other), let best = nearNodes.bestWithRoom(nodes)

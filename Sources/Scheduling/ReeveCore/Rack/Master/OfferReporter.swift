@@ -8,10 +8,10 @@ package struct OfferReporter: Sendable {
   private var offeredAt: Instant?
   private var figuresAt: Instant?
   /// Versions for which the last offer was computed, even if it wasn't sent.
-  private var lastInputs = OfferInputs()
+  private var lastInputs = Inputs()
 
   /// Versions of everything that an offer depends on.
-  package struct OfferInputs: Equatable, Sendable {
+  package struct Inputs: Equatable, Sendable {
     package var nodes: UInt64 = 0
     package var backlog: UInt64 = 0
     package var master: UInt64 = 0
@@ -28,7 +28,7 @@ package struct OfferReporter: Sendable {
   package init() {}
 
   /// When an offer can leave without other news. `nil`: nothing has changed.
-  package func offerDue(_ versions: OfferInputs, every interval: TimeSpan) -> Instant? {
+  package func offerDue(_ versions: Inputs, every interval: TimeSpan) -> Instant? {
     guard versions != lastInputs else { return nil }
     return offeredAt.map { $0 + interval } ?? Instant(microseconds: .min)
   }
@@ -43,7 +43,7 @@ package struct OfferReporter: Sendable {
   package mutating func isWorthReporting(
     _ offer: RackOffer,
     countedIn: UInt64,
-    as versions: OfferInputs,
+    as versions: Inputs,
     at now: Instant
   ) -> Bool {
     lastInputs = versions

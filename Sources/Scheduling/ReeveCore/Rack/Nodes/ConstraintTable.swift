@@ -24,7 +24,7 @@ package struct RackShape: Hashable, Sendable {
 /// The result is computed once per set of constraints and registration, so that placement compares no
 /// strings.
 package struct ConstraintTable: Sendable {
-  private var records: [ConstraintRow] = []
+  private var records: [Row] = []
   private var vacant: [Int] = []
   private var numbers: [Requirements: ConstraintNumber] = [:]
   /// By node index in `NodeTable`.
@@ -36,7 +36,7 @@ package struct ConstraintTable: Sendable {
     var placement = PlacementRequest.none
   }
 
-  private struct ConstraintRow: Sendable {
+  private struct Row: Sendable {
     var requirements: Requirements
     /// The claims of the placement request, without resources.
     var needs: TaskNeeds
@@ -53,7 +53,7 @@ package struct ConstraintTable: Sendable {
     guard !constraints.isEmpty || placement != .none else { return .none }
     let requirements = Requirements(constraints: constraints, placement: placement)
     if let existingNumber = numbers[requirements] { return existingNumber }
-    let record = ConstraintRow(
+    let record = Row(
       requirements: requirements,
       needs: TaskNeeds(.zero, placement),
       isMet: nodes.map { constraints.areMet(by: $0) }

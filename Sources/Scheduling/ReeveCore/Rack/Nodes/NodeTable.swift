@@ -6,7 +6,7 @@ package import ReeveModel
 /// in `rows`.
 package struct NodeTable: Sendable {
   package internal(set) var rooms = CapacityIndex()
-  var rows: [RackNode] = []
+  var rows: [Node] = []
   var indexOf: [NodeNumber: Int] = [:]
   /// Drained nodes, including those that haven't connected yet.
   var drained: Set<NodeNumber> = []
@@ -31,7 +31,7 @@ package struct NodeTable: Sendable {
   /// Whether reservations must be checked again. The caller clears this.
   var needsReservationCheck = false
 
-  package struct RackNode: Sendable {
+  package struct Node: Sendable {
     package let number: NodeNumber
     package var name: String
     package var address = ""
@@ -116,7 +116,7 @@ package struct NodeTable: Sendable {
 
   package init() {}
 
-  package subscript(node: Int) -> RackNode { rows[node] }
+  package subscript(node: Int) -> Node { rows[node] }
   package func index(of number: NodeNumber) -> Int? { indexOf[number] }
 
   /// Whether each expected node has registered or is lost.
@@ -346,7 +346,7 @@ package struct NodeTable: Sendable {
 
   private mutating func add(_ number: NodeNumber, name: String, at now: Instant) -> Int {
     indexOf[number] = rows.count
-    rows.append(RackNode(number: number, name: name, lastHeardAt: now))
+    rows.append(Node(number: number, name: name, lastHeardAt: now))
     rows[rows.count - 1].isDrained = drained.contains(number)
     rooms.append(NodeCapacity(number: number, total: .zero))
     let node = rows.count - 1

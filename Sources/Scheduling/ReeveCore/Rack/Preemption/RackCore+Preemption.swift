@@ -35,7 +35,7 @@ extension RackCore {
   }
 
   /// Amounts that can still be preempted from roles. Attempts being preempted are already subtracted.
-  private func limits(of reservation: RackReservations.RackReservation, among attemptsByNode: [[Int]])
+  private func limits(of reservation: RackReservations.Reservation, among attemptsByNode: [[Int]])
     -> VictimSelection.Limits
   {
     guard !reservation.reclaimLimits.isEmpty else { return [:] }

@@ -15,7 +15,7 @@ package struct UsageByPriority: Equatable, Sendable {
 
   package init() {}
 
-  mutating func add(_ row: RackAttempts.RackAttempt) {
+  mutating func add(_ row: RackAttempts.Attempt) {
     guard row.holds else { return }
     let i = index(of: row)
     if i == rows.count || !isFor(row, i) {
@@ -24,18 +24,18 @@ package struct UsageByPriority: Equatable, Sendable {
     rows[i].count += 1
   }
 
-  mutating func remove(_ row: RackAttempts.RackAttempt) {
+  mutating func remove(_ row: RackAttempts.Attempt) {
     guard row.holds else { return }
     let i = index(of: row)
     rows[i].count -= 1
     if rows[i].count == 0 { rows.remove(at: i) }
   }
 
-  private func index(of row: RackAttempts.RackAttempt) -> Int {
+  private func index(of row: RackAttempts.Attempt) -> Int {
     rows.partitioningIndex { ($0.role, $0.priority) >= (row.role, row.priority) }
   }
 
-  private func isFor(_ row: RackAttempts.RackAttempt, _ reservationIndex: Int) -> Bool {
+  private func isFor(_ row: RackAttempts.Attempt, _ reservationIndex: Int) -> Bool {
     rows[reservationIndex].role == row.role && rows[reservationIndex].priority == row.priority
   }
 
