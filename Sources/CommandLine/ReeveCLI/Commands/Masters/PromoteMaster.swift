@@ -4,38 +4,6 @@ import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 
-struct Masters: ParsableCommand {
-  static let configuration = CommandConfiguration(
-    commandName: "masters",
-    abstract: "List masters, or promote one to leader",
-    discussion: """
-      Examples:
-        reeve masters          List the leader and the standbys
-        reeve masters promote  Make a standby the leader
-      """,
-    subcommands: [ListMasters.self, PromoteMaster.self],
-    defaultSubcommand: ListMasters.self
-  )
-}
-
-struct ListMasters: Command {
-  static let configuration = CommandConfiguration(
-    commandName: "list",
-    abstract: "List the leader and the standbys"
-  )
-
-  @OptionGroup var list: ListOptions
-  @OptionGroup var connection: ConnectionOptions
-
-  @concurrent func perform() async throws -> Int32 {
-    let masters = try await connection.with { try await $0.masters() }
-    let output = ListOutput<MasterRow>(list.format)
-    output.page(masters.map { MasterRow($0) })
-    output.end()
-    return ExitStatus.done
-  }
-}
-
 struct PromoteMaster: Command {
   static let configuration = CommandConfiguration(
     commandName: "promote",

@@ -6,18 +6,6 @@ import ReeveModel
 import ReeveOutput
 import ReeveReplication
 
-struct Store: ParsableCommand {
-  static let configuration = CommandConfiguration(
-    commandName: "store",
-    abstract: "Check the journal of a cluster, or replace a lost one",
-    discussion: """
-      Example:
-        reeve store check --data /var/lib/reeve
-      """,
-    subcommands: [CheckStore.self, ResetStore.self]
-  )
-}
-
 struct CheckStore: Command {
   static let configuration = CommandConfiguration(
     commandName: "check",

@@ -3,18 +3,6 @@ import Foundation
 import ReeveModel
 import ReeveOutput
 
-struct DriverTools: ParsableCommand {
-  static let configuration = CommandConfiguration(
-    commandName: "driver",
-    abstract: "Test a task driver",
-    discussion: """
-      Example:
-        reeve driver test ./my-driver --image /srv/images/debian
-      """,
-    subcommands: [TestDriver.self]
-  )
-}
-
 struct TestDriver: Command {
   static let configuration = CommandConfiguration(
     commandName: "test",

@@ -1,0 +1,26 @@
+import ArgumentParser
+import Foundation
+import ReeveClient
+import ReeveCommandClient
+import ReeveModel
+import ReeveOutput
+
+struct ResizeItself: Command {
+  static let configuration = CommandConfiguration(
+    commandName: "resize",
+    abstract: "Change the resources of this task, and print them",
+    discussion: """
+      Example:
+        reeve task resize --memory +2GiB
+      """
+  )
+
+  @OptionGroup var size: ResizeOptions
+
+  @OptionGroup var connection: ConnectTimeoutOption
+
+  @concurrent func perform() async throws -> Int32 {
+    StandardOutput.write(try connection.line().resize(size.change).line)
+    return ExitStatus.done
+  }
+}

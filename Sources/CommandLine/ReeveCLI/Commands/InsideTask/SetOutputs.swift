@@ -1,0 +1,43 @@
+import ArgumentParser
+import Foundation
+import ReeveClient
+import ReeveModel
+import ReeveOutput
+
+struct SetOutputs: Command {
+  static let configuration = CommandConfiguration(
+    commandName: "output",
+    abstract: "Set values for tasks that depend on this one",
+    discussion: """
+      Example:
+        reeve task output rows=1042
+
+      If this task is called `fetch` and completes, `%{fetch.rows}` is 1042 in later tasks.
+      """
+  )
+
+  @Argument(
+    help: ArgumentHelp("Values to set. If you repeat a key, the last value counts", valueName: "key=value")
+  )
+  var values: [String]
+
+  func validate() throws { _ = try outputs() }
+
+  private func outputs() throws(Refusal) -> TaskOutputs {
+    var outputs = TaskOutputs()
+    for text in values {
+      guard let value = TaskTemplate.Variable(parsing: text) else {
+        throw Refusal(.invalid, "invalid value \(text.quoted)", hint: "write KEY=VALUE, such as rows=1042")
+      }
+      try outputs.set([value])
+    }
+    return outputs
+  }
+
+  @OptionGroup var connection: ConnectTimeoutOption
+
+  @concurrent func perform() async throws -> Int32 {
+    try connection.line().set(try outputs())
+    return ExitStatus.done
+  }
+}
