@@ -25,6 +25,21 @@ enum SourceTree {
       }
     }
 
+    /// The `///` lines above the declaration at a line index, and above its attributes.
+    func docstring(above index: Int) -> String {
+      var end = index
+      while end > 0, lines[end - 1].contains(/^ *(?:@\w+ ?)+$/) { end -= 1 }
+      var start = end
+      while start > 0, lines[start - 1].contains(/^ *\/\/\//) { start -= 1 }
+      return lines[start..<end].joined(separator: "\n")
+    }
+
+    /// The lines of the function at a line index, up to the one that opens its body.
+    func signature(at index: Int) -> String {
+      let last = lines[index...].firstIndex { $0.hasSuffix("{") || $0.hasSuffix("}") } ?? index
+      return lines[index...last].joined(separator: "\n")
+    }
+
     /// The first word of each sentence in the comments, in lower case. Comments after code are left out.
     var sentenceStarts: [(line: Int, word: String)] {
       var starts: [(line: Int, word: String)] = []

@@ -46,6 +46,23 @@ import Testing
     #expect(count > 1_000, "the scan sees only \(count) functions")
   }
 
+  @Test func `each public declaration has a docstring, which names its errors`() throws {
+    var (count, throwingCount) = (0, 0)
+    for file in try SourceTree.files(["swift"]) where !file.isTest {
+      for (number, line) in file.lines(with: ["public "]) {
+        guard line.contains(/^ *(?:[@\w]+ )*public (?!import)/) else { continue }
+        let location = "\(file.path):\(number + 1)"
+        let docstring = file.docstring(above: number)
+        count += 1
+        #expect(!docstring.isEmpty, "\(location) needs a docstring")
+        guard line.contains(/\b(?:func|init)\b/), file.signature(at: number).contains("throws") else { continue }
+        throwingCount += 1
+        #expect(docstring.contains("- Throws:"), "\(location): list the error codes under Throws")
+      }
+    }
+    #expect(count > 50 && throwingCount > 20, "the scan sees \(count) declarations, and \(throwingCount) throw")
+  }
+
   @Test func `comments have no marks for unfinished work`() throws {
     let marks = ["TO" + "DO", "FIX" + "ME"]
     for file in try SourceTree.files() {

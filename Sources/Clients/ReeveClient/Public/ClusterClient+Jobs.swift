@@ -60,6 +60,8 @@ extension ClusterClient {
   /// Submits the text of a job file in YAML or JSON, like `reeve submit -f`.
   ///
   /// The other parameters and the errors are those of `submit(_:id:upload:)`.
+  /// - Throws: `syntax`, `unknown-key` or `invalid` with the place in the text, or `conflict` if another job has the
+  ///   ID.
   @concurrent public func submit(jobFile: String, id: String = "", upload directory: String? = nil)
     async throws -> Reeve_Api_V1_Job
   {
@@ -74,6 +76,8 @@ extension ClusterClient {
 
   /// Adds tasks to an open job, with the same defaults as `submit`.
   /// - Returns: The IDs of the added tasks and arrays.
+  /// - Throws: `not-found` for an unknown job, `conflict` if it is closed, `denied` if it isn't yours, or `invalid`
+  ///   with the wrong field.
   @discardableResult
   @concurrent public func add(_ tasks: [Reeve_Api_V1_TaskSpec], to job: String) async throws -> [String] {
     var (tasks, defaults) = (tasks, Reeve_Api_V1_TaskSpec())
@@ -85,11 +89,13 @@ extension ClusterClient {
   }
 
   /// Returns a job with its current task counts.
+  /// - Throws: `not-found` for an unknown job.
   @concurrent public func job(_ id: String) async throws -> Reeve_Api_V1_Job {
     try await call { try await $0.jobs.getJob(.with { $0.jobID = id }, options: $0.options) }
   }
 
   /// Returns all pages of the jobs that match a filter, by default the newest first.
+  /// - Throws: `invalid` with the wrong field of the filter.
   @concurrent public func jobs(_ filter: Reeve_Api_V1_ListJobsRequest = .init()) async throws
     -> [Reeve_Api_V1_Job]
   {
@@ -126,11 +132,13 @@ extension ClusterClient {
   }
 
   /// Cancels all tasks that haven't ended. Running tasks may still run when this returns.
+  /// - Throws: `not-found` for an unknown job, or `denied` if you may not change it.
   @discardableResult @concurrent public func cancel(_ job: String) async throws -> Reeve_Api_V1_Job {
     try await call { try await $0.jobs.cancelJob(.with { $0.jobID = job }, options: $0.options) }
   }
 
   /// Runs the failed tasks again, and the tasks that never ran because of them.
+  /// - Throws: `not-found` for an unknown job, or `denied` if you may not change it.
   @discardableResult
   @concurrent public func retry(_ job: String, includeCancelled: Bool = false) async throws
     -> Reeve_Api_V1_Job
@@ -142,16 +150,19 @@ extension ClusterClient {
   }
 
   /// Keeps the waiting tasks from starting until `release`.
+  /// - Throws: `not-found` for an unknown job, or `denied` if you may not change it.
   @discardableResult @concurrent public func hold(_ job: String) async throws -> Reeve_Api_V1_Job {
     try await call { try await $0.jobs.holdJob(.with { $0.jobID = job }, options: $0.options) }
   }
 
   /// Lets the held tasks start.
+  /// - Throws: `not-found` for an unknown job, or `denied` if you may not change it.
   @discardableResult @concurrent public func release(_ job: String) async throws -> Reeve_Api_V1_Job {
     try await call { try await $0.jobs.releaseJob(.with { $0.jobID = job }, options: $0.options) }
   }
 
   /// Changes the priority of all tasks that haven't ended. Larger is more urgent.
+  /// - Throws: `not-found` for an unknown job, or `denied` if you may not change it.
   @discardableResult
   @concurrent public func setPriority(_ priority: Int32, of job: String) async throws -> Reeve_Api_V1_Job {
     let request = Reeve_Api_V1_UpdateJobRequest.with { ($0.jobID, $0.priority) = (job, priority) }
@@ -159,11 +170,14 @@ extension ClusterClient {
   }
 
   /// Closes an open job, so that it ends with its last task.
+  /// - Throws: `not-found` for an unknown job, or `denied` if you may not change it.
   @discardableResult @concurrent public func close(job: String) async throws -> Reeve_Api_V1_Job {
     try await call { try await $0.jobs.closeJob(.with { $0.jobID = job }, options: $0.options) }
   }
 
   /// Deletes the output, files and data of an ended job.
+  /// - Throws: `conflict` if the job hasn't ended or other tasks need its data, `not-found` if it is unknown or has
+  ///   no files, or `denied` if you may not change it.
   @discardableResult @concurrent public func delete(_ job: String) async throws -> Reeve_Api_V1_Job {
     try await call { try await $0.jobs.deleteJob(.with { $0.jobID = job }, options: $0.options) }
   }

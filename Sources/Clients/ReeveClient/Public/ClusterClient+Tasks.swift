@@ -7,12 +7,14 @@ import Synchronization
 
 extension ClusterClient {
   /// Returns a task with its details. `details.results` has the values of `reeve task output`.
+  /// - Throws: `not-found` for an unknown job or task, or `invalid` if the ID names several tasks.
   @concurrent public func task(_ id: String, in job: String) async throws -> Reeve_Api_V1_Task {
     let request = Reeve_Api_V1_GetTaskRequest.with { ($0.jobID, $0.taskID) = (job, id) }
     return try await call { try await $0.tasks.getTask(request, options: $0.options) }
   }
 
   /// Returns the tasks of a job that are in one of `states`, or all of them.
+  /// - Throws: `not-found` for an unknown job.
   @concurrent public func tasks(
     of job: String,
     states: [Reeve_Api_V1_TaskState] = []
@@ -21,6 +23,7 @@ extension ClusterClient {
   }
 
   /// Returns all pages of the tasks that match a filter.
+  /// - Throws: `invalid` with the wrong field of the filter, or `not-found` for an unknown job.
   @concurrent public func tasks(_ filter: Reeve_Api_V1_ListTasksRequest) async throws -> [Reeve_Api_V1_Task] {
     try await allPages { token, services in
       var request = filter
@@ -33,6 +36,7 @@ extension ClusterClient {
   /// Reports each task of a job now and after each change of its state, until the job has ended.
   ///
   /// After an outage, all tasks are reported again.
+  /// - Throws: `not-found` for an unknown job, and the errors of `onChange`.
   @concurrent public func watchTasks(
     of job: String,
     onChange: @escaping @Sendable (Reeve_Api_V1_Task) async throws -> Void
@@ -49,12 +53,14 @@ extension ClusterClient {
   }
 
   /// Says why a task waits.
+  /// - Throws: `not-found` for an unknown job or task, or `invalid` if the ID names several tasks.
   @concurrent public func explain(_ task: String, in job: String) async throws -> Reeve_Api_V1_Explanation {
     let request = Reeve_Api_V1_ExplainTaskRequest.with { ($0.jobID, $0.taskID) = (job, task) }
     return try await call { try await $0.tasks.explainTask(request, options: $0.options) }
   }
 
   /// Returns all nodes.
+  /// - Throws: `unavailable` if no master answers within the outage limit.
   @concurrent public func nodes() async throws -> [Reeve_Api_V1_Node] {
     try await allPages { token, services in
       let page = try await services.nodes.listNodes(

@@ -18,11 +18,17 @@ package import ReeveRuntime
 public final class ClusterClient: Sendable {
   /// The generated stubs of one connection. Pass `options` to each call, because responses can be large.
   public struct Services: Sendable {
+    /// Submits, lists and changes jobs.
     public let jobs: any Reeve_Api_V1_JobService.ClientProtocol
+    /// Reads and controls tasks.
     public let tasks: any Reeve_Api_V1_TaskService.ClientProtocol
+    /// Uploads files, and reads those of tasks.
     public let files: any Reeve_Api_V1_FileService.ClientProtocol
+    /// Lists and manages nodes and racks.
     public let nodes: any Reeve_Api_V1_NodeService.ClientProtocol
+    /// Reads the state of the cluster, and changes its settings.
     public let cluster: any Reeve_Api_V1_ClusterService.ClientProtocol
+    /// Call options that allow large messages.
     public let options = callOptions
 
     package let channel: Channel
@@ -83,6 +89,8 @@ public final class ClusterClient: Sendable {
   /// Calls any method of the API on the leader.
   ///
   /// If the connection breaks, `body` runs again. Set `request_id` in requests that have it.
+  /// - Throws: A `ClusterError` with the code of a rejection, or with `unavailable` after the outage limit. Other
+  ///   errors of `body` stay as they are.
   @concurrent public func call<Response: Sendable>(
     _ body: @escaping @Sendable (Services) async throws -> Response
   ) async throws -> Response {
@@ -134,6 +142,7 @@ public struct ClusterError: Error, Hashable, Sendable, CustomStringConvertible {
   /// The next step. Empty: none.
   public let hint: String
 
+  /// The field, the message and the hint in one line.
   public var description: String {
     (field.isEmpty ? "" : "\(field): ") + message + (hint.isEmpty ? "" : "; \(hint)")
   }

@@ -24,11 +24,11 @@ extension TaskOptions {
 }
 
 extension ContainerNetwork: ExpressibleByArgument {
-  public init?(argument: String) { self.init(word: argument) }
-  public static var allValueStrings: [String] { allCases.map(\.word) }
+  package init?(argument: String) { self.init(word: argument) }
+  package static var allValueStrings: [String] { allCases.map(\.word) }
 }
 
 extension PullPolicy: ExpressibleByArgument {
-  public init?(argument: String) { self.init(word: argument) }
-  public static var allValueStrings: [String] { allCases.map(\.word) }
+  package init?(argument: String) { self.init(word: argument) }
+  package static var allValueStrings: [String] { allCases.map(\.word) }
 }

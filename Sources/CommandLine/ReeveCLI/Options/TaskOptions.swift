@@ -315,6 +315,6 @@ struct TaskOptions: ParsableArguments {
 }
 
 extension NodeLossChoice: ExpressibleByArgument {
-  public init?(argument: String) { self.init(word: argument) }
-  public static var allValueStrings: [String] { allCases.map(\.word) }
+  package init?(argument: String) { self.init(word: argument) }
+  package static var allValueStrings: [String] { allCases.map(\.word) }
 }
