@@ -55,12 +55,17 @@ import Testing
         let docstring = file.docstring(above: number)
         count += 1
         #expect(!docstring.isEmpty, "\(location) needs a docstring")
-        guard line.contains(/\b(?:func|init)\b/), file.signature(at: number).contains("throws") else { continue }
+        guard line.contains(/\b(?:func|init)\b/), file.signature(at: number).contains("throws") else {
+          continue
+        }
         throwingCount += 1
         #expect(docstring.contains("- Throws:"), "\(location): list the error codes under Throws")
       }
     }
-    #expect(count > 50 && throwingCount > 20, "the scan sees \(count) declarations, and \(throwingCount) throw")
+    #expect(
+      count > 50 && throwingCount > 20,
+      "the scan sees \(count) declarations, and \(throwingCount) throw"
+    )
   }
 
   @Test func `comments have no marks for unfinished work`() throws {

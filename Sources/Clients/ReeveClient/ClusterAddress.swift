@@ -171,7 +171,8 @@ package struct ClusterAddress: Sendable {
   ) throws(Refusal) -> (addresses: [Address], advice: String) {
     if let addressText = environment("REEVE_ADDRESS") {
       return (
-        try [Address](parsing: addressText, field: "REEVE_ADDRESS"), "start the cluster, or correct REEVE_ADDRESS"
+        try [Address](parsing: addressText, field: "REEVE_ADDRESS"),
+        "start the cluster, or correct REEVE_ADDRESS"
       )
     }
     let data = dataDirectory(environment: environment)

@@ -47,7 +47,7 @@ package final class ReeveClient: Sendable {
   /// Takes over the connection of a client that hasn't made a call yet.
   package convenience init(continuing other: ReeveClient, outagePolicy: OutagePolicy) {
     self.init(other.cluster, outagePolicy: outagePolicy)
-    let connection = other.state.withLock { state -> Connection? in state.connection.takeDueRecords() }
+    let connection = other.state.withLock { state -> Connection? in state.connection.take() }
     state.withLock { $0.connection = connection }
   }
 
@@ -59,7 +59,7 @@ package final class ReeveClient: Sendable {
 
   /// Closes the connection. Calls in progress throw an error.
   package func close() {
-    let connection = state.withLock { state -> Connection? in state.connection.takeDueRecords() }
+    let connection = state.withLock { state -> Connection? in state.connection.take() }
     connection?.opened.close()
   }
 

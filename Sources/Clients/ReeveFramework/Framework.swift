@@ -218,7 +218,7 @@ public final class Framework: Sendable {
           return finish(ClusterError(refusal))
         }
       }
-      if state.withLock({ $0.outbox.takeDueRecords() != nil }) { hasConnected = true }
+      if state.withLock({ $0.outbox.take() != nil }) { hasConnected = true }
       if BootClock.boot() - opened > .seconds(1) { backoff.reset() }
       masters.switchMaster(from: address)
       try? await Task.sleep(for: backoff.delay())

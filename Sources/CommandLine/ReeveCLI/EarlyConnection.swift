@@ -15,7 +15,8 @@ enum EarlyConnection {
 
   /// Starts to connect if these words will need the cluster.
   static func begin(for words: [String]) {
-    guard let commandName = words.first, commandNames.contains(commandName), !words.contains(where: offlineOptions.contains)
+    guard let commandName = words.first, commandNames.contains(commandName),
+      !words.contains(where: offlineOptions.contains)
     else { return }
     // Only the parser can tell which cluster this option names.
     if words.contains(where: { $0.utf8.starts(with: "--cluster".utf8) }) { return }

@@ -12,7 +12,8 @@ enum LabProgram {
   /// Call this on the main thread. Other threads block signals, and the new program would inherit that.
   /// - Throws: `MissingProgram` if it can't be started.
   static func start(for words: [String]) throws(MissingProgram) {
-    guard let commandName = words.first == "help" ? words.dropFirst().first : words.first, commandNames.contains(commandName)
+    guard let commandName = words.first == "help" ? words.dropFirst().first : words.first,
+      commandNames.contains(commandName)
     else {
       return
     }

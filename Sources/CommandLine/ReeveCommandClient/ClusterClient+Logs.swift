@@ -35,7 +35,7 @@ extension ClusterClient {
     onOutput: @escaping @Sendable (LogsPiece) async -> Void
   ) async throws -> LogsEnd {
     let delivered = DeliveredOutput(startsAtEnd: request.tailLines > 0)
-    return try await stream(outagePolicy: outagePolicy) { services, heard -> LogsEnd? in
+    return try await stream(outagePolicy: outagePolicy) { services, onResponse -> LogsEnd? in
       var next = request
       // Delivered output is skipped by its position, counted from the beginning.
       if delivered.count > 0 { next.tailLines = 0 }
@@ -43,7 +43,7 @@ extension ClusterClient {
         var end = LogsEnd()
         for try await message in response.messages {
           if !message.attemptID.isEmpty, let piece = delivered.undeliveredPiece(in: message) {
-            heard()
+            onResponse()
             await onOutput(piece)
           }
           if message.hasTask { end.task = message.task }
@@ -102,7 +102,9 @@ private final class DeliveredOutput: Sendable {
         attempt: reply.attemptID,
         isStderr: reply.stream == .stderr,
         cut: reply.offset > deliveredEnd ? reply.offset - deliveredEnd : 0,
-        bytes: Array(reply.data.dropFirst(deliveredEnd > reply.offset ? Int(deliveredEnd - reply.offset) : 0)),
+        bytes: Array(
+          reply.data.dropFirst(deliveredEnd > reply.offset ? Int(deliveredEnd - reply.offset) : 0)
+        ),
         hasMore: end < state.sizes[stream]
       )
     }

@@ -14,41 +14,41 @@ extension ClusterClient {
   @concurrent package func jobs(_ filter: Reeve_Api_V1_ListJobsRequest, limit: Int) async throws
     -> [Reeve_Api_V1_Job]
   {
-    var (request, found) = (filter, [Reeve_Api_V1_Job]())
+    var (request, matches) = (filter, [Reeve_Api_V1_Job]())
     repeat {
-      request.pageSize = Int32(clamping: limit - found.count)
+      request.pageSize = Int32(clamping: limit - matches.count)
       let page = try await call { [request] in try await $0.jobs.listJobs(request, options: $0.options) }
-      found += page.jobs
+      matches += page.jobs
       request.pageToken = page.nextPageToken
-    } while !request.pageToken.isEmpty && found.count < limit
-    return found
+    } while !request.pageToken.isEmpty && matches.count < limit
+    return matches
   }
 
   /// - Throws: `notFound` if one of the jobs doesn't exist.
   @concurrent package func jobs(withIDs ids: [String]) async throws -> [Reeve_Api_V1_Job] {
-    var found: [Reeve_Api_V1_Job] = []
+    var matches: [Reeve_Api_V1_Job] = []
     for start in stride(from: 0, to: ids.count, by: Self.batchJobsMax) {
       let batch = Array(ids[start...].prefix(Self.batchJobsMax))
-      found += try await call {
+      matches += try await call {
         try await $0.jobs.batchGetJobs(.with { $0.jobIds = batch }, options: $0.options).jobs
       }
     }
-    return found
+    return matches
   }
 
   /// Returns the one task that matches.
   /// - Throws: `notFound` if no task matches, `invalid` if several do.
   @concurrent package func task(_ selector: TaskSelector, details: Bool) async throws -> Reeve_Api_V1_Task {
-    let found = try await firstTasks(2, of: selector, details: details)
-    guard found.count == 1 else {
+    let matches = try await firstTasks(2, of: selector, details: details)
+    guard matches.count == 1 else {
       throw Refusal(
         .invalid,
         field: "task",
         "\(selector.description.quoted) selects several tasks",
-        hint: "name one, such as \(found[0].fullName)"
+        hint: "name one, such as \(matches[0].fullName)"
       )
     }
-    return found[0]
+    return matches[0]
   }
 
   /// Returns the first tasks that match, at most `count`, and at least one.
@@ -58,13 +58,13 @@ extension ClusterClient {
   {
     var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: count)
     request.includeDetails = details
-    var found: [Reeve_Api_V1_Task] = []
+    var matches: [Reeve_Api_V1_Task] = []
     repeat {
       let response = try await page(request)
-      found += response.tasks
+      matches += response.tasks
       request.pageToken = response.nextPageToken
-    } while found.count < count && !request.pageToken.isEmpty
-    guard !found.isEmpty else {
+    } while matches.count < count && !request.pageToken.isEmpty
+    guard !matches.isEmpty else {
       throw Refusal(
         .notFound,
         field: "task",
@@ -72,7 +72,7 @@ extension ClusterClient {
         hint: "list the jobs with `reeve ps`"
       )
     }
-    return Array(found.prefix(count))
+    return Array(matches.prefix(count))
   }
 
   /// Calls `onPage` with all matching tasks, page by page.
@@ -129,12 +129,12 @@ extension Reeve_Api_V1_Job {
   /// The ID and the counts by the states of the journal, for audits of a journal.
   package var journalCounts: (id: JobID, counts: TaskCounts) {
     var counts = TaskCounts()
-    let shown = taskCounts
+    let shownCounts = taskCounts
     let states: [(TaskState, Int32)] = [
-      (.blocked, shown.blocked), (.queued, shown.queued),
-      (.assigned, shown.pending - shown.blocked - shown.queued),
-      (.running, shown.running), (.succeeded, shown.completed), (.failed, shown.failed),
-      (.cancelled, shown.cancelled - shown.notNeeded), (.skipped, shown.notNeeded),
+      (.blocked, shownCounts.blocked), (.queued, shownCounts.queued),
+      (.assigned, shownCounts.pending - shownCounts.blocked - shownCounts.queued),
+      (.running, shownCounts.running), (.succeeded, shownCounts.completed), (.failed, shownCounts.failed),
+      (.cancelled, shownCounts.cancelled - shownCounts.notNeeded), (.skipped, shownCounts.notNeeded),
     ]
     for (state, count) in states { counts[state] = Int(count) }
     return (JobID(jobID), counts)

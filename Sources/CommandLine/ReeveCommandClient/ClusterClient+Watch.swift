@@ -16,19 +16,20 @@ extension ClusterClient {
   ) async throws -> [Reeve_Api_V1_Job] {
     let ids = jobs.map(\.text)
     let ended = Mutex<[String: Reeve_Api_V1_Job]>([:])
-    return try await stream(outagePolicy: outagePolicy) { services, heard -> [Reeve_Api_V1_Job]? in
-      let open = ended.withLock { ended in ids.filter { ended[$0] == nil } }
-      if !open.isEmpty {
-        try await services.jobs.watchJobs(.with { $0.jobIds = open }, options: services.options) { response in
+    return try await stream(outagePolicy: outagePolicy) { services, onResponse -> [Reeve_Api_V1_Job]? in
+      let openIDs = ended.withLock { ended in ids.filter { ended[$0] == nil } }
+      if !openIDs.isEmpty {
+        try await services.jobs.watchJobs(.with { $0.jobIds = openIDs }, options: services.options) {
+          response in
           for try await job in response.messages {
-            heard()
+            onResponse()
             ended.withLock { $0[job.jobID] = job.hasEndTime ? job : nil }
             onProgress(job)
           }
         }
       }
-      let found = ended.withLock { ended in ids.compactMap { ended[$0] } }
-      return found.count == ids.count ? found : nil
+      let endedJobs = ended.withLock { ended in ids.compactMap { ended[$0] } }
+      return endedJobs.count == ids.count ? endedJobs : nil
     }
   }
 
@@ -39,11 +40,11 @@ extension ClusterClient {
     outagePolicy: OutagePolicy = OutagePolicy(),
     onChange: @escaping @Sendable (Reeve_Api_V1_Overview) -> Void
   ) async throws {
-    _ = try await stream(outagePolicy: outagePolicy) { services, heard -> Bool? in
+    _ = try await stream(outagePolicy: outagePolicy) { services, onResponse -> Bool? in
       try await services.cluster.watchTopics(.with { $0.overview = true }, options: services.options) {
         response in
         for try await event in response.messages {
-          heard()
+          onResponse()
           if case .overview(let overview) = event.state { onChange(overview) }
         }
       }

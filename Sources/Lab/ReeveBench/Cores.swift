@@ -44,6 +44,9 @@ struct Stopwatch: Sendable {
 extension Now {
   /// The time `number` milliseconds after the start of a measurement.
   static func turn(_ number: Int64) -> Now {
-    Now(boot: Instant(microseconds: number * 1_000), wall: WallTime(microseconds: 1_000_000_000 + number * 1_000))
+    Now(
+      boot: Instant(microseconds: number * 1_000),
+      wall: WallTime(microseconds: 1_000_000_000 + number * 1_000)
+    )
   }
 }

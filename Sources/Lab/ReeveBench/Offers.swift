@@ -20,14 +20,19 @@ struct OffersScenario: Scenario {
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     var variedSetting = setting
-    (variedSetting.nodes, variedSetting.racks, variedSetting.isVirtual, variedSetting.cpus, variedSetting.memory) = (1, 1, true, "1", "1GiB")
+    (
+      variedSetting.nodes, variedSetting.racks, variedSetting.isVirtual, variedSetting.cpus,
+      variedSetting.memory
+    ) = (1, 1, true, "1", "1GiB")
     variedSetting.runTime = "20ms"
     try await BenchCluster.with(variedSetting) { cluster in
       Self.reportFigures("freed", try await Self.letGo(on: cluster), report)
       Self.reportFigures("ended", try await Self.ended(on: cluster), report)
     }
     var largeSetting = setting
-    (largeSetting.nodes, largeSetting.isVirtual, largeSetting.cpus, largeSetting.memory) = (50, true, "64", "64GiB")
+    (largeSetting.nodes, largeSetting.isVirtual, largeSetting.cpus, largeSetting.memory) = (
+      50, true, "64", "64GiB"
+    )
     try await BenchCluster.with(largeSetting) { cluster in
       try await Self.with(["busy"], on: cluster) { frameworks in
         // The first run is a warm-up.
@@ -36,7 +41,9 @@ struct OffersScenario: Scenario {
         var rates: [Double] = []
         for _ in 0..<setting.repeats {
           rates.append(
-            try await accounts.during { try await Self.rate(of: frameworks[0], Self.answeringEach(Self.accept)) }
+            try await accounts.during {
+              try await Self.rate(of: frameworks[0], Self.answeringEach(Self.accept))
+            }
           )
         }
         report(Figure("offers.answered_per_second", Samples(rates).median, "1/s"))
@@ -44,7 +51,9 @@ struct OffersScenario: Scenario {
         accounts.reportFigures("offers", tasks: setting.repeats * Self.answers, report)
         rates = []
         for _ in 0..<setting.repeats {
-          rates.append(try await Self.rate(of: frameworks[0], isDeclined: true, Self.answeringEach(Self.decline)))
+          rates.append(
+            try await Self.rate(of: frameworks[0], isDeclined: true, Self.answeringEach(Self.decline))
+          )
         }
         report(Figure("offers.declined_per_second", Samples(rates).median, "1/s"))
         rates = []
@@ -56,7 +65,11 @@ struct OffersScenario: Scenario {
     }
   }
 
-  private static func reportFigures(_ variant: String, _ samples: Samples, _ report: @Sendable (Figure) -> Void) {
+  private static func reportFigures(
+    _ variant: String,
+    _ samples: Samples,
+    _ report: @Sendable (Figure) -> Void
+  ) {
     report(Figure("offers.\(variant)_to_offer_p50", samples.median * 1e3, "ms"))
     report(Figure("offers.\(variant)_to_offer_p99", samples.percentile(99) * 1e3, "ms"))
   }
@@ -195,7 +208,9 @@ struct OffersScenario: Scenario {
       Demand(key: key, resources: .init(cpus: 0.01, memoryBytes: Int64(key % 16 + 1) << 20), count: 1)
     }
     for await offers in answered {
-      for offer in offers where renewing { newDemands[Int(offer.demandKey % keys)].key = offer.demandKey &+ keys }
+      for offer in offers where renewing {
+        newDemands[Int(offer.demandKey % keys)].key = offer.demandKey &+ keys
+      }
       try await framework.demand(newDemands)
     }
   }
@@ -203,7 +218,9 @@ struct OffersScenario: Scenario {
   private typealias Answer = @Sendable (Framework, ArraySlice<Offer>) async throws -> Void
 
   /// Answers each offer separately.
-  private static func answeringEach(_ answer: @escaping @Sendable (Framework, Offer) async throws -> Void) -> Answer {
+  private static func answeringEach(_ answer: @escaping @Sendable (Framework, Offer) async throws -> Void)
+    -> Answer
+  {
     { framework, offers in
       try await withThrowingTaskGroup(of: Void.self) { group in
         for offer in offers { group.addTask { try await answer(framework, offer) } }

@@ -39,8 +39,12 @@ final class ProcessCosts {
       used[owner, default: 0] += seconds - (startSample.seconds[process] ?? 0)
     }
     if endSample.ended > startSample.ended {
-      let endedProcessSeconds = startSample.seconds.filter { endSample.seconds[$0.key] == nil }.values.reduce(0, +)
-      used[Owner(process: "ended", role: "ended"), default: 0] += endSample.ended - startSample.ended - endedProcessSeconds
+      let endedProcessSeconds = startSample.seconds.filter { endSample.seconds[$0.key] == nil }.values.reduce(
+        0,
+        +
+      )
+      used[Owner(process: "ended", role: "ended"), default: 0] +=
+        endSample.ended - startSample.ended - endedProcessSeconds
     }
     bytes += endSample.bytes - startSample.bytes
     return result
@@ -85,7 +89,8 @@ final class ProcessCosts {
   }
 
   /// Reports all costs, in total and per `noun`.
-  func reportFigures(_ scenario: String, _ count: Int, of noun: String, _ report: @Sendable (Figure) -> Void) {
+  func reportFigures(_ scenario: String, _ count: Int, of noun: String, _ report: @Sendable (Figure) -> Void)
+  {
     var roles: OrderedDictionary<String, Double> = [:]
     for (owner, seconds) in used {
       report(Figure("\(scenario).cpu.\(owner.process)", seconds, "s"))

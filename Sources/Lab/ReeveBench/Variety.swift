@@ -120,7 +120,9 @@ extension BenchCluster {
     for count in [1, varietyCount] {
       let (submissions, start) = (jobs(count), ContinuousClock.now)
       try await withThrowingTaskGroup(of: Void.self) { group in
-        for (job, client) in submissions { group.addTask { observations.recordAnswer(try await client.submit(job)) } }
+        for (job, client) in submissions {
+          group.addTask { observations.recordAnswer(try await client.submit(job)) }
+        }
         try await group.waitForAll()
       }
       try await waitForEnds(of: submissions.map(\.job))

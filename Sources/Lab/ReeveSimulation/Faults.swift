@@ -84,7 +84,9 @@ extension World {
 
   private mutating func silence(_ agentIndex: Int) -> Bool {
     let length = random.span(.seconds(12), .seconds(45))
-    for peer in [.master] + racks.indices.map({ ProcessID.rack($0) }) { part(.agent(agentIndex), peer, for: length) }
+    for peer in [.master] + racks.indices.map({ ProcessID.rack($0) }) {
+      part(.agent(agentIndex), peer, for: length)
+    }
     return true
   }
 
@@ -170,7 +172,9 @@ extension World {
 
   /// Kills some agents of a rack that has two schedulers. They may come back with the other one.
   private mutating func restartAgents(of rackIndex: Int, until end: Instant) {
-    let rackAgents = agents.indices.filter { agents[$0].label == nil || agents[$0].label == racks[rackIndex].name }
+    let rackAgents = agents.indices.filter {
+      agents[$0].label == nil || agents[$0].label == racks[rackIndex].name
+    }
     for _ in 0..<(rackAgents.isEmpty ? 0 : random.below(5)) {
       let agent = ProcessID.agent(random.pick(rackAgents))
       queue.schedule(.death(agent, life: self[agent].number), at: now + random.span(.zero, end - now))
@@ -184,7 +188,9 @@ extension World {
   }
 
   private mutating func cutRandomConnection() -> Bool {
-    let openConnections = connections.indices.filter { connections[$0].client.isOpen && connections[$0].server.isOpen }
+    let openConnections = connections.indices.filter {
+      connections[$0].client.isOpen && connections[$0].server.isOpen
+    }
     guard !openConnections.isEmpty else { return false }
     cut(ConnectionID(index: random.pick(openConnections)), silently: random.chance(0.3))
     return true
@@ -299,8 +305,12 @@ extension World {
     unfinished += frameworks.filter { !$0.isDone }.map { "framework \($0.info.id) with \($0.tasks)" }
     unfinished += invariants.ledger.unfinished + poolLeftovers
     for agent in agents {
-      unfinished += agent.machine.running.map { "\(agent.name) runs \($0.spawn.attempt) of task \($0.spawn.task)" }
-      unfinished += agent.machine.ends.map { "\(agent.name) keeps the end of \($0.attempt) of task \($0.task)" }
+      unfinished += agent.machine.running.map {
+        "\(agent.name) runs \($0.spawn.attempt) of task \($0.spawn.task)"
+      }
+      unfinished += agent.machine.ends.map {
+        "\(agent.name) keeps the end of \($0.attempt) of task \($0.task)"
+      }
     }
     reportViolation("everything accepted ends", unfinished.prefix(20).joined(separator: "; "))
   }

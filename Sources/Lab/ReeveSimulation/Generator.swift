@@ -53,7 +53,9 @@ struct Generator: Sendable {
   mutating func skewedSpan(_ shortest: TimeSpan, _ longest: TimeSpan) -> TimeSpan {
     let randomFraction = fraction()
     let width = Double(longest.microseconds - shortest.microseconds)
-    return .microseconds(shortest.microseconds + Int64(width * randomFraction * randomFraction * randomFraction))
+    return .microseconds(
+      shortest.microseconds + Int64(width * randomFraction * randomFraction * randomFraction)
+    )
   }
 
   /// A random element of a list, which must not be empty.

@@ -94,7 +94,9 @@ extension RackReport {
     if !preempted.isEmpty {
       parts.append("preempted \(preempted.map { "\($0.attempt) for \($0.reservation)" })")
     }
-    if !grantedReservations.isEmpty { parts.append("grants \(grantedReservations.map { "\($0.id) on \($0.node)" })") }
+    if !grantedReservations.isEmpty {
+      parts.append("grants \(grantedReservations.map { "\($0.id) on \($0.node)" })")
+    }
     if !unheld.isEmpty { parts.append("refuses \(unheld)") }
     if let offer {
       parts.append("offer of \(offer.nodes.map { "\($0.node) \($0.availability) \($0.free.cpuMillis)m" })")

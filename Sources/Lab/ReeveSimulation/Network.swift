@@ -125,7 +125,12 @@ extension World {
           isOpen: true,
           heardAt: now
         ),
-        server: SimulatedConnection.StreamEnd(process: server, incarnation: 0, isOpen: false, heardAt: arrival),
+        server: SimulatedConnection.StreamEnd(
+          process: server,
+          incarnation: 0,
+          isOpen: false,
+          heardAt: arrival
+        ),
         up: SimulatedConnection.Pipe(lastArrival: arrival),
         down: SimulatedConnection.Pipe(lastArrival: arrival),
         isLeaky: options.faults && !faults.isHealed && random.chance(0.5)
@@ -215,7 +220,11 @@ extension World {
   ///
   /// `silently`: neither end is notified, so both must detect the silence.
   mutating func cut(_ id: ConnectionID, silently: Bool) {
-    addTrace(connections[id.index].client.process, 2, "is cut off \(connections[id.index].server.process) \(id)")
+    addTrace(
+      connections[id.index].client.process,
+      2,
+      "is cut off \(connections[id.index].server.process) \(id)"
+    )
     for toServer in [true, false] {
       let path: WritableKeyPath<SimulatedConnection, SimulatedConnection.Pipe> = toServer ? \.up : \.down
       let pipe = connections[id.index][keyPath: path]

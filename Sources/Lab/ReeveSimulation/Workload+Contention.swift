@@ -28,8 +28,12 @@ extension Workload {
     )
   }
 
-  private mutating func addPlannedRequest(_ request: Request, at time: Instant, after prerequisite: Int) -> Int {
-    clients[clients.count - 1].append(Client.PlannedRequest(request: request, time: time, prerequisite: prerequisite))
+  private mutating func addPlannedRequest(_ request: Request, at time: Instant, after prerequisite: Int)
+    -> Int
+  {
+    clients[clients.count - 1].append(
+      Client.PlannedRequest(request: request, time: time, prerequisite: prerequisite)
+    )
     return clients[clients.count - 1].count - 1
   }
 

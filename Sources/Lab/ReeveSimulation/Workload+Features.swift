@@ -73,7 +73,10 @@ extension Workload {
   mutating func add(_ feature: WorkloadFeature, to job: FirstSubmission, mustEnd: Bool) {
     let task = random.below(job.spec.count)
     let entry = TaskLayout(of: job.spec).entry(at: task)
-    let taskSelector = TaskSelector(job: job.spec.id, task: job.spec.taskName(at: task, TaskLayout(of: job.spec)))
+    let taskSelector = TaskSelector(
+      job: job.spec.id,
+      task: job.spec.taskName(at: task, TaskLayout(of: job.spec))
+    )
     let jobSelector = TaskSelector(job: job.spec.id)
     switch feature {
     case .cancelsTask: add(.order(.cancel, [taskSelector]), to: job, within: .seconds(6))
@@ -95,7 +98,11 @@ extension Workload {
     case .holdsJob: holdForAWhile(jobSelector, of: job)
     case .prioritises:
       let priority = Int32(random.within(-3...3))
-      add(.order(.priority(priority), [random.pick([taskSelector, jobSelector])]), to: job, within: .seconds(6))
+      add(
+        .order(.priority(priority), [random.pick([taskSelector, jobSelector])]),
+        to: job,
+        within: .seconds(6)
+      )
     case .retries:
       // Endless tasks aren't retried, because their new round would never end.
       guard !mustEnd else { return }
@@ -188,7 +195,12 @@ extension Workload {
   }
 
   private mutating func holdForAWhile(_ selector: TaskSelector, of job: FirstSubmission) {
-    add(.order(.hold, [selector]), thenAfterAWhile: .order(.release, [selector]), to: job, within: .seconds(6))
+    add(
+      .order(.hold, [selector]),
+      thenAfterAWhile: .order(.release, [selector]),
+      to: job,
+      within: .seconds(6)
+    )
   }
 
   private mutating func policySetting() -> PolicySetting {
@@ -241,7 +253,9 @@ extension Workload {
   }
 
   private mutating func add(_ request: Request, to job: FirstSubmission, at time: Instant) {
-    clients[job.client].append(Client.PlannedRequest(request: request, time: time, prerequisite: job.requestIndex))
+    clients[job.client].append(
+      Client.PlannedRequest(request: request, time: time, prerequisite: job.requestIndex)
+    )
   }
 
   /// Submits a job without waiting for the first answer, from any client. If the two jobs differ, either may

@@ -51,7 +51,10 @@ extension Workload {
     var spec = JobSpec(id: JobID("p\(j)"), name: "pool job", user: "operator")
     // A role may be limited to the largest node, and each task must fit into that.
     let largestCPUMillis = nodes.map(\.total.cpuMillis).max() ?? 0
-    let resources = Resources(cpuMillis: min(largestCPUMillis, random.pick([500, 2_000, 4_000, 8_000])), memory: 1 << 30)
+    let resources = Resources(
+      cpuMillis: min(largestCPUMillis, random.pick([500, 2_000, 4_000, 8_000])),
+      memory: 1 << 30
+    )
     var template = TaskTemplate(command: ["work"], resources: resources)
     template.constraints = [AttributeConstraint("elastic", in: ["yes"])]
     if random.chance(0.2) {

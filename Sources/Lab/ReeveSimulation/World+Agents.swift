@@ -5,7 +5,9 @@ import ReeveModel
 extension World {
   mutating func startAgent(_ agentIndex: Int) {
     begin(.agent(agentIndex))
-    if agents[agentIndex].machine.incarnation == 0 { agents[agentIndex].machine.incarnation = random.next() | 1 }
+    if agents[agentIndex].machine.incarnation == 0 {
+      agents[agentIndex].machine.incarnation = random.next() | 1
+    }
     agents[agentIndex].machine.starts += 1
     let machine = agents[agentIndex].machine
     if agents[agentIndex].turns, machine.starts > 1 { invariants.tally[.turned] += 1 }
@@ -37,7 +39,11 @@ extension World {
     // A node gets no tasks before its first health check.
     var effects: [AgentEffect] = []
     checkHealth(of: agentIndex, clock(of: .agent(agentIndex)), &effects)
-    addTrace(.agent(agentIndex), 30, "begins, with \(machine.running.count) running and \(machine.ends.count) ends")
+    addTrace(
+      .agent(agentIndex),
+      30,
+      "begins, with \(machine.running.count) running and \(machine.ends.count) ends"
+    )
   }
 
   private func recovered(_ process: SimulatedMachine.Process) -> RecoveredAttempt {
@@ -108,18 +114,29 @@ extension World {
     wake(.agent(agentIndex), at: agents[agentIndex].core?.nextDeadline)
   }
 
-  private mutating func handle(_ item: Inbound, _ agentIndex: Int, _ time: Now, _ effects: inout [AgentEffect]) {
+  private mutating func handle(
+    _ item: Inbound,
+    _ agentIndex: Int,
+    _ time: Now,
+    _ effects: inout [AgentEffect]
+  ) {
     switch item {
     case .born(let attempt, let wall):
       agents[agentIndex].core?.handle(.started(attempt, wall), at: time, into: &effects)
     case .ended(let end): agents[agentIndex].core?.handle(.ended(end), at: time, into: &effects)
     case .synced(let record): agents[agentIndex].core?.handle(.synced(record), at: time, into: &effects)
-    case .saved(let attempt): agents[agentIndex].core?.handle(.checkpointMade(attempt), at: time, into: &effects)
+    case .saved(let attempt):
+      agents[agentIndex].core?.handle(.checkpointMade(attempt), at: time, into: &effects)
     case .stored(let data): agents[agentIndex].core?.handle(.stored(data), at: time, into: &effects)
     case .fetched(let item): agents[agentIndex].core?.handle(.fetched(item), at: time, into: &effects)
     case .fetchFailed(let item, let address):
-      agents[agentIndex].core?.handle(.fetchFailed(item, from: address, "as it happens"), at: time, into: &effects)
-    case .foundInStorage(let items): agents[agentIndex].core?.handle(.foundInStorage(items), at: time, into: &effects)
+      agents[agentIndex].core?.handle(
+        .fetchFailed(item, from: address, "as it happens"),
+        at: time,
+        into: &effects
+      )
+    case .foundInStorage(let items):
+      agents[agentIndex].core?.handle(.foundInStorage(items), at: time, into: &effects)
     case .providerReplied, .filesSaved: break
     case .closed(let id): lost(id, agentIndex, time, &effects)
     case .heard(let id, let message):
@@ -171,12 +188,14 @@ extension World {
     _ time: Now,
     _ effects: inout [AgentEffect]
   ) {
-    guard case .success(let location) = result, location.generation >= agents[agentIndex].location?.generation ?? .none
+    guard case .success(let location) = result,
+      location.generation >= agents[agentIndex].location?.generation ?? .none
     else {
       if agents[agentIndex].rack == nil { retryLater(.agent(agentIndex)) }
       return
     }
-    let isThere = agents[agentIndex].rack != nil && agents[agentIndex].location?.generation == location.generation
+    let isThere =
+      agents[agentIndex].rack != nil && agents[agentIndex].location?.generation == location.generation
     agents[agentIndex].location = location
     agents[agentIndex].locatedAt = now
     agents[agentIndex].core?.handle(.placed(location.node), at: time, into: &effects)
@@ -212,7 +231,12 @@ extension World {
     agents[agentIndex].core?.handle(.rackDisconnected(session), at: time, into: &effects)
   }
 
-  private mutating func lost(_ id: ConnectionID, _ agentIndex: Int, _ time: Now, _ effects: inout [AgentEffect]) {
+  private mutating func lost(
+    _ id: ConnectionID,
+    _ agentIndex: Int,
+    _ time: Now,
+    _ effects: inout [AgentEffect]
+  ) {
     if agents[agentIndex].directory == id { agents[agentIndex].directory = nil }
     if agents[agentIndex].rack == id, let session = agents[agentIndex].rackSession {
       agents[agentIndex].rack = nil
@@ -230,7 +254,9 @@ extension World {
     guard agents[agentIndex].lifecycle.isRetryDue else { return }
     agents[agentIndex].lifecycle.isRetryDue = false
     guard agents[agentIndex].rack == nil, agents[agentIndex].directory == nil else { return }
-    if random.chance(0.5), let location = agents[agentIndex].location, now - agents[agentIndex].locatedAt < Self.dialMax {
+    if random.chance(0.5), let location = agents[agentIndex].location,
+      now - agents[agentIndex].locatedAt < Self.dialMax
+    {
       var effects: [AgentEffect] = []
       dialRack(agentIndex, at: location, clock(of: .agent(agentIndex)), &effects)
       for effect in effects { perform(effect, by: agentIndex) }
@@ -242,7 +268,11 @@ extension World {
   private mutating func askDirectory(_ agentIndex: Int) {
     let id = dial(.directory, from: .agent(agentIndex), to: .master)
     agents[agentIndex].directory = id
-    send(.locate(node: agents[agentIndex].name, rack: agents[agentIndex].label), on: id, from: .agent(agentIndex))
+    send(
+      .locate(node: agents[agentIndex].name, rack: agents[agentIndex].label),
+      on: id,
+      from: .agent(agentIndex)
+    )
   }
 
   private mutating func tickAgent(_ agentIndex: Int, _ time: Now, _ effects: inout [AgentEffect]) {

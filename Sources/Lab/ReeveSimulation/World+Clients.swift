@@ -64,7 +64,8 @@ extension World {
   private mutating func sendPlannedRequests(_ clientIndex: Int) {
     for requestIndex in clients[clientIndex].plannedRequests.indices {
       let plannedRequest = clients[clientIndex].plannedRequests[requestIndex]
-      guard !plannedRequest.isDone, plannedRequest.time <= now, plannedRequest.prerequisite.map({ clients[clientIndex].plannedRequests[$0].isDone }) ?? true
+      guard !plannedRequest.isDone, plannedRequest.time <= now,
+        plannedRequest.prerequisite.map({ clients[clientIndex].plannedRequests[$0].isDone }) ?? true
       else {
         continue
       }
@@ -100,12 +101,16 @@ extension World {
     switch effect {
     case .submitted(_, .success(let submission)):
       if submission.isDuplicate { invariants.tally[.sameJobAgain] += 1 }
-      if clients[clientIndex].plannedRequests[tag].mustBeRefused { reportViolation("an id names one job", "\(effect)") }
+      if clients[clientIndex].plannedRequests[tag].mustBeRefused {
+        reportViolation("an id names one job", "\(effect)")
+      }
       checkKey(of: submission, clients[clientIndex].plannedRequests[tag].request)
       clients[clientIndex].plannedRequests[tag].isDone = true
     case .submitted(_, .failure(let refusal)):
       if refusal.code == .conflict { invariants.tally[.otherJobAgain] += 1 }
-      if !clients[clientIndex].plannedRequests[tag].mayBeRefused, !clients[clientIndex].plannedRequests[tag].mustBeRefused {
+      if !clients[clientIndex].plannedRequests[tag].mayBeRefused,
+        !clients[clientIndex].plannedRequests[tag].mustBeRefused
+      {
         reportViolation("valid jobs are accepted", "\(refusal)")
       }
       clients[clientIndex].plannedRequests[tag].wasRefused = true
@@ -120,8 +125,12 @@ extension World {
     case .answered, .watchEnded(_, nil): clients[clientIndex].plannedRequests[tag].isDone = true
     case .obeyed(_, .failure(let refusal)), .watchEnded(_, .some(let refusal)),
       .followRefused(_, let refusal):
-      reportViolation("what was acknowledged is known", "\(clients[clientIndex].plannedRequests[tag].request.summary): \(refusal)")
-    case .followed(_, let view, _): if view.state.isTerminal { clients[clientIndex].plannedRequests[tag].isDone = true }
+      reportViolation(
+        "what was acknowledged is known",
+        "\(clients[clientIndex].plannedRequests[tag].request.summary): \(refusal)"
+      )
+    case .followed(_, let view, _):
+      if view.state.isTerminal { clients[clientIndex].plannedRequests[tag].isDone = true }
     default: break
     }
   }

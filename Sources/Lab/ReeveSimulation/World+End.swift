@@ -9,9 +9,13 @@ extension World {
     var replayed = MasterCore()
     for entry in master.disk.durable { replayed.replay(entry) }
     for violation in master.core.violations() { reportViolation("the master's books balance", violation) }
-    if master.disk.isIdle, replayed.state != master.core.state { reportViolation(Replay.invariant, "at the end") }
+    if master.disk.isIdle, replayed.state != master.core.state {
+      reportViolation(Replay.invariant, "at the end")
+    }
     for (i, rack) in racks.enumerated() where rack.lifecycle.isUp {
-      for violation in rack.core.violations() { reportViolation("the rack's books balance", "rack \(i): \(violation)") }
+      for violation in rack.core.violations() {
+        reportViolation("the rack's books balance", "rack \(i): \(violation)")
+      }
     }
     for agent in agents {
       for violation in agent.core?.violations() ?? [] {

@@ -92,7 +92,9 @@ extension World {
     }
     guard frameworks[frameworkIndex].lifecycle.isRetryDue else { return }
     frameworks[frameworkIndex].lifecycle.isRetryDue = false
-    if frameworks[frameworkIndex].connection == nil, !frameworks[frameworkIndex].isDone { subscribe(frameworkIndex) }
+    if frameworks[frameworkIndex].connection == nil, !frameworks[frameworkIndex].isDone {
+      subscribe(frameworkIndex)
+    }
   }
 
   private mutating func subscribe(_ frameworkIndex: Int) {
@@ -180,7 +182,9 @@ extension World {
 
   /// Accepts an offer late, if at all.
   private mutating func useHoard(_ frameworkIndex: Int) {
-    guard frameworks[frameworkIndex].isWelcome, !frameworks[frameworkIndex].hoarded.isEmpty, random.chance(0.3) else { return }
+    guard frameworks[frameworkIndex].isWelcome, !frameworks[frameworkIndex].hoarded.isEmpty,
+      random.chance(0.3)
+    else { return }
     accept(frameworks[frameworkIndex].hoarded.removeFirst(), frameworkIndex)
   }
 
@@ -202,21 +206,29 @@ extension World {
   }
 
   private mutating func handle(_ result: Result<Int, Refusal>, to serial: UInt64, _ frameworkIndex: Int) {
-    guard let sentRequest = frameworks[frameworkIndex].unansweredRequests.removeValue(forKey: serial) else { return }
+    guard let sentRequest = frameworks[frameworkIndex].unansweredRequests.removeValue(forKey: serial) else {
+      return
+    }
     switch (sentRequest, result) {
     case (.accept(let names), .success):
-      for name in names where frameworks[frameworkIndex].tasks[name] == .sent { frameworks[frameworkIndex].tasks[name] = .accepted }
+      for name in names where frameworks[frameworkIndex].tasks[name] == .sent {
+        frameworks[frameworkIndex].tasks[name] = .accepted
+      }
     case (.accept(let names), .failure(let refusal)):
       if refusal.code != .conflict, refusal.code != .unavailable {
         reportViolation("an accept that fits is taken", "\(refusal)")
       }
       invariants.tally[.acceptRefused] += 1
-      for name in names where frameworks[frameworkIndex].tasks[name] == .sent { frameworks[frameworkIndex].tasks[name] = .toDo }
+      for name in names where frameworks[frameworkIndex].tasks[name] == .sent {
+        frameworks[frameworkIndex].tasks[name] = .toDo
+      }
       declareDemand(frameworkIndex)
     case (.tearDown, _): frameworks[frameworkIndex].isDone = true
     case (.other, .failure(let refusal)):
       // A declined offer may have been rescinded, and the present nodes may not suit the shape.
-      if [.exceedsLargestNode, .noMatchingNode].contains(refusal.code) { frameworks[frameworkIndex].isDone = true }
+      if [.exceedsLargestNode, .noMatchingNode].contains(refusal.code) {
+        frameworks[frameworkIndex].isDone = true
+      }
     case (.other, .success): break
     }
   }
@@ -225,7 +237,10 @@ extension World {
     for update in updates {
       guard let state = update.state else {
         if frameworks[frameworkIndex].tasks[update.task] == .accepted {
-          reportViolation("what was acknowledged is known", "\(frameworks[frameworkIndex].info.id)/\(update.task)")
+          reportViolation(
+            "what was acknowledged is known",
+            "\(frameworks[frameworkIndex].info.id)/\(update.task)"
+          )
         }
         frameworks[frameworkIndex].tasks[update.task] = .toDo
         continue
@@ -233,7 +248,9 @@ extension World {
       if state == .running { message(update.task, frameworkIndex) }
       if state.isTerminal {
         frameworks[frameworkIndex].tasks[update.task] = .ended
-        if let previousState = frameworks[frameworkIndex].ends.updateValue(state, forKey: update.task), previousState != state {
+        if let previousState = frameworks[frameworkIndex].ends.updateValue(state, forKey: update.task),
+          previousState != state
+        {
           reportViolation("a task ends once", "\(update.task) was \(previousState), and is \(state)")
         }
       } else if frameworks[frameworkIndex].tasks[update.task] != .ended {
@@ -251,7 +268,11 @@ extension World {
 
   private mutating func finish(_ frameworkIndex: Int) {
     guard frameworks[frameworkIndex].hasEnded else { return }
-    if random.chance(0.9) { sendRequest(.tearDown, as: .tearDown, frameworkIndex) } else { frameworks[frameworkIndex].isDone = true }
+    if random.chance(0.9) {
+      sendRequest(.tearDown, as: .tearDown, frameworkIndex)
+    } else {
+      frameworks[frameworkIndex].isDone = true
+    }
   }
 
   mutating func stopFramework(_ frameworkIndex: Int) {
@@ -269,14 +290,22 @@ extension World {
     guard random.chance(0.3) else { return }
     frameworks[frameworkIndex].lastMessage += 1
     let number = frameworks[frameworkIndex].lastMessage
-    sendRequest(.message(task, (0..<8).reversed().map { UInt8(truncatingIfNeeded: number >> ($0 * 8)) }), frameworkIndex)
+    sendRequest(
+      .message(task, (0..<8).reversed().map { UInt8(truncatingIfNeeded: number >> ($0 * 8)) }),
+      frameworkIndex
+    )
   }
 
   mutating func notify(_ message: TaskMessage, on agentIndex: Int) {
-    guard let index = agents[agentIndex].machine.running.firstIndex(where: { $0.spawn.attempt == message.attempt })
+    guard
+      let index = agents[agentIndex].machine.running.firstIndex(where: { $0.spawn.attempt == message.attempt }
+      )
     else { return }
     if message.line.lexicographicallyPrecedes(agents[agentIndex].machine.running[index].lastMessage) {
-      reportViolation("messages come in order", "\(message) after \(agents[agentIndex].machine.running[index].lastMessage)")
+      reportViolation(
+        "messages come in order",
+        "\(message) after \(agents[agentIndex].machine.running[index].lastMessage)"
+      )
     }
     agents[agentIndex].machine.running[index].lastMessage = message.line
   }

@@ -31,7 +31,11 @@ extension World {
     agents[agentIndex].checkedAt = now
     let wasHealthy = agents[agentIndex].core?.health.isHealthy
     if !isPlanted(.hidesIllness) {
-      agents[agentIndex].core?.handle(.checked(.probe, problem: isUnhealthy ? "ill" : nil), at: time, into: &effects)
+      agents[agentIndex].core?.handle(
+        .checked(.probe, problem: isUnhealthy ? "ill" : nil),
+        at: time,
+        into: &effects
+      )
     }
     guard let isHealthy = agents[agentIndex].core?.health.isHealthy, isHealthy != wasHealthy else { return }
     addTrace(.agent(agentIndex), 45, isHealthy ? "finds that it is well" : "finds that it is unwell")

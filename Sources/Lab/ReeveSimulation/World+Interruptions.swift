@@ -22,7 +22,8 @@ enum InterruptionEvent: Sendable {
 extension World {
   /// May plan a notice when a machine boots or starts an attempt. Many machines do so only after the other faults.
   mutating func planInterruption(of agentIndex: Int) {
-    guard cloud.machines[agentIndex]?.wasChosenForNotice == false, cloud.noticesLeft > 0, random.chance(0.2) else {
+    guard cloud.machines[agentIndex]?.wasChosenForNotice == false, cloud.noticesLeft > 0, random.chance(0.2)
+    else {
       return
     }
     cloud.machines[agentIndex]?.wasChosenForNotice = true
@@ -69,10 +70,14 @@ extension World {
   /// Checks that an undisturbed agent has stopped all its attempts, and ends the machine.
   private mutating func reachDeadline(of agentIndex: Int) {
     let lifecycle = agents[agentIndex].lifecycle
-    if lifecycle.isUp, lifecycle.number == cloud.machines[agentIndex]?.notice?.heardBy, lifecycle.stops.isEmpty,
+    if lifecycle.isUp, lifecycle.number == cloud.machines[agentIndex]?.notice?.heardBy,
+      lifecycle.stops.isEmpty,
       let process = agents[agentIndex].machine.running.first
     {
-      reportViolation("an interrupted node is empty by its deadline", "node \(agentIndex) still runs \(process.spawn.attempt)")
+      reportViolation(
+        "an interrupted node is empty by its deadline",
+        "node \(agentIndex) still runs \(process.spawn.attempt)"
+      )
     }
     guard random.chance(0.2) else { return handleEvent(CloudEvent.vanish(agent: agentIndex)) }
     invariants.tally[.noticeWithdrawn] += 1
@@ -103,6 +108,9 @@ extension World {
   /// Checks that a node starts nothing once its agent knows of the interruption.
   mutating func checkInterruption(before spawn: AgentEffect.Spawn, on agentIndex: Int) {
     guard cloud.machines[agentIndex]?.notice != nil else { return }
-    reportViolation("an interrupted node starts nothing", "node \(agentIndex) starts \(spawn.attempt) of task \(spawn.task)")
+    reportViolation(
+      "an interrupted node starts nothing",
+      "node \(agentIndex) starts \(spawn.attempt) of task \(spawn.task)"
+    )
   }
 }

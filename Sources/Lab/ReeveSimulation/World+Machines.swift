@@ -23,16 +23,30 @@ extension World {
     let generation = stream.map { connections[$0.index].generation } ?? .none
     let usedResources = agents[agentIndex].machine.used
     if agents[agentIndex].failedChecks >= AgentSettings().healthFailures, agents[agentIndex].checkedAt < now {
-      reportViolation("a node that is unwell starts nothing", "node \(agentIndex) starts \(spawn.attempt) of task \(spawn.task)")
+      reportViolation(
+        "a node that is unwell starts nothing",
+        "node \(agentIndex) starts \(spawn.attempt) of task \(spawn.task)"
+      )
     }
     if !spawn.template.constraints.isEmpty { invariants.tally[.constrained] += 1 }
     if spawn.template.placement.claims { invariants.tally[.claimed] += 1 }
-    observe(.spawned(agent: agentIndex, spawn, under: generation, used: usedResources, total: agents[agentIndex].total))
+    observe(
+      .spawned(
+        agent: agentIndex,
+        spawn,
+        under: generation,
+        used: usedResources,
+        total: agents[agentIndex].total
+      )
+    )
     noteStart(of: spawn.task)
     checkInputs(of: spawn, on: agentIndex)
     checkInterruption(before: spawn, on: agentIndex)
     planInterruption(of: agentIndex)
-    queue.schedule(.born(agent: agentIndex, serial: serial), at: now + random.skewedSpan(.zero, .milliseconds(20)))
+    queue.schedule(
+      .born(agent: agentIndex, serial: serial),
+      at: now + random.skewedSpan(.zero, .milliseconds(20))
+    )
     let runTime =
       process.failsByBlackHole
       ? .milliseconds(1) : TimeSpan.milliseconds(Behaviour(arguments: spawn.arguments).milliseconds)
@@ -40,14 +54,18 @@ extension World {
   }
 
   mutating func born(_ agentIndex: Int, _ serial: Int) {
-    guard let process = agents[agentIndex].machine.running.first(where: { $0.serial == serial }) else { return }
+    guard let process = agents[agentIndex].machine.running.first(where: { $0.serial == serial }) else {
+      return
+    }
     guard agents[agentIndex].lifecycle.isUp else { return }
     post(.born(process.spawn.attempt, process.started), to: .agent(agentIndex))
   }
 
   /// Ends a process with its whole tree, by itself or because of a signal.
   mutating func exit(_ agentIndex: Int, _ serial: Int) {
-    guard let index = agents[agentIndex].machine.running.firstIndex(where: { $0.serial == serial }) else { return }
+    guard let index = agents[agentIndex].machine.running.firstIndex(where: { $0.serial == serial }) else {
+      return
+    }
     let process = agents[agentIndex].machine.running.remove(at: index)
     agents[agentIndex].machine.changedAt = now
     let behaviour = Behaviour(arguments: process.spawn.arguments)
@@ -94,13 +112,16 @@ extension World {
     let serials = agents[agentIndex].machine.running.map(\.serial)
     guard !serials.isEmpty else { return false }
     addTrace(.agent(agentIndex), 43, "its supervisor ends (\(reason)), with \(serials.count) processes")
-    for process in agents[agentIndex].machine.running.indices { agents[agentIndex].machine.running[process].lossReason = reason }
+    for process in agents[agentIndex].machine.running.indices {
+      agents[agentIndex].machine.running[process].lossReason = reason
+    }
     for serial in serials { exit(agentIndex, serial) }
     return true
   }
 
   mutating func resize(_ attempt: AttemptID, to resources: Resources, on agentIndex: Int) {
-    guard let index = agents[agentIndex].machine.running.firstIndex(where: { $0.spawn.attempt == attempt }) else {
+    guard let index = agents[agentIndex].machine.running.firstIndex(where: { $0.spawn.attempt == attempt })
+    else {
       return
     }
     agents[agentIndex].machine.running[index].resources = resources
@@ -118,7 +139,10 @@ extension World {
     addTrace(.agent(agentIndex), 42, "signals \(attempt): \(reason)")
     agents[agentIndex].machine.running[index].kill = reason
     observe(.signalled(attempt, reason))
-    queue.schedule(.exit(agent: agentIndex, serial: serial), at: now + random.skewedSpan(.milliseconds(1), grace))
+    queue.schedule(
+      .exit(agent: agentIndex, serial: serial),
+      at: now + random.skewedSpan(.milliseconds(1), grace)
+    )
   }
 
   mutating func forget(_ attempts: [AttemptID], on agentIndex: Int) {

@@ -114,7 +114,9 @@ extension World {
       addTrace(.master, 70, "calls \(call.operation) of pool \(call.pool.name): \(reply) in \(delay)")
       queue.schedule(.cloud(.reply(reply, life: incarnation)), at: now + delay)
     case .reply(let reply, let incarnation):
-      if master.lifecycle.isUp, master.lifecycle.number == incarnation { post(.providerReplied(reply), to: .master) }
+      if master.lifecycle.isUp, master.lifecycle.number == incarnation {
+        post(.providerReplied(reply), to: .master)
+      }
     case .save(let request, let incarnation): save(request, life: incarnation)
     case .saveReply(let request, let problem, let incarnation):
       if master.lifecycle.isUp, master.lifecycle.number == incarnation {
@@ -226,7 +228,10 @@ extension World {
     let start = occurs(.waitedInQueue) ? now + random.span(.seconds(1), .seconds(90)) : now
     cloud.machines[i]?.queuedUntil = start
     let bootDelay = occurs(.bootedLate) ? pool.joinWithin : .zero
-    queue.schedule(.cloud(.boot(agent: i)), at: start + bootDelay + random.span(.milliseconds(100), .seconds(5)))
+    queue.schedule(
+      .cloud(.boot(agent: i)),
+      at: start + bootDelay + random.span(.milliseconds(100), .seconds(5))
+    )
   }
 
   /// Gives pools the time to recover from the faults.

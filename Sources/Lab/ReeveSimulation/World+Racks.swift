@@ -48,7 +48,9 @@ extension World {
       perform(effect, by: rackIndex)
     }
     if options.checksEachStep {
-      for violation in racks[rackIndex].core.violations() { reportViolation("the rack's books balance", "rack \(rackIndex): \(violation)") }
+      for violation in racks[rackIndex].core.violations() {
+        reportViolation("the rack's books balance", "rack \(rackIndex): \(violation)")
+      }
     }
     wake(.rack(rackIndex), at: racks[rackIndex].core.nextDeadline)
   }
@@ -80,7 +82,9 @@ extension World {
     }
   }
 
-  private mutating func rackEvent(fromMaster message: Message, on id: ConnectionID, _ rackIndex: Int) -> RackEvent? {
+  private mutating func rackEvent(fromMaster message: Message, on id: ConnectionID, _ rackIndex: Int)
+    -> RackEvent?
+  {
     switch message {
     case .assignment(let assignment):
       guard racks[rackIndex].master == id else { return nil }
@@ -114,7 +118,9 @@ extension World {
     startRack(rackIndex)
   }
 
-  private mutating func rackEvent(fromNode message: Message, on id: ConnectionID, _ rackIndex: Int) -> RackEvent? {
+  private mutating func rackEvent(fromNode message: Message, on id: ConnectionID, _ rackIndex: Int)
+    -> RackEvent?
+  {
     if case .nodeRegistration(let registration, let rack) = message {
       guard racks[rackIndex].rack == rack else {
         addTrace(.rack(rackIndex), 28, "does not serve rack \(rack)")
@@ -192,7 +198,8 @@ extension World {
         observe(.declaredLost(node.number, by: rackIndex, silentFor: nil, stops: 0))
         continue
       }
-      let stops = racks[rackIndex].lifecycle.stops.map { min(now, $0.end) - max(lastHeard, $0.begin) }.filter { $0 > .zero }
+      let stops = racks[rackIndex].lifecycle.stops.map { min(now, $0.end) - max(lastHeard, $0.begin) }.filter
+      { $0 > .zero }
       let stopped = stops.reduce(0) { $0 + $1.microseconds }
       let silence = TimeSpan(microseconds: (now - lastHeard).microseconds - stopped)
       observe(.declaredLost(node.number, by: rackIndex, silentFor: silence, stops: stops.count))
@@ -213,7 +220,11 @@ extension World {
     guard racks[rackIndex].lifecycle.isTickDue else { return }
     racks[rackIndex].lifecycle.isTickDue = false
     for node in racks[rackIndex].nodes {
-      send(.beat(hasMaster: racks[rackIndex].masterSession != nil), on: node.connection, from: .rack(rackIndex))
+      send(
+        .beat(hasMaster: racks[rackIndex].masterSession != nil),
+        on: node.connection,
+        from: .rack(rackIndex)
+      )
     }
     guard let id = racks[rackIndex].master else { return }
     send(.beat(hasMaster: false), on: id, from: .rack(rackIndex))

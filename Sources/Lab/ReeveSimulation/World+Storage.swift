@@ -21,7 +21,9 @@ extension World {
     let originals = agents[i].machine.data.values.filter { !$0.isCopy }.sorted { $0.item.name < $1.item.name }
     if let address = request.keeper {
       guard let keeper = agent(at: address), cloud.machines[keeper] == nil else { return false }
-      let newData = originals.filter { agents[keeper].machine.data[$0.item.name]?.item.supersedes($0.item) != true }
+      let newData = originals.filter {
+        agents[keeper].machine.data[$0.item.name]?.item.supersedes($0.item) != true
+      }
       for data in newData { agents[keeper].machine.data[data.item.name] = data }
       post(.stored(newData), to: .agent(keeper))
     } else {
@@ -35,7 +37,9 @@ extension World {
   }
 
   /// The running agent with an address.
-  private func agent(at address: String) -> Int? { agents.firstIndex { $0.name == address && $0.lifecycle.isUp } }
+  private func agent(at address: String) -> Int? {
+    agents.firstIndex { $0.name == address && $0.lifecycle.isUp }
+  }
 
   mutating func searchStorage(for names: [DataName], by agentIndex: Int) {
     let storedItems = names.compactMap { cloud.bucket[$0] }

@@ -149,8 +149,10 @@ struct World {
     case .fault(let fault): strike(fault)
     case .snapshot: snapshotNowAndThen()
     case .restart(let process): restart(process)
-    case .death(let process, let incarnation): if !faults.isHealed, isAlive(process, incarnation) { die(process) }
-    case .resumeProcess(let process, let incarnation): if isAlive(process, incarnation) { resumeProcess(process) }
+    case .death(let process, let incarnation):
+      if !faults.isHealed, isAlive(process, incarnation) { die(process) }
+    case .resumeProcess(let process, let incarnation):
+      if isAlive(process, incarnation) { resumeProcess(process) }
     case .heal: heal()
     case .inspection: inspect()
     case .cloud(let event): handleEvent(event)

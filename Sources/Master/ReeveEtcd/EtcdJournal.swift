@@ -67,7 +67,9 @@ package final class EtcdJournal: Journal, Sendable {
   /// The reason why etcd has no space for new jobs. `nil`: it has enough. This calls etcd every few seconds.
   package var shortage: JournalError? {
     spaceCheck.withLock { lastCheck in
-      if let checkedAt = lastCheck.checkedAt, .now - checkedAt < Self.pollInterval { return lastCheck.shortage }
+      if let checkedAt = lastCheck.checkedAt, .now - checkedAt < Self.pollInterval {
+        return lastCheck.shortage
+      }
       lastCheck.checkedAt = .now
       // If etcd doesn't answer, the last result remains.
       if case .success(let shortage) = Result(catching: { try wait { [log] in try await log.shortage() } }) {

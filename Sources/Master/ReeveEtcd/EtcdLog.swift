@@ -116,7 +116,8 @@ package final class EtcdLog: Sendable {
 
   /// Deletes old digests if etcd runs out of space. It also frees the space of everything that was deleted
   /// before.
-  private func dropDigests(through position: UInt64, _ usage: EtcdUsage, under lease: EtcdLease) async throws {
+  private func dropDigests(through position: UInt64, _ usage: EtcdUsage, under lease: EtcdLease) async throws
+  {
     let last = usage.trim(from: try await firstPosition(in: "digests") ?? 1, through: position)
     let firstKeptKey = store.key("digests/\(Self.name(last + 1))")
     let revision = try await write([.delete(store.key("digests/"), through: firstKeptKey)], under: lease)
@@ -265,7 +266,8 @@ package final class EtcdLog: Sendable {
         within: Self.readTimeout
       )
       let rangeResponses = answer.responses.map(\.responseRange)
-      guard rangeResponses.count == 2, let head = rangeResponses[0].kvs.first.flatMap({ UInt64($0.text) }) else { return false }
+      guard rangeResponses.count == 2, let head = rangeResponses[0].kvs.first.flatMap({ UInt64($0.text) })
+      else { return false }
       try check(head, isNotBefore: position)
       guard head > position else { return false }
       pieces += rangeResponses[1].kvs

@@ -168,7 +168,8 @@ package struct EtcdMasters: Sendable {
   package func mayLead(_ address: String, isLate: Bool = false) -> Bool {
     // If an earlier answer was lost, this master may already lead.
     if let leader, (leader.address.isEmpty ? leader.successor : leader.address) != address { return false }
-    return isLate || successor.isEmpty || successor == address || !standbys.contains { $0.address == successor }
+    return isLate || successor.isEmpty || successor == address
+      || !standbys.contains { $0.address == successor }
   }
 }
 

@@ -52,7 +52,9 @@ package struct EtcdURL: Sendable {
       if !name.isEmpty { prefix = "/\(name)/" }
       unparsed = unparsed[..<slash]
     }
-    for endpoint in unparsed.split(separator: ",") { endpoints.append(try Address(parsing: String(endpoint))) }
+    for endpoint in unparsed.split(separator: ",") {
+      endpoints.append(try Address(parsing: String(endpoint)))
+    }
     guard !endpoints.isEmpty else { throw Self.refusal("HOST:PORT is missing") }
     if parts.count > 1 { try parse(options: parts[1]) }
   }

@@ -9,7 +9,8 @@ func readBody(of request: Request, upTo bytesMax: Int, within time: Duration) as
   try await withThrowingTaskGroup(of: [UInt8]?.self) { group in
     group.addTask {
       var request = request
-      do { return Array(buffer: try await request.collectBody(upTo: bytesMax)) } catch is NIOTooManyBytesError {
+      do { return Array(buffer: try await request.collectBody(upTo: bytesMax)) } catch is NIOTooManyBytesError
+      {
         throw Refusal(.tooLarge, "the request is larger than \(Amounts.size(Int64(bytesMax)))")
       } catch { return nil }
     }

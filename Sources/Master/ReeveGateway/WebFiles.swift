@@ -6,7 +6,9 @@ enum WebFiles {
   static let all: [String: [UInt8]] = {
     var contentByName: [String: [UInt8]] = [:]
     while let file = reeve_web_file(contentByName.count)?.pointee {
-      contentByName[String(cString: file.name)] = Array(UnsafeBufferPointer(start: file.bytes, count: file.size))
+      contentByName[String(cString: file.name)] = Array(
+        UnsafeBufferPointer(start: file.bytes, count: file.size)
+      )
     }
     return contentByName
   }()

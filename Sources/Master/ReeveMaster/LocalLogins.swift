@@ -18,7 +18,9 @@ struct LocalLogins: Sendable {
     let isService = LoginSocket.isOfService
     // Other users must pass through the directory. They can neither list it nor read its files.
     var fileStatus = stat()
-    if access != nil, !isService, stat(data, &fileStatus) == 0 { chmod(data, fileStatus.st_mode & 0o7777 | 0o011) }
+    if access != nil, !isService, stat(data, &fileStatus) == 0 {
+      chmod(data, fileStatus.st_mode & 0o7777 | 0o011)
+    }
     LoginSocket.serve(
       at: "\(isService ? LoginSocket.serviceDirectory : data)/\(LoginSocket.name)",
       isPublic: true,

@@ -68,7 +68,9 @@ package struct MasterOptions: Sendable {
     // The next ports may belong to other masters on this machine, so this one is ten higher.
     let preferredPort = ownAddress.port + 10
     let host = web.usesHTTPS || ownAddress.isLoopback ? ownAddress.host : "127.0.0.1"
-    return [Address(host: host, port: preferredPort < 65_536 ? preferredPort : 0), Address(host: host, port: 0)]
+    return [
+      Address(host: host, port: preferredPort < 65_536 ? preferredPort : 0), Address(host: host, port: 0),
+    ]
   }
 }
 

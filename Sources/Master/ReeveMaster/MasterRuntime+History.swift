@@ -47,7 +47,9 @@ extension MasterRuntime {
     if let dependency = view.details?.failedDependency.take() {
       var dependencyViews = [TaskView(dependency, of: view.job)]
       try history.fill(&dependencyViews)
-      view.details?.end = TaskEnd.Detail(message: "not run: \(dependencyViews[0].name) \(dependencyViews[0].outcome)")
+      view.details?.end = TaskEnd.Detail(
+        message: "not run: \(dependencyViews[0].name) \(dependencyViews[0].outcome)"
+      )
     }
     if let hint = view.shellHint, let message = view.details?.end?.message {
       view.details?.end?.message = "\(message) \(hint)"
@@ -68,7 +70,8 @@ extension MasterRuntime {
 
   /// Whether a node is lost or was removed, so that it doesn't help to wait for its address.
   func isGone(node name: String) async -> Bool {
-    guard !name.isEmpty, case .nodes(let nodes) = await queryCore(answers, { .asked($0, .nodes) }).value else {
+    guard !name.isEmpty, case .nodes(let nodes) = await queryCore(answers, { .asked($0, .nodes) }).value
+    else {
       return false
     }
     return nodes.first { $0.status.name == name }.map { $0.status.state == .lost } ?? true

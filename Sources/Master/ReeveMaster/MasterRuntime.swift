@@ -228,7 +228,10 @@ final class MasterRuntime: Sendable {
       request = .accept(offers, spec, hasRoom: hasRoom)
     }
     let number = nextRequest()
-    frameworkRequests.insert(PendingRequest(session: session, serial: serial, room: promisedBytes), for: number)
+    frameworkRequests.insert(
+      PendingRequest(session: session, serial: serial, room: promisedBytes),
+      for: number
+    )
     return .frameworkSaid(session, number, request)
   }
 
@@ -324,7 +327,8 @@ final class MasterRuntime: Sendable {
     case .located(let request, let location): locations.remove(request)?.fulfill(location)
     case .provider(let call): callProvider(call)
     case .saveFiles(let request): saveFiles(request)
-    case .holdersFound(let request, let checkpointHolders): holders.remove(request)?.fulfill(checkpointHolders)
+    case .holdersFound(let request, let checkpointHolders):
+      holders.remove(request)?.fulfill(checkpointHolders)
     case .submitted(let request, let result): answer(request, result)
     case .obeyed(let request, let result): commands.remove(request)?.fulfill(result)
     case .forgotten(let request, let result): forgets.remove(request)?.fulfill(result)

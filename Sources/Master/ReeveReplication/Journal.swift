@@ -30,7 +30,12 @@ package struct JournalExpectation: Sendable {
   /// The record of the cluster's term file.
   package let termRecord: TermFile.Record?
 
-  package init(cluster: UInt128, after: UInt64 = 0, lastPositionMin: UInt64 = 0, termRecord: TermFile.Record? = nil) {
+  package init(
+    cluster: UInt128,
+    after: UInt64 = 0,
+    lastPositionMin: UInt64 = 0,
+    termRecord: TermFile.Record? = nil
+  ) {
     self.cluster = cluster
     self.termRecord = termRecord
     self.after = after

@@ -45,7 +45,10 @@ extension AgentMembership {
     guard !missingLimits.isEmpty, !attributes.contains(where: { $0.name == "unlimited" }) else {
       return attributes
     }
-    let unlimitedAttribute = TaskTemplate.Variable(name: "unlimited", value: missingLimits.joined(separator: "-"))
+    let unlimitedAttribute = TaskTemplate.Variable(
+      name: "unlimited",
+      value: missingLimits.joined(separator: "-")
+    )
     return (attributes + [unlimitedAttribute]).sorted { $0.name < $1.name }
   }
 }

@@ -48,7 +48,9 @@ final class AttemptFiles: Sendable {
   }
 
   func remove(_ attempts: [AttemptID]) {
-    let removedAttempts = trackedAttempts.withLock { knownAttempts in attempts.filter { knownAttempts.remove($0) != nil } }
+    let removedAttempts = trackedAttempts.withLock { knownAttempts in
+      attempts.filter { knownAttempts.remove($0) != nil }
+    }
     for attempt in removedAttempts { unlink(path(attempt)) }
   }
 }

@@ -78,7 +78,10 @@ final class FencingRecord: Sendable {
     // The node obeys no generation before it knows its cluster.
     guard let cluster = newState.cluster else { return }
     if let path {
-      try writeWhole("\(Self.format)\n\(cluster)\n\(newState.obeyed.term).\(newState.obeyed.number)\n", to: path)
+      try writeWhole(
+        "\(Self.format)\n\(cluster)\n\(newState.obeyed.term).\(newState.obeyed.number)\n",
+        to: path
+      )
     }
     state = newState
   }

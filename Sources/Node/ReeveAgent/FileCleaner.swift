@@ -31,7 +31,9 @@ struct FileCleaner: Sendable {
   private static let shortestStay = TimeSpan.seconds(600)
   /// Uploaded files stay for this time after their last use, or for the shorter one if space is low. Sending
   /// many files may take long, and the job is submitted after that.
-  private static let uploadRetention = (usual: TimeSpan.seconds(30 * 86_400), shortest: TimeSpan.seconds(3_600))
+  private static let uploadRetention = (
+    usual: TimeSpan.seconds(30 * 86_400), shortest: TimeSpan.seconds(3_600)
+  )
   /// The maximum number of jobs per question.
   private static let jobsMax = 5_000
 

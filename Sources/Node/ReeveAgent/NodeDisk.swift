@@ -73,7 +73,9 @@ struct NodeDisk: Sendable {
   var largestConsumer: String? { largestConsumer(except: .none) }
 
   private func largestConsumer(except excludedAttempt: AttemptID) -> String? {
-    guard let last = largest.value, last.attempt != excludedAttempt, .now - last.seen < Self.memory else { return nil }
+    guard let last = largest.value, last.attempt != excludedAttempt, .now - last.seen < Self.memory else {
+      return nil
+    }
     return last.words
   }
 
@@ -153,7 +155,8 @@ struct NodeDisk: Sendable {
     guard mustGo else {
       return "The task used \(usedText) of disk space, but requested \(requested). Request more with --disk."
     }
-    return "The node's disk was nearly full, and \(tag.name) was the largest consumer. It used \(usedText), and "
+    return
+      "The node's disk was nearly full, and \(tag.name) was the largest consumer. It used \(usedText), and "
       + "requested \(requested). Its files were removed. Request the space with --disk."
   }
 }

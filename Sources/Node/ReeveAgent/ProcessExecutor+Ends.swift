@@ -41,7 +41,9 @@ extension ProcessExecutor {
     live.requestHandler.ended(attempt)
     guard let tag = runningAttempt ?? AttemptMetadata(bytes: process.tag) else { return nil }
     live.supervision.ended(attempt)
-    let verdict = tag.image.map { drivers.verdict(on: attempt, $0, lastSample: live.usageSampler[attempt]?.total) }
+    let verdict = tag.image.map {
+      drivers.verdict(on: attempt, $0, lastSample: live.usageSampler[attempt]?.total)
+    }
     // Ends from before the agent's start don't wait for the driver, because the registration must have them.
     let waitsForDriver = verdict != nil && drivers.attempts.isActive(attempt)
     let readsSlot = runningAttempt != nil && (process.hasTemporaryFiles || disk.needsReview(process, tag))

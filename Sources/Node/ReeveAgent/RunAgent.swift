@@ -77,7 +77,9 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
       group.addTask { await cleaner.runUntilCancelled() }
       group.addTask { await sandboxes.saver?.runUntilCancelled(from: sandboxes, store) }
       group.addTask { await live.runUntilCancelled(in: socketDirectories, log: log) }
-      group.addTask { await NodeSessionClient(runtime: runtime, log: log, onWelcome: options.onReady).runUntilCancelled() }
+      group.addTask {
+        await NodeSessionClient(runtime: runtime, log: log, onWelcome: options.onReady).runUntilCancelled()
+      }
     }
   }
   watch.stop()
@@ -106,7 +108,11 @@ private struct OpenedNode {
   ) throws {
     let accounts = options.rights.accounts(in: options.data)
     let archive = try AttemptArchive(directory: options.data) { WallTime(Date()) }
-    recovered = Recovered(supervisorState, archive, missingLimits: options.missingLimits(supervisorState, log))
+    recovered = Recovered(
+      supervisorState,
+      archive,
+      missingLimits: options.missingLimits(supervisorState, log)
+    )
     let store = try DataStore(directory: options.data)
     shared = try SharedData(options.shares, store: store)
     fence = try FencingRecord(directory: options.data)
@@ -133,7 +139,14 @@ private struct OpenedNode {
       post: post
     )
     life = try countStart(options.data + "/incarnation")
-    drivers = try NodeDrivers(options, accounts, supervisorState, incarnation: life.incarnation, log: log, post: post)
+    drivers = try NodeDrivers(
+      options,
+      accounts,
+      supervisorState,
+      incarnation: life.incarnation,
+      log: log,
+      post: post
+    )
     let results = supervisorState.ended.map { AttemptID($0.attempt) }
     writes = try WriteSyncer(directory: options.data, results: results, log: log, post: post)
     try writes.open()

@@ -105,7 +105,9 @@ struct TaskEnvironment {
     if let rule = spawn.template.checkpoint {
       variables.append("REEVE_CHECKPOINT=\(sandbox)/\(rule.directory)")
     }
-    let taskVariables = placeholders.expand(variables: spawn.template.environment).map { "\($0.name)=\($0.value)" }
+    let taskVariables = placeholders.expand(variables: spawn.template.environment).map {
+      "\($0.name)=\($0.value)"
+    }
     let isForSlurm = spawn.template.environment.contains { $0.name == SlurmCommands.mark }
     // Scripts bring their own `SLURM_SUBMIT_DIR`, unless they work on uploaded files.
     if isForSlurm { variables = variables.overridden(by: slurm.variables + ["SLURM_SUBMIT_DIR=\(sandbox)"]) }

@@ -67,7 +67,9 @@ final class UsageSampler: Sendable {
 
   /// Handles the supervisor's answer to the oldest request.
   func recordSamples(_ usages: [ProcessUse]) {
-    if let answer = unanswered.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) { return answer.fulfill(usages) }
+    if let answer = unanswered.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) {
+      return answer.fulfill(usages)
+    }
     let counterSamples = usages.map { usage in
       UsageHistory.CounterSample(
         attempt: AttemptID(usage.attempt),

@@ -7,7 +7,8 @@ extension Account {
   /// - Returns: a descriptor, or -1 with `errno`.
   func open(_ path: String, in directory: Int32, _ flags: Int32) -> Int32 {
     var processGroups = [gid_t](repeating: 0, count: Int(max(0, getgroups(0, nil))))
-    guard getgroups(Int32(processGroups.count), &processGroups) == processGroups.count, Self.setGroups(groups) else { return -1 }
+    guard getgroups(Int32(processGroups.count), &processGroups) == processGroups.count, Self.setGroups(groups)
+    else { return -1 }
     let (ownGroup, ownUser) = (setFileGroup(groups[0]), setFileUser(user))
     // These calls report no errors. They return the previous value.
     let hasChanged = setFileGroup(groups[0]) == groups[0] && setFileUser(user) == user

@@ -17,9 +17,13 @@ struct ControlGroups {
   /// The directories of the groups that the first process of a task doesn't share with its supervisor.
   static func directories(ofTask pid: Int32) -> [String] {
     guard let parent = ProcessStatus(of: pid)?.parent else { return [] }
-    let (ownMemberships, parentGroups) = (memberships(in: "/proc/\(pid)/cgroup"), memberships(in: "/proc/\(parent)/cgroup"))
+    let (ownMemberships, parentGroups) = (
+      memberships(in: "/proc/\(pid)/cgroup"), memberships(in: "/proc/\(parent)/cgroup")
+    )
     let mounts = mounts("")
-    return ownMemberships.filter { group in !parentGroups.contains { $0 == group } }.compactMap { controllers, path in
+    return ownMemberships.filter { group in !parentGroups.contains { $0 == group } }.compactMap {
+      controllers,
+      path in
       mounts.first { $0.serves(controllers) }?.groups(from: path).dropFirst().first
     }
   }

@@ -42,13 +42,15 @@ enum Files {
   /// Returns the size of a regular file. `nil`: there is none, or it is a link.
   static func size(_ path: String) -> UInt64? {
     var fileStatus = stat()
-    return lstat(path, &fileStatus) == 0 && fileStatus.st_mode & S_IFMT == S_IFREG ? UInt64(fileStatus.st_size) : nil
+    return lstat(path, &fileStatus) == 0 && fileStatus.st_mode & S_IFMT == S_IFREG
+      ? UInt64(fileStatus.st_size) : nil
   }
 
   /// Returns whether the path is a directory to which its owner has all rights. Links don't count.
   static func isUsableDirectory(_ path: String) -> Bool {
     var fileStatus = stat()
-    return lstat(path, &fileStatus) == 0 && fileStatus.st_mode & S_IFMT == S_IFDIR && fileStatus.st_mode & S_IRWXU == S_IRWXU
+    return lstat(path, &fileStatus) == 0 && fileStatus.st_mode & S_IFMT == S_IFDIR
+      && fileStatus.st_mode & S_IRWXU == S_IRWXU
   }
 
   /// Opens a file in a directory that tasks can write to.
@@ -96,7 +98,8 @@ enum Files {
   /// - Returns: whether it was locked and is usable now.
   static func unlock(_ path: String) -> Bool {
     var fileStatus = stat()
-    guard lstat(path, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFDIR, fileStatus.st_mode & S_IRWXU != S_IRWXU
+    guard lstat(path, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFDIR,
+      fileStatus.st_mode & S_IRWXU != S_IRWXU
     else { return false }
     // Links are not followed, because a task may have put one there since.
     return fchmodat(AT_FDCWD, path, fileStatus.st_mode & 0o7777 | S_IRWXU, AT_SYMLINK_NOFOLLOW) == 0

@@ -101,7 +101,8 @@ package final class InputDirectory: Sendable {
     }
     guard let owner else { return true }
     var fileStatus = stat()
-    guard lstat(path(attempt), &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG, fileStatus.st_uid == owner.user
+    guard lstat(path(attempt), &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG,
+      fileStatus.st_uid == owner.user
     else {
       throw FileError(action: "use \(file), which isn't a file of \(owner.name)", errno: EACCES)
     }
@@ -131,7 +132,9 @@ package final class InputDirectory: Sendable {
   /// - Returns: what the attempt has got.
   package func write(_ bytes: [UInt8], at offset: UInt64, to attempt: UInt64) -> WriteProgress {
     state.withLock { state in
-      guard var pipe = state.pipes[attempt] else { return WriteProgress(acceptedBytes: offset, isClosed: true) }
+      guard var pipe = state.pipes[attempt] else {
+        return WriteProgress(acceptedBytes: offset, isClosed: true)
+      }
       defer { state.pipes[attempt] = pipe }
       guard offset <= pipe.acceptedBytes, let file = pipe.file ?? openPipe(of: attempt) else {
         return WriteProgress(acceptedBytes: pipe.acceptedBytes, isClosed: false)
@@ -142,7 +145,9 @@ package final class InputDirectory: Sendable {
         let count = unwritten.withUnsafeBytes { Glibc.write(file, $0.baseAddress, $0.count) }
         if count < 0, errno == EINTR { continue }
         // Without a reader, nothing more can be written.
-        if count < 0, errno == EPIPE { return WriteProgress(acceptedBytes: pipe.acceptedBytes, isClosed: true) }
+        if count < 0, errno == EPIPE {
+          return WriteProgress(acceptedBytes: pipe.acceptedBytes, isClosed: true)
+        }
         guard count > 0 else { break }
         unwritten = unwritten.dropFirst(count)
         pipe.acceptedBytes += UInt64(count)

@@ -157,7 +157,9 @@ package struct OutputLog: Sendable {
 
   /// Returns the size of a file to which a task writes its output. 0: it can't be read.
   package static func size(of chosenFile: ChosenFile) -> UInt64 {
-    (try? chosenFile.with { _, fileStatus in fileStatus.st_mode & S_IFMT == S_IFREG ? UInt64(fileStatus.st_size) : 0 }) ?? 0
+    (try? chosenFile.with { _, fileStatus in
+      fileStatus.st_mode & S_IFMT == S_IFREG ? UInt64(fileStatus.st_size) : 0
+    }) ?? 0
   }
 
   private static func piece(
@@ -203,7 +205,12 @@ package struct OutputLog: Sendable {
     var failure: Int32?
     let bytes = [UInt8](unsafeUninitializedCapacity: count) { room, filled in
       while filled < count {
-        let readCount = pread(file, room.baseAddress?.advanced(by: filled), count - filled, off_t(offset) + filled)
+        let readCount = pread(
+          file,
+          room.baseAddress?.advanced(by: filled),
+          count - filled,
+          off_t(offset) + filled
+        )
         if readCount < 0 && errno == EINTR { continue }
         if readCount < 0 { failure = errno }
         if readCount <= 0 { break }

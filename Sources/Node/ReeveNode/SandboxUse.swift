@@ -22,7 +22,9 @@ package enum SandboxUse {
     }
     walk(path) { _, _, file in
       let hasOtherNames = file.links > 1 && !file.isDirectory
-      if !hasOtherNames || !inputs.contains(file.inode) && countedInodes.insert(file.inode).inserted { add(file) }
+      if !hasOtherNames || !inputs.contains(file.inode) && countedInodes.insert(file.inode).inserted {
+        add(file)
+      }
     }
     var root = cached_status()
     guard let process, get_cached_status(AT_FDCWD, path, false, &root) else { return usage }

@@ -39,7 +39,9 @@ package struct ShortSlotsPath: Sendable {
       let path = "\(parent)/\(name)"
       var (fileStatus, now) = (stat(), timespec())
       clock_gettime(CLOCK_REALTIME, &now)
-      guard lstat(path, &fileStatus) == 0, fileStatus.st_mtim.tv_sec + Self.staleAfter < now.tv_sec else { continue }
+      guard lstat(path, &fileStatus) == 0, fileStatus.st_mtim.tv_sec + Self.staleAfter < now.tv_sec else {
+        continue
+      }
       if stat(path, &fileStatus) != 0, errno == ENOENT { unlink(path) }
     }
   }

@@ -57,7 +57,9 @@ package struct Slot: Hashable, Sendable {
     for name in ["stdout", "stderr"] {
       let file = Files.open(name, in: "\(directory)/\(path)", O_WRONLY)
       guard file >= 0 else { continue }
-      if let size = FileStamp(file: file)?.size, size > 4 * keptBytes { punch_hole(file, keptBytes, size - 2 * keptBytes) }
+      if let size = FileStamp(file: file)?.size, size > 4 * keptBytes {
+        punch_hole(file, keptBytes, size - 2 * keptBytes)
+      }
       close(file)
     }
   }
@@ -94,7 +96,8 @@ package struct Slot: Hashable, Sendable {
     defer { close(file) }
     var fileStatus = stat()
     // A hard link could lead to any file.
-    guard fstat(file, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG, fileStatus.st_nlink == 1 else {
+    guard fstat(file, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG, fileStatus.st_nlink == 1
+    else {
       throw FileError(action: "write to \(messages), which isn't a regular file of its own", errno: EINVAL)
     }
     let bytes = line + [UInt8(ascii: "\n")]

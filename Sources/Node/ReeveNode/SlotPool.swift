@@ -52,7 +52,9 @@ package struct SlotPool {
   package mutating func acquireSlot(for user: UInt32? = nil, isOwn: Bool = false) throws -> Slot {
     let user = user ?? ownUser
     while let slot = takeFree(preferring: user) {
-      if isUsable(slot), hasStreams(slot), (try? prepare(slot, for: user, isOwn: isOwn)) != nil { return slot }
+      if isUsable(slot), hasStreams(slot), (try? prepare(slot, for: user, isOwn: isOwn)) != nil {
+        return slot
+      }
       // A task has changed this slot since it became free. If it can't be moved away, it is never used again.
       // Otherwise the next task would find the changes.
       do {

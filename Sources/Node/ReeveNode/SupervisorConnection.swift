@@ -17,7 +17,8 @@ final class SupervisorConnection: Sendable {
     var closed = false
   }
 
-  private init(_ file: Int32, unreadBytes: [UInt8], onEvents: @escaping @Sendable ([SupervisorEvent]) -> Void) {
+  private init(_ file: Int32, unreadBytes: [UInt8], onEvents: @escaping @Sendable ([SupervisorEvent]) -> Void)
+  {
     self.file = file
     peer = PeerProcess(of: file)
     self.unreadBytes = Mutex(unreadBytes)
@@ -59,7 +60,9 @@ extension SupervisorConnection {
         continue
       }
       guard try inbox.fill(from: file) else { return nil }
-      while !welcome.isComplete, let frame = try inbox.next() { try welcome.handleFrame(frame.kind, frame.body) }
+      while !welcome.isComplete, let frame = try inbox.next() {
+        try welcome.handleFrame(frame.kind, frame.body)
+      }
     }
     isKept = true
     // The last read of the answer may already contain events.
@@ -80,7 +83,9 @@ private struct Welcome {
     case (.welcome, nil):
       guard try frame.readNumber(UInt32.self) == supervisorProtocolVersion else { throw MalformedFrame() }
       remainingFrames = try frame.readNumber()
-      for _ in 0..<(try frame.readNumber(UInt32.self)) { state.running.append(try RunningProcess(from: &frame)) }
+      for _ in 0..<(try frame.readNumber(UInt32.self)) {
+        state.running.append(try RunningProcess(from: &frame))
+      }
       state.controls = HostControls(rawValue: try frame.readNumber())
       state.isOutdated = try frame.readNumber(UInt32.self) < supervisorRevision
     case (.ended, .some(let leftover)):

@@ -65,12 +65,15 @@ struct FrameReader {
 
   init(_ body: ArraySlice<UInt8>) { unread = body }
 
-  mutating func readNumber<Number: FixedWidthInteger>(_: Number.Type = Number.self) throws(MalformedFrame) -> Number
+  mutating func readNumber<Number: FixedWidthInteger>(_: Number.Type = Number.self) throws(MalformedFrame)
+    -> Number
   {
     let size = MemoryLayout<Number>.size
     guard unread.count >= size else { throw MalformedFrame() }
     var number = Number.zero
-    for (i, byte) in unread.prefix(size).enumerated() { number |= Number(truncatingIfNeeded: byte) << (8 * i) }
+    for (i, byte) in unread.prefix(size).enumerated() {
+      number |= Number(truncatingIfNeeded: byte) << (8 * i)
+    }
     unread = unread.dropFirst(size)
     return number
   }

@@ -15,10 +15,13 @@ enum TaskProcesses {
   private static let depthMax = 4
 
   private static func members(of group: String, depth: Int) -> [Int32] {
-    let directMembers = (Files.text("\(group)/cgroup.procs") ?? "").split(separator: "\n").compactMap { Int32($0) }
+    let directMembers = (Files.text("\(group)/cgroup.procs") ?? "").split(separator: "\n").compactMap {
+      Int32($0)
+    }
     var fileStatus = stat()
     // A directory has two links, and one for each directory in it.
     guard depth > 0, stat(group, &fileStatus) == 0, fileStatus.st_nlink > 2 else { return directMembers }
-    return directMembers + ((try? Files.list(group)) ?? []).flatMap { members(of: "\(group)/\($0)", depth: depth - 1) }
+    return directMembers
+      + ((try? Files.list(group)) ?? []).flatMap { members(of: "\(group)/\($0)", depth: depth - 1) }
   }
 }

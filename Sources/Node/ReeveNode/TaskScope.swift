@@ -51,7 +51,8 @@ package enum TaskScope {
       [
         "Description": .text("Reeve tasks of node \(directory.split(separator: "/").last ?? "")"),
         "Delegate": .flag(true), "TasksMax": .wideNumber(.max),
-        "After": .array("s", precedingUnits.map { .text($0) }), "TimeoutStopUSec": .wideNumber(stopMicroseconds),
+        "After": .array("s", precedingUnits.map { .text($0) }),
+        "TimeoutStopUSec": .wideNumber(stopMicroseconds),
         // systemd signals all processes of a scope. Tasks ignore this signal, and get SIGTERM from the supervisor.
         "KillSignal": .signedNumber(SIGURG),
       ]

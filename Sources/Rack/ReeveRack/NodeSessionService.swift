@@ -86,8 +86,13 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
     var registration = try NodeRegistration(wire: wire)
     _ = try Address(parsing: registration.address)
     try peer.check(isNode: registration.name)
-    try PlacementTicket(cluster: ownCluster, rack: RackNumber(wire.rack), node: registration.node, name: registration.name)
-      .verify(wire.ticket, with: token)
+    try PlacementTicket(
+      cluster: ownCluster,
+      rack: RackNumber(wire.rack),
+      node: registration.node,
+      name: registration.name
+    )
+    .verify(wire.ticket, with: token)
     registration.attributeToSender()
     runtime.nodes.insert(outbox, for: session)
     // The process may have stopped serving the rack meanwhile. It would then never close this stream.

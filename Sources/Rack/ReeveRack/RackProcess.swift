@@ -47,12 +47,15 @@ final class RackProcess: Sendable {
     let (adoptions, adopted) = AsyncStream.makeStream(of: Void.self)
     await withDiscardingTaskGroup { group in
       for name in options.names {
-        group.addTask { await RackSessionClient(.own(name), of: self, options, reachedAt: ownAddress).runUntilCancelled() }
+        group.addTask {
+          await RackSessionClient(.own(name), of: self, options, reachedAt: ownAddress).runUntilCancelled()
+        }
       }
       adopted.yield()
       for await _ in adoptions {
         group.addTask {
-          await RackSessionClient(.standby { adopted.yield() }, of: self, options, reachedAt: ownAddress).runUntilCancelled()
+          await RackSessionClient(.standby { adopted.yield() }, of: self, options, reachedAt: ownAddress)
+            .runUntilCancelled()
         }
       }
     }

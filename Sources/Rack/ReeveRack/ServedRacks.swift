@@ -18,7 +18,9 @@ final class ServedRacks: Sendable {
   /// different streams, so the higher generation counts.
   func begin(_ runtime: RackRuntime, _ assignment: RackAssignment) {
     services.withLock { services in
-      if let currentService = services[assignment.rack], currentService.generation > assignment.generation { return }
+      if let currentService = services[assignment.rack], currentService.generation > assignment.generation {
+        return
+      }
       services[assignment.rack] = Service(generation: assignment.generation, runtime: runtime)
     }
   }

@@ -30,7 +30,9 @@ package struct PackedStrings: Hashable, Sendable {
   package var count: Int { ends.count }
   package var isEmpty: Bool { ends.isEmpty }
 
-  package func range(_ index: Int) -> Range<Int> { (index == 0 ? 0 : Int(ends[index - 1]))..<Int(ends[index]) }
+  package func range(_ index: Int) -> Range<Int> {
+    (index == 0 ? 0 : Int(ends[index - 1]))..<Int(ends[index])
+  }
 
   /// The string at an index. Invalid UTF-8 becomes replacement characters.
   package subscript(index: Int) -> String { String(decoding: bytes[range(index)], as: UTF8.self) }
@@ -99,7 +101,9 @@ package struct PackedLists: Hashable, Sendable {
 
   package var count: Int { ends.count }
 
-  package func range(_ index: Int) -> Range<Int> { (index == 0 ? 0 : Int(ends[index - 1]))..<Int(ends[index]) }
+  package func range(_ index: Int) -> Range<Int> {
+    (index == 0 ? 0 : Int(ends[index - 1]))..<Int(ends[index])
+  }
 
   package subscript(index: Int) -> [String] { range(index).map { strings[$0] } }
 

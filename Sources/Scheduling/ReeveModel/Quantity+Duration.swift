@@ -51,7 +51,12 @@ extension Quantity {
       let (sum, overflow) = total.addingReportingOverflow(addend)
       if !overflow && sum <= Limits.timeLimit.microseconds { return sum }
     }
-    throw Refusal(.invalid, field: field, "duration \(valueText()) is longer than ten years", hint: timeExamples)
+    throw Refusal(
+      .invalid,
+      field: field,
+      "duration \(valueText()) is longer than ten years",
+      hint: timeExamples
+    )
   }
 
   private static func takeUnit(from text: inout Substring.UTF8View) -> String {

@@ -46,7 +46,8 @@ extension Quantity {
       if remainder >= scale { text += "\(remainder / scale)\(unit)" }
       remainder %= scale
     }
-    return remainder == 0 ? text : text + decimal(remainder / 1_000_000, remainder % 1_000_000, digits: 6) + "s"
+    return remainder == 0
+      ? text : text + decimal(remainder / 1_000_000, remainder % 1_000_000, digits: 6) + "s"
   }
 
   private static func hundredths(whole: Int64, _ remainder: Int64) -> String {

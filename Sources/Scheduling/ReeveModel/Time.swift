@@ -4,8 +4,12 @@
 
   @inlinable package init(microseconds: Int64) { self.microseconds = microseconds }
   @inlinable package static func microseconds(_ count: Int64) -> TimeSpan { TimeSpan(microseconds: count) }
-  @inlinable package static func milliseconds(_ count: Int64) -> TimeSpan { TimeSpan(microseconds: count * 1_000) }
-  @inlinable package static func seconds(_ count: Int64) -> TimeSpan { TimeSpan(microseconds: count * 1_000_000) }
+  @inlinable package static func milliseconds(_ count: Int64) -> TimeSpan {
+    TimeSpan(microseconds: count * 1_000)
+  }
+  @inlinable package static func seconds(_ count: Int64) -> TimeSpan {
+    TimeSpan(microseconds: count * 1_000_000)
+  }
   @inlinable package static var zero: TimeSpan { TimeSpan(microseconds: 0) }
 
   @inlinable package static func < (a: TimeSpan, b: TimeSpan) -> Bool { a.microseconds < b.microseconds }

@@ -80,7 +80,13 @@ private struct CriteriaReader {
       let word = document.string(term)
       guard let factor = PriorityCriteria.Factor.named.first(where: { $0.word == word }) else {
         let unknownFactor = PriorityCriteria.Factor.unknown(word)
-        throw document.refusal(.invalid, at: term, field: "\(path).term", unknownFactor.message, hint: unknownFactor.hint)
+        throw document.refusal(
+          .invalid,
+          at: term,
+          field: "\(path).term",
+          unknownFactor.message,
+          hint: unknownFactor.hint
+        )
       }
       return factor
     case (nil, let label?):
@@ -97,7 +103,8 @@ private struct CriteriaReader {
           otherwise: otherwise ?? 0
         )
       )
-    default: throw invalidValue(node, path, "either a \"term\" or a \"label\", such as {term: age} or {label: team}")
+    default:
+      throw invalidValue(node, path, "either a \"term\" or a \"label\", such as {term: age} or {label: team}")
     }
   }
 

@@ -68,7 +68,8 @@ struct LocalTime {
     }
     guard let sign = clock.lastIndex(where: { $0 == "+" || $0 == "-" }) else { return nil }
     let digits = clock[sign...].dropFirst().filter { $0 != ":" }
-    guard digits.count == 4, let number = wholeNumber(digits[...]), number / 100 < 15, number % 100 < 60 else {
+    guard digits.count == 4, let number = wholeNumber(digits[...]), number / 100 < 15, number % 100 < 60
+    else {
       return nil
     }
     let seconds = Int(number / 100 * 3_600 + number % 100 * 60)

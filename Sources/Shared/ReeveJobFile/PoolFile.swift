@@ -129,7 +129,9 @@ package struct PoolFile {
   }
 
   private func members(_ node: Int, use example: String) throws(Refusal) -> [(name: String, value: Int)] {
-    guard document.kind(node) == .object else { throw invalidValue(node, use: "an object, such as \(example)") }
+    guard document.kind(node) == .object else {
+      throw invalidValue(node, use: "an object, such as \(example)")
+    }
     return document.children(of: node).map { (document.string($0.key), $0.value) }
   }
 
@@ -145,7 +147,9 @@ package struct PoolFile {
   }
 
   private func options(_ node: Int) throws(Refusal) -> String {
-    guard document.kind(node) == .object else { throw invalidValue(node, use: "an object, such as {zone: a}") }
+    guard document.kind(node) == .object else {
+      throw invalidValue(node, use: "an object, such as {zone: a}")
+    }
     return json(node)
   }
 

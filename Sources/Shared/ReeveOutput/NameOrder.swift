@@ -6,7 +6,9 @@ package func byName(_ a: String, _ b: String) -> Bool {
       let (firstNumber, secondNumber) = (number(&a), number(&b))
       // Leading zeros are removed, so the longer number is the larger one.
       if firstNumber.count != secondNumber.count { return firstNumber.count < secondNumber.count }
-      if !firstNumber.elementsEqual(secondNumber) { return firstNumber.lexicographicallyPrecedes(secondNumber) }
+      if !firstNumber.elementsEqual(secondNumber) {
+        return firstNumber.lexicographicallyPrecedes(secondNumber)
+      }
     } else if x != y {
       return x < y
     } else {

@@ -45,7 +45,9 @@ package struct PolicySheet: Sendable {
     let features = [policy.backfill ? "backfill" : nil, policy.preempt ? "preemption" : nil].compactMap(
       \.self
     )
-    var lines = [policy.order.shown + (features.isEmpty ? "" : " with \(features.joined(separator: " and "))")]
+    var lines = [
+      policy.order.shown + (features.isEmpty ? "" : " with \(features.joined(separator: " and "))")
+    ]
     if policy.hasMaxReservations { lines.append("  reservations  \(policy.maxReservations)") }
     if policy.placement != .pack { lines.append("  placement  \(policy.placement.shown)") }
     if policy.order == .priority, !hasPlainTerms {

@@ -9,7 +9,9 @@ package enum Sheet {
       let fill = String(repeating: " ", count: width - line.0.count)
       // Further lines of a value are aligned below its first.
       let margin = "\n" + String(repeating: " ", count: width + 2)
-      let indentedText = line.1.split(separator: "\n", omittingEmptySubsequences: false).joined(separator: margin)
+      let indentedText = line.1.split(separator: "\n", omittingEmptySubsequences: false).joined(
+        separator: margin
+      )
       text += "\(line.0)\(fill)  \(indentedText)\n"
     }
   }

@@ -114,7 +114,8 @@ package struct Summary: Sendable {
   /// Names the first few items of a list.
   private static func list(_ names: [String]) -> String {
     let shownNames = names.prefix(5)
-    let overflowText = names.count > shownNames.count ? " and \(Amounts.count(names.count - shownNames.count)) more" : ""
+    let overflowText =
+      names.count > shownNames.count ? " and \(Amounts.count(names.count - shownNames.count)) more" : ""
     return shownNames.joined(separator: ", ") + overflowText
   }
 
@@ -148,10 +149,12 @@ package struct Summary: Sendable {
   }
 
   private mutating func addCheckpoint(_ checkpoint: Reeve_Api_V1_CheckpointStatus) {
-    let savedText = "\(Amounts.size(checkpoint.sizeBytes)) saved at \(Timestamp.text(checkpoint.saveTime.wall))"
+    let savedText =
+      "\(Amounts.size(checkpoint.sizeBytes)) saved at \(Timestamp.text(checkpoint.saveTime.wall))"
     let resumed = "resumed from \(Timestamp.text(checkpoint.resumedSaveTime.wall))"
     let lines = [
-      checkpoint.hasSaveTime ? savedText : "", checkpoint.hasResumedSaveTime ? resumed : "", checkpoint.problem,
+      checkpoint.hasSaveTime ? savedText : "", checkpoint.hasResumedSaveTime ? resumed : "",
+      checkpoint.problem,
     ].filter { !$0.isEmpty }
     add("checkpoint", lines.joined(separator: "\n"))
   }

@@ -21,8 +21,8 @@ package struct Timeline: Sendable {
     )
   }
 
-  private mutating func add(_ name: String, _ at: WallTime, _ attempt: String = "") {
-    if at != .none { steps.append((name, at, attempt)) }
+  private mutating func add(_ name: String, _ time: WallTime, _ attempt: String = "") {
+    if time != .none { steps.append((name, time, attempt)) }
   }
 
   package var fields: [Field] {

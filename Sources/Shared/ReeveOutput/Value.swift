@@ -18,7 +18,7 @@ package enum Value: Hashable, Sendable {
     .millionths(Int64((max(-1e12, min(1e12, amount)) * 1e6).rounded()))
   }
   package static func integer(_ number: Int) -> Value { .integer(Int64(number)) }
-  static func integer(_ n: Int32) -> Value { .integer(Int64(n)) }
+  static func integer(_ number: Int32) -> Value { .integer(Int64(number)) }
   /// Returns `null` for an empty text.
   package static func word(_ text: String) -> Value { text.isEmpty ? .null : .text(text) }
   /// Formats a time by RFC 3339 in UTC with milliseconds. `null`: it hasn't happened.

@@ -84,7 +84,9 @@ package enum ProcessSpawn {
     var allocatedStrings: [UnsafeMutablePointer<CChar>?] = []
     var entry = environ
     while let variable = entry.pointee {
-      if replaced[String(String(cString: variable).prefix { $0 != "=" })] == nil { allocatedStrings.append(variable) }
+      if replaced[String(String(cString: variable).prefix { $0 != "=" })] == nil {
+        allocatedStrings.append(variable)
+      }
       entry += 1
     }
     return allocatedStrings

@@ -66,7 +66,9 @@ package struct ServiceManager: Sendable {
     let commonProperties: KeyValuePairs<String, BusValue> = [
       "PIDs": .array("u", [.number(UInt32(pid))]), "CollectMode": .text("inactive-or-failed"),
     ]
-    let allProperties = (Array(commonProperties) + Array(properties)).map { BusValue.record([.text($0), .variant($1)]) }
+    let allProperties = (Array(commonProperties) + Array(properties)).map {
+      BusValue.record([.text($0), .variant($1)])
+    }
     let arguments: [BusValue] = [
       .text(name), .text("ignore-dependencies"), .array("(sv)", allProperties), .array("(sa(sv))", []),
     ]

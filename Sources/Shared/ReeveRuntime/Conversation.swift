@@ -158,7 +158,9 @@ extension RPCWriter {
     var newElements: [Element] = []
     newElements.reserveCapacity(messages.count)
     var failure: (any Error)?
-    do { for message in messages { if let element = try wire(message) { newElements.append(element) } } } catch {
+    do {
+      for message in messages { if let element = try wire(message) { newElements.append(element) } }
+    } catch {
       failure = error
     }
     if !newElements.isEmpty { try await write(contentsOf: try gather(newElements)) }

@@ -18,7 +18,11 @@ package final class MasterEndpoints: Sendable {
   package func switchMaster(from address: Address) {
     let oldIndex = index.load(ordering: .relaxed)
     guard addresses[oldIndex] == address else { return }
-    _ = index.compareExchange(expected: oldIndex, desired: (oldIndex + 1) % addresses.count, ordering: .relaxed)
+    _ = index.compareExchange(
+      expected: oldIndex,
+      desired: (oldIndex + 1) % addresses.count,
+      ordering: .relaxed
+    )
   }
 
   /// Whether a call failed because the master is gone. Another master, or the same one later, may accept it.

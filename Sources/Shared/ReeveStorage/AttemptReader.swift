@@ -89,7 +89,9 @@ package struct AttemptReader: Sendable {
   /// Lists a file, a directory with its content, or the files that match a pattern, as an agent does.
   package func files(at path: String) -> [Reeve_V1_TaskFile] {
     let allFiles = attempt.files.map(\.file)
-    let matches = allFiles.filter { $0.kind == .file && fnmatch(path, $0.path, FNM_PATHNAME | FNM_PERIOD) == 0 }
+    let matches = allFiles.filter {
+      $0.kind == .file && fnmatch(path, $0.path, FNM_PATHNAME | FNM_PERIOD) == 0
+    }
     return matches.isEmpty ? allFiles.filter { $0.path == path || $0.path.hasPrefix("\(path)/") } : matches
   }
 }

@@ -29,7 +29,9 @@ package final class BatchFinder: Sendable {
   /// - Throws: `CloudError`.
   package func find(_ attempt: AttemptID, of job: JobID, on node: String) async throws -> AttemptReader? {
     let cachedIndexes = indexes.withLock { $0.filter { $0.job == job } }
-    if let reader = cachedIndexes.lazy.compactMap({ self.reader(of: attempt, in: $0) }).first { return reader }
+    if let reader = cachedIndexes.lazy.compactMap({ self.reader(of: attempt, in: $0) }).first {
+      return reader
+    }
     let directory = storage.directory(of: job).appending("index/\(node)")
     for object in try await storage.objects(under: directory) {
       guard let name = BatchName(object.name), name.attempts.contains(attempt.rawValue),

@@ -29,7 +29,8 @@ final class QuietCluster: ClusterAPI {
   func views(of tasks: [TaskNumber]) async -> [TaskView] { [] }
   func masters() async -> [MasterView] { [] }
   func owners(of jobs: [JobID]) async -> [JobID: String] { [:] }
-  func execute(_ order: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int {
+  func execute(_ order: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int
+  {
     0
   }
   func watch(_ job: JobID, onUpdate: @Sendable (JobProgress) async -> Void) async throws(Refusal) {

@@ -39,7 +39,9 @@ import Testing
     let constraint = try AttributeConstraint(parsing: "time-left=2h", field: "")
     let nodes = [[], [NodeLifetime.attribute(.seconds(7_200))], [NodeLifetime.attribute(.seconds(7_199))]]
     #expect(
-      nodes.map { constraint.isMet(by: NodeAttributes(node: "", rack: "", reported: $0)) } == [true, true, false]
+      nodes.map { constraint.isMet(by: NodeAttributes(node: "", rack: "", reported: $0)) } == [
+        true, true, false,
+      ]
     )
     for text in ["time-left=soon", "time-left=1h,2h", "time-left!=1h"] {
       #expect(throws: Refusal.self) { try AttributeConstraint(parsing: text, field: "") }

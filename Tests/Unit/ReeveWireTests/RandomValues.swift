@@ -364,7 +364,9 @@ extension RandomValues {
         id: random.hold(),
         shape: random.shape(),
         suggestedNode: random.some { NodeNumber(max(1, $0.u32())) },
-        reclaimLimits: random.list { ReservationRequest.ReclaimLimit(role: RoleNumber($0.u32()), limit: $0.resources()) },
+        reclaimLimits: random.list {
+          ReservationRequest.ReclaimLimit(role: RoleNumber($0.u32()), limit: $0.resources())
+        },
         preemption: random.some { ReservationRequest.Preemption(role: RoleNumber($0.u32()), below: $0.i32()) }
       )
     }

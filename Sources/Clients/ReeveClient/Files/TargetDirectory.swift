@@ -46,7 +46,11 @@ package final class TargetDirectory: Sendable {
     guard let first = plan.conflicts.first else { return }
     let count = plan.conflicts.count - 1
     let othersText = count > 0 ? " and \(Amounts.count(count, "other file"))" : ""
-    throw Refusal(.conflict, "\(self.path(of: first).quoted)\(othersText) would be replaced", hint: conflictHint)
+    throw Refusal(
+      .conflict,
+      "\(self.path(of: first).quoted)\(othersText) would be replaced",
+      hint: conflictHint
+    )
   }
 
   deinit { state.withLock { Self.discard(&$0) } }
@@ -72,7 +76,9 @@ package final class TargetDirectory: Sendable {
     let path = Self.path(of: file.path, in: directory)
     var fileStatus = stat()
     // The user may have replaced a directory with a link to another disk.
-    guard (file.kind == .directory ? stat(path, &fileStatus) : lstat(path, &fileStatus)) == 0 else { return nil }
+    guard (file.kind == .directory ? stat(path, &fileStatus) : lstat(path, &fileStatus)) == 0 else {
+      return nil
+    }
     let modified = Int64(fileStatus.st_mtim.tv_sec) * 1_000_000 + Int64(fileStatus.st_mtim.tv_nsec) / 1_000
     switch fileStatus.st_mode & S_IFMT {
     case S_IFREG:

@@ -75,7 +75,9 @@ enum ForeignWords {
   static func check(_ words: [String]) throws(UsageError) {
     let remainingWords = Array(words.dropFirst())
     guard let commandName = words.first else { return }
-    if commandName == "run", !remainingWords.contains("--"), let first = remainingWords.first, first.first != "-" {
+    if commandName == "run", !remainingWords.contains("--"), let first = remainingWords.first,
+      first.first != "-"
+    {
       throw UsageError("missing -- before the command", hint: "use `\(line("run", remainingWords))`")
     }
     for word in remainingWords.prefix(while: { $0 != "--" }) where word.first == "-" {
@@ -95,12 +97,14 @@ enum ForeignWords {
     let undashedName = String(name.drop { $0 == "-" })
     // The value can follow a short option at once, as in -pgpu.
     let foreign =
-      options[name] ?? (name.hasPrefix("--") || optionNames.contains(undashedName) ? nil : options[String(name.prefix(2))])
+      options[name]
+      ?? (name.hasPrefix("--") || optionNames.contains(undashedName) ? nil : options[String(name.prefix(2))])
     var hint = path.helpHint
     if ["run", "submit"].contains(path.names.last), let foreign {
       let remainingWords = words.drop { $0 != name && !$0.hasPrefix(name + "=") }
       let value =
-        remainingWords.first == name ? remainingWords.dropFirst().first : remainingWords.first.map { String($0.dropFirst(name.count + 1)) }
+        remainingWords.first == name
+        ? remainingWords.dropFirst().first : remainingWords.first.map { String($0.dropFirst(name.count + 1)) }
       hint = "use \(value.flatMap { translate(name, $0) } ?? foreign)"
     } else if ["--context", "-M"].contains(name), path.isRoot || optionNames.contains("cluster") {
       hint = "use --cluster NAME"

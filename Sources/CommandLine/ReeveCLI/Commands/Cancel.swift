@@ -22,7 +22,8 @@ struct Cancel: Command {
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    try await selection.execute(.cancel, output, nothing: "nothing to cancel: all selected tasks have ended") {
+    try await selection.execute(.cancel, output, nothing: "nothing to cancel: all selected tasks have ended")
+    {
       "cancelling \($0)"
     }
   }

@@ -43,7 +43,9 @@ struct Explain: Command {
         show(try await client.explain(first[0].taskID, in: first[0].jobID))
         return ExitStatus.done
       }
-      guard self.selector.isWholeJob else { throw try await Self.severalTasks(selector, first: first[0], client) }
+      guard self.selector.isWholeJob else {
+        throw try await Self.severalTasks(selector, first: first[0], client)
+      }
       let job = try await client.job(selector.job)
       show(try await client.explain(try await Self.task(of: job, client), in: job.jobID))
       if !output.json {

@@ -77,14 +77,15 @@ struct GetFiles: Command {
     }
   }
 
-  private func fetchAll(_ what: TaskSelector, with fetch: SandboxFetch, _ client: ClusterClient) async throws
+  private func fetchAll(_ taskSelector: TaskSelector, with fetch: SandboxFetch, _ client: ClusterClient)
+    async throws
   {
-    try await client.tasks(.init(what, pageSize: Self.page)) { tasks in
+    try await client.tasks(.init(taskSelector, pageSize: Self.page)) { tasks in
       try await withThrowingTaskGroup(of: Void.self) { group in
         for (i, task) in tasks.enumerated() {
           if i >= Self.parallelMax { try await group.next() }
           // A label can select tasks of several jobs.
-          let name = what.job.isEmpty ? task.fullName : task.taskID
+          let name = taskSelector.job.isEmpty ? task.fullName : task.taskID
           group.addTask { try await fetch.fetch(task, into: "\(to)/\(name)") }
         }
         try await group.waitForAll()
@@ -108,7 +109,9 @@ struct GetFiles: Command {
         StandardError.write("reeve: can't read \(file.path): \(file.reason)\n")
       }
       let hiddenCount = result.unreadable.count - Self.shownMax
-      if hiddenCount > 0 { StandardError.write("reeve: can't read \(Amounts.count(hiddenCount, "other file"))\n") }
+      if hiddenCount > 0 {
+        StandardError.write("reeve: can't read \(Amounts.count(hiddenCount, "other file"))\n")
+      }
     }
     return result.unreadable.isEmpty ? ExitStatus.done : ExitStatus.someFailed
   }

@@ -39,7 +39,9 @@ struct InputPump: Sendable {
     }
     var unsent = 0
     while true {
-      while let piece = buffer.next(atMost: Self.pieceBytes) { try buffer.recordReceipt(try await send(piece)) }
+      while let piece = buffer.next(atMost: Self.pieceBytes) {
+        try buffer.recordReceipt(try await send(piece))
+      }
       // If the task takes no more, neither does this process.
       while !buffer.isClosed, unsent > 0 {
         window.leave()

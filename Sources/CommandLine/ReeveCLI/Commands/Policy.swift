@@ -88,7 +88,10 @@ struct Policy: Command {
   @concurrent func perform() async throws -> Int32 {
     let operatorCommand = try newPolicy()
     return try await connection.with { client in
-      let current = if let operatorCommand { try await client.setPolicy(operatorCommand) } else { try await client.policy() }
+      let current =
+        if let operatorCommand { try await client.setPolicy(operatorCommand) } else {
+          try await client.policy()
+        }
       let sheet = PolicySheet(current)
       output.report(sheet.fields, line: sheet.text)
       return ExitStatus.done
@@ -157,6 +160,11 @@ extension PolicySetting {
         hint: "leave it out, or use the policy priority or fair"
       )
     }
-    self.init(queueOrder, backfills: backfills, preempts: preempts, criteria: try readCriteria(try readFile(file)))
+    self.init(
+      queueOrder,
+      backfills: backfills,
+      preempts: preempts,
+      criteria: try readCriteria(try readFile(file))
+    )
   }
 }

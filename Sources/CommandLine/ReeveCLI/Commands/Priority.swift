@@ -47,7 +47,9 @@ struct Priority: Command {
       throw UsageError("more than one priority: \(set[0]) and \(set[1])", hint: usage)
     }
     if let priority = set.first { return (priority, selectors) }
-    guard selectors.count > 1, let last = selectors.last else { throw UsageError("missing job or priority", hint: usage) }
+    guard selectors.count > 1, let last = selectors.last else {
+      throw UsageError("missing job or priority", hint: usage)
+    }
     guard let priority = Int32(last.text) else {
       throw UsageError(
         "invalid priority \(last.text.quoted)",

@@ -40,9 +40,13 @@ struct Resize: Command {
       guard task.state == .running else {
         throw Refusal(.conflict, "\(task.fullName) isn't running", hint: "you can resize only running tasks")
       }
-      let new = try await resize(task, client)
+      let newResources = try await resize(task, client)
       StandardOutput.write(
-        Resources(cpuMillis: new.cpuMillis, memory: new.memoryBytes, disk: new.diskBytes).line
+        Resources(
+          cpuMillis: newResources.cpuMillis,
+          memory: newResources.memoryBytes,
+          disk: newResources.diskBytes
+        ).line
       )
       return ExitStatus.done
     }

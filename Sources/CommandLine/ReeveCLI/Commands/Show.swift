@@ -98,7 +98,8 @@ struct Show: Command {
       let extraFields = users.isEmpty ? [] : [Field("cancelledBy", .strings(users))]
       StandardOutput.write(JSON.pretty(.object(fields + extraFields)) + "\n")
     } else {
-      let extraFields = users.isEmpty ? [] : [Field("note", .text("cancelled by " + users.joined(separator: ", ")))]
+      let extraFields =
+        users.isEmpty ? [] : [Field("note", .text("cancelled by " + users.joined(separator: ", ")))]
       StandardOutput.write(Sheet.text(fields + extraFields))
     }
     StandardOutput.flush()

@@ -88,7 +88,9 @@ struct Submit: Command {
   private func makeJob() async throws -> JobSpec {
     var resolvedCommand = self
     resolvedCommand.options.task.after = try await task.namedDependencies(options.connection)
-    return try resolvedCommand.makeNamedJob(try await options.opening.addition(named: task.id, options.connection))
+    return try resolvedCommand.makeNamedJob(
+      try await options.opening.addition(named: task.id, options.connection)
+    )
   }
 
   private func makeNamedJob(_ addition: OpenOptions.Addition?) throws -> JobSpec {
@@ -141,7 +143,8 @@ struct Submit: Command {
   private static func scriptWithOptions(in command: [String]) -> String? {
     var fileStatus = stat()
     guard let path = command.prefix(2).first(where: { $0 != "sh" && $0 != "bash" }), path != "-",
-      stat(path, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG, fileStatus.st_size <= Limits.argumentBytes,
+      stat(path, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG,
+      fileStatus.st_size <= Limits.argumentBytes,
       let lines = try? readFile(path).split(separator: UInt8(ascii: "\n"))
     else { return nil }
     return lines.contains { $0.starts(with: "#SBATCH".utf8) || $0.starts(with: "#REEVE".utf8) } ? path : nil

@@ -84,7 +84,11 @@ struct JobWait: Sendable {
     let display = ProgressDisplay(jobs: jobs.count, quiet: quiet)
     let endedJobs = try await withThrowingTaskGroup(of: [Reeve_Api_V1_Job]?.self) { group in
       group.addTask {
-        try await client.watch(jobs, outagePolicy: .announced(display.printMessage), onProgress: display.recordProgress)
+        try await client.watch(
+          jobs,
+          outagePolicy: .announced(display.printMessage),
+          onProgress: display.recordProgress
+        )
       }
       if let timeout {
         group.addTask {
@@ -106,10 +110,10 @@ struct JobWait: Sendable {
   }
 
   /// Prints which tasks have failed and why.
-  private func nameFailures(in ended: [Reeve_Api_V1_Job], _ client: ClusterClient) async {
-    guard let failed = ended.first(where: { $0.taskCounts.failed > 0 }) else { return }
+  private func nameFailures(in endedJobs: [Reeve_Api_V1_Job], _ client: ClusterClient) async {
+    guard let failed = endedJobs.first(where: { $0.taskCounts.failed > 0 }) else { return }
     do {
-      for line in try await FailureReport.of(ended, client).lines { StandardError.write(line + "\n") }
+      for line in try await FailureReport.of(endedJobs, client).lines { StandardError.write(line + "\n") }
     } catch {
       // The exit code is already known, even if the master has gone away.
       StandardError.write("hint: list all failed tasks with `reeve ps \(failed.jobID) --state failed`\n")

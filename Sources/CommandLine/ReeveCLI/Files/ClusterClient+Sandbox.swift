@@ -14,9 +14,9 @@ extension ClusterClient {
     if choice == nil, task.hasStartTime { return sandbox(task.attemptID) }
     guard task.hasRun else { throw task.reasonForNoFiles }
     let detailed = task.hasDetails ? task : try await self.task(task.taskID, in: task.jobID)
-    let found = try choice?.view(in: detailed) ?? detailed.details.attempts.last { $0.hasStartTime }
-    guard let found, found.hasStartTime else { throw task.reasonForNoFiles }
-    return sandbox(found.attemptID)
+    let attemptView = try choice?.view(in: detailed) ?? detailed.details.attempts.last { $0.hasStartTime }
+    guard let attemptView, attemptView.hasStartTime else { throw task.reasonForNoFiles }
+    return sandbox(attemptView.attemptID)
   }
 }
 
@@ -26,12 +26,12 @@ extension AttemptChoice {
   func view(in task: Reeve_Api_V1_Task) throws(Refusal) -> Reeve_Api_V1_Attempt {
     if let attempt = find(in: task) { return attempt }
     let (attempts, count) = (task.details.attempts, Int(task.attemptCount))
-    let all = "\(task.fullName) has had \(Amounts.count(count, "attempt"))"
-    let known = attempts.count < count ? ", and the last \(attempts.count) are known" : ""
+    let attemptsText = "\(task.fullName) has had \(Amounts.count(count, "attempt"))"
+    let historyNote = attempts.count < count ? ", and the last \(attempts.count) are known" : ""
     throw Refusal(
       .notFound,
       field: "--attempt",
-      "attempt not found: \(all)\(known)",
+      "attempt not found: \(attemptsText)\(historyNote)",
       hint: "use a lower number; after `reeve retry`, attempts are counted from 1 again"
     )
   }

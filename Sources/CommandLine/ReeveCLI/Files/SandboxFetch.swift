@@ -28,7 +28,8 @@ struct FetchResult: Sendable {
   var sentence: String {
     guard files > 0 else {
       let unchangedText = Amounts.count(unchanged, "file")
-      return "nothing to copy: " + (unchanged == 1 ? "\(unchangedText) is already here" : "\(unchangedText) are already here")
+      return "nothing to copy: "
+        + (unchanged == 1 ? "\(unchangedText) is already here" : "\(unchangedText) are already here")
     }
     let unchangedText = unchanged > 0 ? ", \(Amounts.count(unchanged)) already here" : ""
     return "copied \(Amounts.count(files, "file")) (\(Amounts.size(bytes)))\(unchangedText)"
@@ -101,7 +102,9 @@ final class SandboxFetch: Sendable {
   private func notice(_ omitted: [FetchPlan.OmittedFile], of task: Reeve_Api_V1_Task) {
     guard let first = omitted.first else { return }
     let othersText = omitted.count > 1 ? ", and \(Amounts.count(omitted.count - 1, "other file"))" : ""
-    StandardError.write("reeve: \(task.fullName): left out \(first.path.quoted), \(first.reason)\(othersText)\n")
+    StandardError.write(
+      "reeve: \(task.fullName): left out \(first.path.quoted), \(first.reason)\(othersText)\n"
+    )
   }
 
   /// - Returns: All files that were fetched.

@@ -44,7 +44,8 @@ struct CommandPath {
     let commandNames = tree.dropFirst()
     let subcommandNames = children.filter(\.isShown).compactMap(\.names.last)
     var hint =
-      isRoot ? "list all commands with `\(name) --help`" : "use one of: \(subcommandNames.joined(separator: ", "))"
+      isRoot
+      ? "list all commands with `\(name) --help`" : "use one of: \(subcommandNames.joined(separator: ", "))"
     // `reeve drain` means `reeve nodes drain`.
     let deeper = commandNames.filter { $0.names.last == word }
     if deeper.count == 1 {

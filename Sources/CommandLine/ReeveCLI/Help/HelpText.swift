@@ -108,7 +108,8 @@ struct HelpText {
     while let first = remainingWords.first {
       let closer = first.first.flatMap { closers[$0] }
       let isOpen = closer.map { !first.dropFirst().contains($0) } ?? false
-      let end = isOpen ? remainingWords.dropFirst().prefix(3).firstIndex { $0.contains { $0 == closer } } : nil
+      let end =
+        isOpen ? remainingWords.dropFirst().prefix(3).firstIndex { $0.contains { $0 == closer } } : nil
       let words = remainingWords[...(end ?? remainingWords.startIndex)]
       units.append(words.joined(separator: " "))
       remainingWords = remainingWords.dropFirst(words.count)

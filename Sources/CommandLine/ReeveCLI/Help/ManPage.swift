@@ -59,7 +59,9 @@ private struct ManPage {
     let names = page.path.names
     let relatedPaths =
       (1..<names.count).map { Array(names[..<$0]) } + page.path.children.filter(\.isShown).map(\.names)
-    return relatedPaths.enumerated().map { ".BR \(escaped(Self.name($1))) (1)\($0 < relatedPaths.count - 1 ? "," : "")" }
+    return relatedPaths.enumerated().map {
+      ".BR \(escaped(Self.name($1))) (1)\($0 < relatedPaths.count - 1 ? "," : "")"
+    }
       + [".PP", "The manual is in share/doc/reeve/manual of the installed package."]
   }
 

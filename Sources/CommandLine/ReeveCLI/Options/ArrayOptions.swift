@@ -86,7 +86,8 @@ struct ArrayOptions: ParsableArguments {
 
   private func values() throws -> PackedStrings? {
     var fileStatus = stat()
-    if let eachLine, eachLine != "-", stat(eachLine, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFDIR {
+    if let eachLine, eachLine != "-", stat(eachLine, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFDIR
+    {
       throw UsageError(
         "--each-line takes a file, but \(eachLine.quoted) is a directory",
         hint: Self.filesHint

@@ -60,7 +60,8 @@ struct NodeDriverOptions: ParsableArguments {
       // Links stay as they are, because a program may act on the name that it is called by.
       let path = parts[1].hasPrefix("/") ? parts[1] : "\(try wholePath("."))/\(parts[1])"
       var fileStatus = stat()
-      guard stat(path, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG, access(path, X_OK) == 0 else {
+      guard stat(path, &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG, access(path, X_OK) == 0
+      else {
         throw UsageError(
           "the program \(parts[1].quoted) of --driver \(parts[0]) isn't an executable file",
           hint: "check the path, and make the file executable with `chmod +x`"

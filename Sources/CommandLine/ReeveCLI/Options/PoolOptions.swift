@@ -112,7 +112,9 @@ struct PoolOptions: ParsableArguments {
   /// Applies the options to a known pool or to a new one, and validates the result.
   func pool(named name: String, among existingPools: [MachinePool]) throws -> MachinePool {
     let existingPool = existingPools.first { $0.name == name }
-    if existingPool == nil, let missingOption = ["--provider", "--cpus", "--memory"].first(where: { !names.contains($0) }) {
+    if existingPool == nil,
+      let missingOption = ["--provider", "--cpus", "--memory"].first(where: { !names.contains($0) })
+    {
       throw UsageError(
         "the new pool \(name.quoted) needs \(missingOption)",
         hint: "give --provider, --cpus and --memory, or see the existing pools with `reeve pools`"

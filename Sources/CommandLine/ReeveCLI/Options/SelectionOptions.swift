@@ -34,15 +34,15 @@ struct SelectionOptions: ParsableArguments {
 
   /// Sends the command, and prints how many tasks it applies to.
   func execute(
-    _ order: TaskChange,
+    _ change: TaskChange,
     _ output: JSONOption,
     nothing: String,
     _ line: (_ tasks: String) -> String
   ) async throws -> Int32 {
     let count = try await connection.with { client in
       let selectors = try await selectors.resolve(client, state: state, user: user)
-      let count = try await client.apply(order, to: selectors)
-      if case .priority = order, count > 0, !output.json { await client.noticeIgnoredPriorities() }
+      let count = try await client.apply(change, to: selectors)
+      if case .priority = change, count > 0, !output.json { await client.noticeIgnoredPriorities() }
       return count
     }
     output.report(

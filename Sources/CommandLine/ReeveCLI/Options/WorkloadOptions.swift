@@ -112,8 +112,10 @@ package struct WorkloadOptions: ParsableArguments, Sendable {
   var optionUses: [(name: String, isGiven: Bool, kinds: [SimulationKind])] {
     let allWorkloads = SimulationKind.workloads
     return [
-      ("--policy", policy != nil, allWorkloads), ("--criteria", criteria != nil, allWorkloads), ("--svg", svg != nil, allWorkloads),
-      ("--json", output.json, allWorkloads), ("--cores", cores != nil, [.log]), ("--memory", memory != nil, [.log]),
+      ("--policy", policy != nil, allWorkloads), ("--criteria", criteria != nil, allWorkloads),
+      ("--svg", svg != nil, allWorkloads),
+      ("--json", output.json, allWorkloads), ("--cores", cores != nil, [.log]),
+      ("--memory", memory != nil, [.log]),
       ("--max-jobs", maxJobs != nil, [.log]), ("--users", users, [.log]), ("--starts", starts != nil, [.log]),
       ("--unknown-times", unknownTimes, [.workflow]), ("--inventory", inventory != nil, [.pods]),
       ("--whole-gpus", wholeGpus, [.pods]), ("--gpu-models", gpuModels, [.pods]),

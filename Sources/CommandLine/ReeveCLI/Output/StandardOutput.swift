@@ -110,7 +110,11 @@ private func writeAll(_ bytes: [UInt8], to descriptor: Int32) -> Bool {
   bytes.withUnsafeBytes { bytes in
     var unwritten = bytes[...]
     while !unwritten.isEmpty {
-      let count = Glibc.write(descriptor, UnsafeRawBufferPointer(rebasing: unwritten).baseAddress, unwritten.count)
+      let count = Glibc.write(
+        descriptor,
+        UnsafeRawBufferPointer(rebasing: unwritten).baseAddress,
+        unwritten.count
+      )
       if count < 0 {
         if errno == EINTR { continue }
         guard errno == EAGAIN else { return false }

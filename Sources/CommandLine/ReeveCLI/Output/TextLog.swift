@@ -33,7 +33,9 @@ extension LogHandler {
   /// The details of an event, sorted by key. `nil`: the event is routine news of a library.
   func details(of event: LogEvent) -> [(key: String, value: String)]? {
     guard event.level > .info || event.source.hasPrefix("Reeve") else { return nil }
-    let mergedMetadata = metadata.merging(metadataProvider?.get() ?? [:]) { $1 }.merging(event.metadata ?? [:]) { $1 }
+    let mergedMetadata = metadata.merging(metadataProvider?.get() ?? [:]) { $1 }.merging(
+      event.metadata ?? [:]
+    ) { $1 }
     return mergedMetadata.sorted { $0.key < $1.key }.map { ($0.key, "\($0.value)") }
   }
 }

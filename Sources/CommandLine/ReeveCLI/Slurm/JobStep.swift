@@ -100,7 +100,8 @@ extension JobStep {
   private func limitVariables() {
     if let exports = options.exports {
       let keptPrefixes = ["SLURM_", "REEVE_"]
-      let names = (try? ProcessEnvironment.all { name in !keptPrefixes.contains { name.hasPrefix($0) } }) ?? [:]
+      let names =
+        (try? ProcessEnvironment.all { name in !keptPrefixes.contains { name.hasPrefix($0) } }) ?? [:]
       for name in names.keys where name != "PATH" && !exports.contains(name) { unsetenv(name) }
     }
     for text in options.assignments {

@@ -56,7 +56,8 @@ struct StepOptions {
     while let word = remainingWords.first, word.first == "-", word != "-" {
       remainingWords.removeFirst()
       if word == "--" { break }
-      try word.hasPrefix("--") ? readLong(word.dropFirst(2), &remainingWords) : readShort(word.dropFirst(), &remainingWords)
+      try word.hasPrefix("--")
+        ? readLong(word.dropFirst(2), &remainingWords) : readShort(word.dropFirst(), &remainingWords)
     }
     command = Array(remainingWords)
     if processes == 0 { processes = processesPerNode ?? variable("SLURM_NTASKS").flatMap { Int($0) } ?? 1 }
@@ -71,7 +72,9 @@ struct StepOptions {
     }
   }
 
-  private mutating func readLong(_ word: Substring, _ remainingWords: inout ArraySlice<String>) throws(UsageError) {
+  private mutating func readLong(_ word: Substring, _ remainingWords: inout ArraySlice<String>)
+    throws(UsageError)
+  {
     let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
     let name = String(parts.first ?? "")
     let attached = parts.count > 1 ? String(parts[1]) : nil
@@ -79,7 +82,9 @@ struct StepOptions {
   }
 
   /// Reads a word such as `-n4`, `-lu` or `-K1`.
-  private mutating func readShort(_ word: Substring, _ remainingWords: inout ArraySlice<String>) throws(UsageError) {
+  private mutating func readShort(_ word: Substring, _ remainingWords: inout ArraySlice<String>)
+    throws(UsageError)
+  {
     var letters = word
     while let letter = letters.popFirst() {
       guard let flag = Self.flagLetters[letter] else {

@@ -18,7 +18,8 @@ extension LocalCluster {
       while !roles.isEnding {
         let allNodes = try? await client.nodes()
         let nodesUp =
-          allNodes?.filter { ![.suspect, .lost, .unknown].contains($0.state) && $0.name.hasPrefix("node-") } ?? []
+          allNodes?.filter { ![.suspect, .lost, .unknown].contains($0.state) && $0.name.hasPrefix("node-") }
+          ?? []
         seenNodes.formUnion(nodesUp.lazy.map(\.name))
         if allNodes != nil, seenNodes.count >= nodes {
           // With a certificate, the page is at a host name that only `reeve ui` shows.
@@ -29,7 +30,9 @@ extension LocalCluster {
           if isDetached { try BackgroundStart.finish(loggingTo: "\(directory.logs)/up.log") }
           return Readiness.report()
         }
-        notice.announce("\(nodes - seenNodes.count) of \(Amounts.count(nodes, "node"))\(reason(besides: seenNodes))")
+        notice.announce(
+          "\(nodes - seenNodes.count) of \(Amounts.count(nodes, "node"))\(reason(besides: seenNodes))"
+        )
         try await Task.sleep(for: .milliseconds(20))
       }
     }
@@ -45,7 +48,7 @@ extension LocalCluster {
   }
 
   /// Tells people on standard error. Scripts read the variables on standard output.
-  private func greet(_ up: [Reeve_Api_V1_Node], page: String) {
+  private func greet(_ nodesUp: [Reeve_Api_V1_Node], page: String) {
     let lines =
       LocalClusterNotice.ready(
         nodes: nodes,
@@ -57,10 +60,10 @@ extension LocalCluster {
         stop: isDetached ? directory.downCommand : "Ctrl-C"
       )
       + LocalClusterNotice.missingLimits(
-        of: up,
+        of: nodesUp,
         reason: localNodes.first?.limitsProblem,
         isRoot: geteuid() == 0
-      ) + LocalClusterNotice.unhealthy(up)
+      ) + LocalClusterNotice.unhealthy(nodesUp)
       + (ServiceManager.current?.endsAtLogout == true ? LocalClusterNotice.endsAtLogout : [])
     StandardError.write(lines.joined(separator: "\n") + "\n")
     if geteuid() != 0, !localNodes.isEmpty { StandardError.write(LocalClusterNotice.oneAccount + "\n") }

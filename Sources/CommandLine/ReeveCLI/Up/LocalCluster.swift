@@ -73,7 +73,8 @@ struct LocalCluster: Sendable {
     var masterAddresses: [Address] = []
     for index in 0..<masters {
       let name = index == 0 ? "master" : "master-\(index + 1)"
-      let requestedAddress = index < addresses.count ? addresses[index] : Address(host: addresses[0].host, port: 0)
+      let requestedAddress =
+        index < addresses.count ? addresses[index] : Address(host: addresses[0].host, port: 0)
       roles.add(name, masterArguments(requestedAddress))
       let masterAddress = try await address(of: name, besides: masterAddresses, roles)
       // A restarted master uses the same address, so that racks and nodes find it.
@@ -83,14 +84,17 @@ struct LocalCluster: Sendable {
     return masterAddresses
   }
 
-  private func address(of name: String, besides knownAddresses: [Address], _ roles: RoleSupervisor) async throws
+  private func address(of name: String, besides knownAddresses: [Address], _ roles: RoleSupervisor)
+    async throws
     -> Address
   {
     var notice = WaitNotice()
     while !roles.isEnding {
       let publishedAddresses =
         readSmallFile(directory.address).flatMap { try? [Address](parsing: $0, field: "address") } ?? []
-      if let masterAddress = publishedAddresses.first(where: { !knownAddresses.contains($0) }) { return masterAddress }
+      if let masterAddress = publishedAddresses.first(where: { !knownAddresses.contains($0) }) {
+        return masterAddress
+      }
       guard roles.deaths(of: name) < Self.startsMax else {
         throw Refusal(
           .unavailable,

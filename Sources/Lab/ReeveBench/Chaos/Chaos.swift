@@ -18,7 +18,9 @@ struct ChaosScenario: Scenario {
       let tasks = Double(setting.tasks)
       let faultlessRate = tasks / (try await cluster.run(.array(setting.tasks))).seconds
       var faultInjector = Trouble(of: fragile, client: cluster.client, ProcessCosts(cluster))
-      let time = try await faultInjector.during { try await cluster.run(.array(setting.tasks), mayFail: true) }
+      let time = try await faultInjector.during {
+        try await cluster.run(.array(setting.tasks), mayFail: true)
+      }
       report(Figure("chaos.tasks_per_second", tasks / time.seconds, "tasks/s"))
       report(Figure("chaos.of_calm", tasks / time.seconds / faultlessRate, "ratio"))
       let result = try await faultInjector.during {

@@ -76,7 +76,9 @@ private final class Pump: ChannelInboundHandler {
 
   private func pass(on loop: any EventLoop) {
     let now = NIODeadline.now()
-    while let first = delayedChunks.first, first.due <= now { target.write(delayedChunks.removeFirst().bytes, promise: nil) }
+    while let first = delayedChunks.first, first.due <= now {
+      target.write(delayedChunks.removeFirst().bytes, promise: nil)
+    }
     target.flush()
     if let next = delayedChunks.first {
       loop.assumeIsolated().scheduleTask(deadline: next.due) { self.pass(on: loop) }

@@ -18,7 +18,8 @@ struct Attempts: Checker {
       return starts.flatMap { mustBeCurrent($0.attempt, of: $0.task, "started", ledger) }
     case .resumed(let starts):
       return starts.compactMap { start in
-        guard let ledgerTask = ledger.task(start.task), ledgerTask.state == .queued, ledgerTask.missing == start.attempt
+        guard let ledgerTask = ledger.task(start.task), ledgerTask.state == .queued,
+          ledgerTask.missing == start.attempt
         else {
           return "attempt \(start.attempt) of task \(start.task) is resumed, and isn't missing"
         }
@@ -54,14 +55,18 @@ struct Attempts: Checker {
 
   private func assigned(_ tasks: [TaskNumber], from first: AttemptID, _ ledger: ReferenceLedger) -> [String] {
     var violations: [String] = []
-    if first <= ledger.highestAttempt { violations.append("attempt \(first) follows \(ledger.highestAttempt)") }
+    if first <= ledger.highestAttempt {
+      violations.append("attempt \(first) follows \(ledger.highestAttempt)")
+    }
     if Set(tasks).count != tasks.count { violations.append("a task is assigned twice in \(tasks)") }
     for task in tasks {
       guard let ledgerTask = ledger.task(task) else {
         violations.append("task \(task) is assigned, and is not known")
         continue
       }
-      if ledgerTask.state != .queued { violations.append("task \(task) is assigned while \(ledgerTask.state)") }
+      if ledgerTask.state != .queued {
+        violations.append("task \(task) is assigned while \(ledgerTask.state)")
+      }
       if ledgerTask.isHeld { violations.append("task \(task) is assigned while it is held") }
     }
     return violations

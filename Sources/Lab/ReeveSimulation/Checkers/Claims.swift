@@ -26,7 +26,11 @@ struct Claims: Checker {
     return []
   }
 
-  private func violations(wrong runningSpawns: [AgentEffect.Spawn], on agent: Int, after spawn: AgentEffect.Spawn)
+  private func violations(
+    wrong runningSpawns: [AgentEffect.Spawn],
+    on agent: Int,
+    after spawn: AgentEffect.Spawn
+  )
     -> [String]
   {
     var violations: [String] = []
@@ -36,7 +40,9 @@ struct Claims: Checker {
       )
     }
     let antiAffinity = spawn.template.placement.antiAffinity
-    if !antiAffinity.isEmpty, runningSpawns.count(where: { $0.template.placement.antiAffinity == antiAffinity }) > 1 {
+    if !antiAffinity.isEmpty,
+      runningSpawns.count(where: { $0.template.placement.antiAffinity == antiAffinity }) > 1
+    {
       violations.append("with \(spawn.attempt) node \(agent) has two of \(antiAffinity), which keep apart")
     }
     for unit in spawn.template.placement.units {
@@ -46,13 +52,17 @@ struct Claims: Checker {
       let count = grants.reduce(Int64(loads.count)) { $1.ids.isEmpty ? $0 + $1.count : $0 }
       let availableCount = nodes[agent]?[unit.name]?.count ?? 0
       if count > availableCount {
-        violations.append("with \(spawn.attempt) node \(agent) has given \(count) of \(availableCount) \(unit.name)")
+        violations.append(
+          "with \(spawn.attempt) node \(agent) has given \(count) of \(availableCount) \(unit.name)"
+        )
       }
       let ids = loads.filter { $0.value > 1_000 }.keys
       if !ids.isEmpty {
         violations.append("on node \(agent) \(unit.name) is two attempts': \(ids.sorted())")
       }
-      if spawn.units[unit.name]?.withoutIDs != unit { violations.append("\(spawn.attempt) got \(spawn.units)") }
+      if spawn.units[unit.name]?.withoutIDs != unit {
+        violations.append("\(spawn.attempt) got \(spawn.units)")
+      }
     }
     return violations
   }

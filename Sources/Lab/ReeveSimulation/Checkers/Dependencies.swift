@@ -19,7 +19,9 @@ struct Dependencies: Checker {
 
   private func unmet(_ task: TaskNumber, _ ledger: ReferenceLedger) -> String? {
     // A task that was ready once stays ready, even if a new round of its dependencies begins.
-    guard let ledgerTask = ledger.task(task), !ledgerTask.wasReady, !ledger.isReady(ledgerTask) else { return nil }
+    guard let ledgerTask = ledger.task(task), !ledgerTask.wasReady, !ledger.isReady(ledgerTask) else {
+      return nil
+    }
     return "task \(task) begins before \(ledgerTask.edges.filter { !ledger.isMet($0) }) are met"
   }
 
@@ -31,7 +33,8 @@ struct Dependencies: Checker {
     var next = Array(caused)
     let endingTasks = Set(ending)
     while let number = next.popLast() {
-      for waiting in ledger.dependents(of: number) where endingTasks.contains(waiting) && !caused.contains(waiting) {
+      for waiting in ledger.dependents(of: number)
+      where endingTasks.contains(waiting) && !caused.contains(waiting) {
         let isLost = ledger.tasks[waiting - 1].edges.contains { edge in
           guard edge.targets.contains(number) || edge.wholeJob == ledger.tasks[number - 1].job else {
             return false

@@ -18,11 +18,13 @@ struct Fences: Checker {
       let previousGeneration = obeyed[agent] ?? .none
       obeyed[agent] = generation
       if generation > ledger.highestGeneration { return ["node \(agent) obeys \(generation), not durable"] }
-      return generation >= previousGeneration ? [] : ["node \(agent) obeys \(generation) after \(previousGeneration)"]
+      return generation >= previousGeneration
+        ? [] : ["node \(agent) obeys \(generation) after \(previousGeneration)"]
     // Racks rely on this number. If it were too low, they could launch attempts again that have ended.
     case .stated(let agent, let registration):
       let highest = obeyed[agent] ?? .none
-      return registration.obeyed == highest ? [] : ["node \(agent) states \(registration.obeyed), and has obeyed \(highest)"]
+      return registration.obeyed == highest
+        ? [] : ["node \(agent) states \(registration.obeyed), and has obeyed \(highest)"]
     case .spawned(let agent, let spawn, let generation, _, _):
       let highest = obeyed[agent] ?? .none
       return generation >= highest

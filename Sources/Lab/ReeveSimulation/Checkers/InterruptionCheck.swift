@@ -57,7 +57,8 @@ struct InterruptionCheck: Checker {
   /// Only the other attempts of a task can have used retries or counted as losses.
   private func costs(of task: TaskNumber, in state: ClusterState) -> String? {
     guard let retryState = state.retryStates[task] else { return nil }
-    let uninterruptedAttempts = Int(retryState.attempts) - retryState.pastAttempts.count { $0.reason == .interrupted }
+    let uninterruptedAttempts =
+      Int(retryState.attempts) - retryState.pastAttempts.count { $0.reason == .interrupted }
     guard Int(retryState.retries) + Int(retryState.losses) > uninterruptedAttempts else { return nil }
     return
       "task \(task) has \(retryState.retries) retries and \(retryState.losses) losses after \(uninterruptedAttempts) other attempts"

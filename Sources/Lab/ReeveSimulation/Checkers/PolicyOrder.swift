@@ -26,7 +26,8 @@ struct PolicyOrder: Checker {
           && (!ledger.ordersUsers || ledger.tasks[ready].user == ledger.tasks[$0].user)
       }
       guard let overtaker, !assignedTasks.contains(ready) else { continue }
-      let sentence = "task \(ready + 1) is ready, and task \(overtaker + 1) of its shape is assigned before it"
+      let sentence =
+        "task \(ready + 1) is ready, and task \(overtaker + 1) of its shape is assigned before it"
       guard ledger.tasks[ready].readsData else { return [sentence] }
       passed.append((ready, sentence))
     }

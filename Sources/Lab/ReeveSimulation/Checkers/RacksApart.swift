@@ -26,7 +26,8 @@ struct RacksApart: Checker {
       for start in starts {
         if let name = name(of: start.task, ledger) { locations[name]?[start.task]?.node = start.node }
       }
-    case .returned(let attempts), .lost(let attempts): for attempt in attempts { forget(attempt.task, ledger) }
+    case .returned(let attempts), .lost(let attempts):
+      for attempt in attempts { forget(attempt.task, ledger) }
     case .ended(let ends), .retried(let ends): for end in ends { forget(end.task, ledger) }
     default: break
     }

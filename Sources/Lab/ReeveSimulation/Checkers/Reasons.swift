@@ -37,14 +37,17 @@ struct Reasons: Checker {
     guard case .tasks(let waiting, _)? = core.ask(.queue(limit: Self.tasks), at: now) else { return [] }
     for task in waiting {
       let selector = TaskSelector(job: task.job, task: task.name)
-      guard let explanation = core.explanation(of: selector, at: now), explanation.code == .notYetConsidered else {
+      guard let explanation = core.explanation(of: selector, at: now), explanation.code == .notYetConsidered
+      else {
         continue
       }
       var claim = claims[task.number] ?? ImminentStart(since: now.boot)
       claim.checkCount += 1
       next[task.number] = claim
       if claim.checkCount > Self.examinedMax, claim.since + Self.timeout < now.boot {
-        violations.append("task \(task.number) is queued since \(claim.since.seconds) s: \(explanation.sentence)")
+        violations.append(
+          "task \(task.number) is queued since \(claim.since.seconds) s: \(explanation.sentence)"
+        )
       }
     }
     claims = next

@@ -64,11 +64,17 @@ package struct RecordAudit: Sendable {
   ///   - shown: the last progress that was shown of these jobs.
   package mutating func close(acknowledged: [JobID: Int], shown: [(id: JobID, counts: TaskCounts)]) {
     for i in tasks.indices where !tasks[i].state.isTerminal {
-      reportViolation("\(name(of: i)) has not ended: it is \(tasks[i].state), and had attempt \(tasks[i].attempt)")
+      reportViolation(
+        "\(name(of: i)) has not ended: it is \(tasks[i].state), and had attempt \(tasks[i].attempt)"
+      )
     }
     for (id, count) in acknowledged {
       let earlierTaskCount = (partsOf[id] ?? []).reduce(0) { $0 + parts[$1].layout.count }
-      if earlierTaskCount != count { reportViolation("of job \(id) \(count) tasks were acknowledged, and \(earlierTaskCount) are on record") }
+      if earlierTaskCount != count {
+        reportViolation(
+          "of job \(id) \(count) tasks were acknowledged, and \(earlierTaskCount) are on record"
+        )
+      }
     }
     let shownIDs = Set(shown.map(\.id))
     for id in acknowledged.keys where !shownIDs.contains(id) {
@@ -78,7 +84,9 @@ package struct RecordAudit: Sendable {
       var counts = TaskCounts()
       for part in partsOf[job.id] ?? [] { counts += parts[part].ended }
       if counts != job.counts {
-        reportViolation("job \(job.id) is shown with \(Self.text(job.counts)); on record are \(Self.text(counts))")
+        reportViolation(
+          "job \(job.id) is shown with \(Self.text(job.counts)); on record are \(Self.text(counts))"
+        )
       }
     }
   }
@@ -102,7 +110,9 @@ package struct RecordAudit: Sendable {
   private mutating func assign(_ attempt: AttemptID, to number: TaskNumber) {
     guard let i = index(of: number) else { return }
     if tasks[i].state != .queued {
-      reportViolation("\(name(of: i)) gets attempt \(attempt) while it is \(tasks[i].state) with \(tasks[i].attempt)")
+      reportViolation(
+        "\(name(of: i)) gets attempt \(attempt) while it is \(tasks[i].state) with \(tasks[i].attempt)"
+      )
     }
     if let openDependency = firstOpenDependency(of: i) {
       reportViolation("\(name(of: i)) gets attempt \(attempt) before \(name(of: openDependency)) has ended")
@@ -117,7 +127,8 @@ package struct RecordAudit: Sendable {
     for edge in part.spec.dependencyRange(entry) {
       var indices = part.layout.indices(ofEntry: Int(part.spec.dependencies[edge]))
       if part.spec.dependencyKind(edge).isEach {
-        let elementOffset = indices.lowerBound + taskIndex - part.first - part.layout.indices(ofEntry: entry).lowerBound
+        let elementOffset =
+          indices.lowerBound + taskIndex - part.first - part.layout.indices(ofEntry: entry).lowerBound
         indices = elementOffset..<elementOffset + 1
       }
       if let unfinishedIndex = indices.first(where: { !tasks[part.first + $0].hasEnded }) {

@@ -32,8 +32,12 @@ struct MachineOrders: Checker {
       return []
     }
     table.apply(change)
-    if counts.updateValue(machineOrder.count, forKey: machineOrder.key) != nil { return ["the key of \(machineOrder) is reused"] }
-    guard let record = table[machineOrder.pool], !record.isRemoved else { return ["\(machineOrder) has no pool"] }
+    if counts.updateValue(machineOrder.count, forKey: machineOrder.key) != nil {
+      return ["the key of \(machineOrder) is reused"]
+    }
+    guard let record = table[machineOrder.pool], !record.isRemoved else {
+      return ["\(machineOrder) has no pool"]
+    }
     return table.countedSize(of: record.pool) <= record.pool.machinesMax
       && table.countedSize <= table.limit.machines
       ? [] : ["\(machineOrder) exceeds a limit, with \(table.size) machines in the cluster"]
@@ -57,7 +61,8 @@ struct Shrinking: Checker {
     case .nodeDied(let agent, wiped: true): attempts = attempts.filter { $0.value.agent != agent }
     case .interrupted(let agent): interrupted.insert(agent)
     case .filesSaved(let agent, let running):
-      for (attempt, trackedAttempt) in attempts where trackedAttempt.agent == agent && !running.contains(attempt) {
+      for (attempt, trackedAttempt) in attempts
+      where trackedAttempt.agent == agent && !running.contains(attempt) {
         attempts[attempt]?.hasOutputs = false
       }
     case .durable(.ended(let ends)): succeeded.formUnion(ends.filter { $0.reason == .none }.map(\.attempt))
@@ -68,10 +73,15 @@ struct Shrinking: Checker {
   }
 
   private func losses(with node: String, _ ledger: ReferenceLedger) -> [String] {
-    attempts.filter { "n\($0.value.agent)" == node }.sorted { $0.key < $1.key }.compactMap { attempt, trackedAttempt in
+    attempts.filter { "n\($0.value.agent)" == node }.sorted { $0.key < $1.key }.compactMap {
+      attempt,
+      trackedAttempt in
       if ledger.isCurrent(attempt) { return "node \(node) is removed with attempt \(attempt)" }
-      let isUnfinished = TaskState.allCases.contains { !$0.isTerminal && ledger.count($0, of: trackedAttempt.job) > 0 }
-      guard trackedAttempt.hasOutputs, succeeded.contains(attempt), isUnfinished, !interrupted.contains(trackedAttempt.agent)
+      let isUnfinished = TaskState.allCases.contains {
+        !$0.isTerminal && ledger.count($0, of: trackedAttempt.job) > 0
+      }
+      guard trackedAttempt.hasOutputs, succeeded.contains(attempt), isUnfinished,
+        !interrupted.contains(trackedAttempt.agent)
       else { return nil }
       return "node \(node) is removed with outputs of the unfinished job \(trackedAttempt.job)"
     }

@@ -55,7 +55,9 @@ struct Shown: Checker {
       violations.append("job \(progress.id) is shown as ended with \(progress.counts)")
     }
     if progress.counts.ended < mostEnded[progress.id] ?? 0 {
-      violations.append("of job \(progress.id) more had been shown to have ended than \(progress.counts.ended)")
+      violations.append(
+        "of job \(progress.id) more had been shown to have ended than \(progress.counts.ended)"
+      )
     }
     mostEnded[progress.id] = max(mostEnded[progress.id] ?? 0, progress.counts.ended)
     return violations

@@ -11,10 +11,14 @@ struct SingleEndCheck: Checker {
     }
     guard case .durable(.ended(let ends)) = event else { return [] }
     var violations: [String] = []
-    if Set(ends.map(\.task)).count != ends.count { violations.append("one record ends a task twice: \(ends)") }
+    if Set(ends.map(\.task)).count != ends.count {
+      violations.append("one record ends a task twice: \(ends)")
+    }
     for end in ends {
       guard let task = ledger.task(end.task) else { continue }
-      if task.state.isTerminal { violations.append("task \(end.task) has ended as \(task.state), and ends again") }
+      if task.state.isTerminal {
+        violations.append("task \(end.task) has ended as \(task.state), and ends again")
+      }
     }
     return violations
   }

@@ -23,7 +23,8 @@ struct TrueEnds: Checker {
       guard let earlierEnd = ends[end.attempt] else {
         return "task \(end.task) ends with \(end.reason), and \(end.attempt) has not ended on any node"
       }
-      guard earlierEnd.reason == end.reason, earlierEnd.status == end.status, earlierEnd.task == end.task else {
+      guard earlierEnd.reason == end.reason, earlierEnd.status == end.status, earlierEnd.task == end.task
+      else {
         return
           "\(end.attempt) ended with \(earlierEnd.reason), \(earlierEnd.status); on record with \(end.reason), \(end.status)"
       }

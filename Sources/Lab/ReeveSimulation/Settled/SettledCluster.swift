@@ -68,7 +68,9 @@ struct SettledNode {
   var name: String { attributes.node }
 
   func fits(_ shape: Shape, beside otherProcesses: [SimulatedMachine.Process]) -> Bool {
-    guard otherProcesses.indices.reduce(shape.resources, { $0 + otherProcesses[$1].resources }).fits(in: total) else {
+    guard
+      otherProcesses.indices.reduce(shape.resources, { $0 + otherProcesses[$1].resources }).fits(in: total)
+    else {
       return false
     }
     let (request, claims) = (shape.placement, otherProcesses.map { $0.spawn.template.placement })

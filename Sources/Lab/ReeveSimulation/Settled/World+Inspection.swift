@@ -28,7 +28,9 @@ extension World {
     if let violations = scheduling.preemptions.inspect(cluster, &invariants.tally) {
       reportViolation(violations.invariant, violations.sentence)
     }
-    if let passingViolation = scheduling.passing.inspect(cluster) { reportViolation(PassingCheck.invariant, passingViolation) }
+    if let passingViolation = scheduling.passing.inspect(cluster) {
+      reportViolation(PassingCheck.invariant, passingViolation)
+    }
   }
 
   /// `nil`: faults may still have effects.
@@ -51,7 +53,8 @@ extension World {
     let registry = master.core.state.registry
     return registry.rackList.filter { registry[$0].isInUse }.allSatisfy { rack in
       racks.contains {
-        $0.lifecycle.isUp && $0.rack == rack && $0.masterSession != nil && $0.registeredSession == $0.masterSession
+        $0.lifecycle.isUp && $0.rack == rack && $0.masterSession != nil
+          && $0.registeredSession == $0.masterSession
       }
     }
   }
@@ -70,7 +73,11 @@ extension World {
     return SettledNode(
       number: location.node,
       rack: location.rack,
-      attributes: NodeAttributes(node: agents[agentIndex].name, rack: "", reported: agents[agentIndex].attributes),
+      attributes: NodeAttributes(
+        node: agents[agentIndex].name,
+        rack: "",
+        reported: agents[agentIndex].attributes
+      ),
       total: agents[agentIndex].total,
       units: agents[agentIndex].units,
       processes: agents[agentIndex].machine.running,
@@ -95,7 +102,8 @@ extension World {
     }
     for case .record(let entry) in effects {
       switch entry {
-      case .assigned(_, let first, _) where !hasReservations: observe(.assignedWithoutReservations(first: first))
+      case .assigned(_, let first, _) where !hasReservations:
+        observe(.assignedWithoutReservations(first: first))
       case .calledOff, .endOrdered, .held, .prioritySet, .policySet, .roleSet, .nodeDrained, .nodeResumed,
         .nodePlaced, .rackGranted:
         noteCommand()

@@ -27,7 +27,9 @@ extension VirtualCluster {
   }
 
   func endDueAttempts() {
-    while let dueAt = plannedEnds.nextTime, dueAt <= time.boot, let attempt = plannedEnds.popFirst()?.happening {
+    while let dueAt = plannedEnds.nextTime, dueAt <= time.boot,
+      let attempt = plannedEnds.popFirst()?.happening
+    {
       end(attempt, reason: .none)
     }
   }

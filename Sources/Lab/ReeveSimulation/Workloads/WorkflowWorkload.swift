@@ -29,7 +29,8 @@ package struct WorkflowWorkload: MeasuredWorkload {
       cluster,
       waits: waitTimes,
       figures: [
-        ("makespan_s", cluster.now.seconds), ("mean_wait_s", waitTimes.reduce(0, +) / Double(waitTimes.count)),
+        ("makespan_s", cluster.now.seconds),
+        ("mean_wait_s", waitTimes.reduce(0, +) / Double(waitTimes.count)),
         ("utilization", cluster.cpuUse(during: .zero..<cluster.now)),
       ]
     )

@@ -47,7 +47,10 @@ struct FeedSources: Sendable {
     async
   {
     // Queries run one after the other. Otherwise an older state could follow a newer one.
-    let (changes, changeContinuation) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    let (changes, changeContinuation) = AsyncStream.makeStream(
+      of: Void.self,
+      bufferingPolicy: .bufferingNewest(1)
+    )
     await withTaskGroup { group in
       group.addTask {
         do throws(Refusal) { try await cluster.follow(task) { _ in changeContinuation.yield() } } catch {
@@ -55,7 +58,9 @@ struct FeedSources: Sendable {
         }
         try? await Task.sleep(for: Self.recheckInterval)
       }
-      group.addTask { while (try? await Task.sleep(for: Self.pollInterval)) != nil { changeContinuation.yield() } }
+      group.addTask {
+        while (try? await Task.sleep(for: Self.pollInterval)) != nil { changeContinuation.yield() }
+      }
       group.addTask {
         for await _ in changes {
           await publishUsage(at: task, publish)
@@ -68,7 +73,10 @@ struct FeedSources: Sendable {
   }
 
   /// Reports a task with its current resource usage.
-  @concurrent private func publishUsage(at task: TaskSelector, _ publish: @Sendable (EventHub.TopicContent) -> Void)
+  @concurrent private func publishUsage(
+    at task: TaskSelector,
+    _ publish: @Sendable (EventHub.TopicContent) -> Void
+  )
     async
   {
     let filter = Query.TaskFilter(selector: task, limit: 1, details: true)

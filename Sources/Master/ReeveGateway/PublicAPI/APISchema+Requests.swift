@@ -45,7 +45,8 @@ extension APISchema {
   private func nestedCount(in bytes: ArraySlice<UInt8>, of type: MessageSchema, depth: Int = 0) -> Int {
     guard depth <= Self.depthMax else { return 0 }
     return WireFields(unread: bytes).reduce(0) { count, wireField in
-      guard let field = type.fields.first(where: { $0.number == wireField.number }), field.hasFields, !field.isMap
+      guard let field = type.fields.first(where: { $0.number == wireField.number }), field.hasFields,
+        !field.isMap
       else { return count }
       return count + 1 + nestedCount(in: wireField.payload, of: message(field.typeName), depth: depth + 1)
     }
@@ -83,7 +84,9 @@ extension APISchema {
   }
 
   private func check(_ wireField: WireField, as field: FieldSchema) throws(Refusal) {
-    guard wireField.wireType == field.wireType || field.isRepeated && wireField.wireType == WireField.delimited else {
+    guard
+      wireField.wireType == field.wireType || field.isRepeated && wireField.wireType == WireField.delimited
+    else {
       throw Refusal(
         .syntax,
         "the value has the wrong type",

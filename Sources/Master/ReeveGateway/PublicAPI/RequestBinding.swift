@@ -107,14 +107,18 @@ struct RequestBinding: Sendable {
         base.count < name.count && name.hasSuffix("]")
         ? String(name.dropFirst(base.count + 1).dropLast()) : nil
       let steps = (key == nil ? name[...] : base).split(separator: ".", omittingEmptySubsequences: false)
-      let queryField = validFields.first { $0.path.elementsEqual(steps) { $0.jsonName == $1 || $0.name == $1 } }
+      let queryField = validFields.first {
+        $0.path.elementsEqual(steps) { $0.jsonName == $1 || $0.name == $1 }
+      }
       guard let queryField, queryField.field.isMap == (key != nil) else {
         let names = validFields.map { $0.field.isMap ? "\($0.name)[KEY]" : $0.name }
         let hint =
           route.body == "*" ? "send fields in the JSON body" : APISchema.hint(for: name, among: names)
         throw Refusal(.unknownKey, field: name, "unknown parameter \(name.quoted)", hint: hint)
       }
-      guard seenPaths.insert([queryField.name, key ?? ""]).inserted || queryField.field.isRepeated && key == nil else {
+      guard
+        seenPaths.insert([queryField.name, key ?? ""]).inserted || queryField.field.isRepeated && key == nil
+      else {
         throw Refusal(.duplicate, field: name, "parameter \(name.quoted) is repeated", hint: "give it once")
       }
       request += try encode(value, at: queryField.path, key: key)

@@ -112,8 +112,7 @@ final class ResponseStream: Sendable {
     }
   }
 
-  @concurrent private func write(from first: Part, to writer: inout any ResponseBodyWriter) async throws
-  {
+  @concurrent private func write(from first: Part, to writer: inout any ResponseBodyWriter) async throws {
     var (next, iterator, count) = (Optional(first), parts.makeAsyncIterator(), 0)
     var buffer = ByteBuffer(string: framing == .list ? "[\n" : "")
     var output = PlainOutput()

@@ -42,7 +42,8 @@ final class CommitTimes: Sendable {
           guard let attempt = views[i].details?.attempts[attemptIndex].attempt, attempt != .none,
             let oldest = state.assignments.first, oldest.first <= attempt
           else { continue }
-          views[i].details?.attempts[attemptIndex].assigned = state.assignments.last { $0.first <= attempt }?.at ?? .none
+          views[i].details?.attempts[attemptIndex].assigned =
+            state.assignments.last { $0.first <= attempt }?.at ?? .none
         }
       }
     }

@@ -16,7 +16,9 @@ struct OrderedParallelMap<Piece: Sendable>: ~Copyable {
 
     func wait() throws -> Piece {
       isDone.wait()
-      guard let outcome = result.withLock({ $0.take() }) else { preconditionFailure("a piece is taken twice") }
+      guard let outcome = result.withLock({ $0.take() }) else {
+        preconditionFailure("a piece is taken twice")
+      }
       return try outcome.get()
     }
   }

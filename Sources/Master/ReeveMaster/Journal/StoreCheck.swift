@@ -49,7 +49,10 @@ package struct StoreCheck: Sendable {
     self.cluster = cluster
     var parts: [[UInt8]] = []
     var state = RestoredState()
-    if let snapshotPosition = try await journal.readSnapshot(content: snapshotContentVersion, { parts.append($0) }) {
+    if let snapshotPosition = try await journal.readSnapshot(
+      content: snapshotContentVersion,
+      { parts.append($0) }
+    ) {
       state = try RestoredState(from: parts, at: snapshotPosition)
       snapshots = [snapshotPosition]
     }

@@ -81,7 +81,9 @@ final class EtcdStandby: Sendable {
         if try await copy?.catchUp(with: journal) ?? true { continue }
         // The lease may have expired while a snapshot was read or written.
         guard lease.isHeld else { continue }
-        if masters.mayLead(ownAddress, isLate: .now - leaderSeen > Self.successorHeadStart), try await lease.lead() {
+        if masters.mayLead(ownAddress, isLate: .now - leaderSeen > Self.successorHeadStart),
+          try await lease.lead()
+        {
           // No other master writes now. Few entries can be left.
           while try await copy?.catchUp(with: journal) ?? false {}
           try await lease.keepAlive()
@@ -147,7 +149,9 @@ final class EtcdStandby: Sendable {
   /// compared, because the texts name another member of etcd each time.
   private func logError(_ error: JournalError) {
     let isWorthReporting = lastLoggedError.withLock { lastReported in
-      if let lastReported, lastReported.code == error.code, .now - lastReported.at < Self.reminder { return false }
+      if let lastReported, lastReported.code == error.code, .now - lastReported.at < Self.reminder {
+        return false
+      }
       lastReported = (error.code, .now)
       return true
     }
@@ -205,7 +209,10 @@ final class EtcdStandby: Sendable {
         // A store that has lost the data of this cluster doesn't get its ID again. Otherwise terms would
         // start again, and the nodes would ignore the masters.
         if let storedID, try await store.cluster() == nil { throw emptied(storedID, directory) }
-        let id = try await store.cluster(orElse: storedID?.value ?? .random(in: 1 ... .max), token: token.digest)
+        let id = try await store.cluster(
+          orElse: storedID?.value ?? .random(in: 1 ... .max),
+          token: token.digest
+        )
         try ClusterID(value: id).adopt(in: directory)
         return ClusterID(value: id)
       } catch let error as JournalError
@@ -297,7 +304,9 @@ private struct JournalCopy {
   private func checkOrigin(_ journal: EtcdLog) async throws {
     let last = restored.position
     var ownOrigin: [UInt8]?
-    if last > 0 { try? JournalFiles(directory: directory).read(after: last - 1, through: last) { ownOrigin = $1 } }
+    if last > 0 {
+      try? JournalFiles(directory: directory).read(after: last - 1, through: last) { ownOrigin = $1 }
+    }
     guard let ownOrigin, try await journal.firstPosition() <= last else { return }
     _ = try await journal.read(after: last - 1) { position, payload in
       guard position == last, payload != ownOrigin else { return }

@@ -35,16 +35,22 @@ struct LeaderAPI: ClusterAPI {
     return Dictionary(jobs.map { ($0.id, $0.user) }) { first, _ in first }
   }
 
-  func execute(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String) async throws(Refusal) -> Int
+  func execute(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String) async throws(Refusal)
+    -> Int
   {
     try command.checkRecord()
     if case .pools(.set(let pools)) = command {
-      let existingPools: [PoolView] = if case .pools(let view) = await answer(.pools) { view.pools } else { [] }
+      let existingPools: [PoolView] =
+        if case .pools(let view) = await answer(.pools) { view.pools } else { [] }
       for (i, pool) in pools.enumerated() {
-        try await pool.checkProvider(replacing: existingPools.first { $0.pool.name == pool.name }, at: "pools[\(i)].")
+        try await pool.checkProvider(
+          replacing: existingPools.first { $0.pool.name == pool.name },
+          at: "pools[\(i)]."
+        )
       }
     }
-    let count = try await runtime.ask(runtime.commands) { .ordered($0, command, selectors, by: user) }.value.get()
+    let count = try await runtime.ask(runtime.commands) { .ordered($0, command, selectors, by: user) }.value
+      .get()
     if command == .deleteFiles { try await runtime.deleteFiles(of: selectors.map { JobID($0.job) }) }
     return count
   }

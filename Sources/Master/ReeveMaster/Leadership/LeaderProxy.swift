@@ -41,9 +41,14 @@ final class LeaderProxy: Sendable {
       }
       .bind(host: address.host, port: address.port).get()
     let ownAddress = Address(host: address.host, port: listener.localAddress?.port ?? address.port)
-    leaderPolling = listener.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.pollInterval) { _ in
+    leaderPolling = listener.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.pollInterval) {
+      _ in
       let currentLeader = findLeader()
-      if case .leader(ownAddress)? = currentLeader { leader.value = nil } else { leader.value = currentLeader }
+      if case .leader(ownAddress)? = currentLeader {
+        leader.value = nil
+      } else {
+        leader.value = currentLeader
+      }
     }
     (self.address, self.connections) = (ownAddress, connections)
   }
@@ -71,7 +76,9 @@ struct LeaderProxies: Sendable {
     }
     let ownAddress = calls.address
     web = try await firstFree(of: options.httpAddresses(beside: ownAddress)) { address in
-      try await LeaderProxy(at: address) { findLeader().flatMap { Self.page(of: $0, from: ownAddress, options) } }
+      try await LeaderProxy(at: address) {
+        findLeader().flatMap { Self.page(of: $0, from: ownAddress, options) }
+      }
     }
   }
 

@@ -79,7 +79,9 @@ final class LeaseKeeper: Sendable {
     guard !masterRecords.isEmpty else { return }
     // The leader's record may be missing or outdated. It is written again.
     if masterRecords[0].address != "\(ownAddress)" { lease.listens(at: "\(ownAddress)", http: "\(http)") }
-    let otherAddresses = masterRecords.compactMap { try? Address(parsing: $0.address) }.filter { $0 != ownAddress }
+    let otherAddresses = masterRecords.compactMap { try? Address(parsing: $0.address) }.filter {
+      $0 != ownAddress
+    }
     let isWorthReporting = writtenAddresses.withLock { lastReported in
       defer { lastReported = [ownAddress] + otherAddresses }
       return lastReported != [ownAddress] + otherAddresses

@@ -52,7 +52,9 @@ package struct MasterGroup: Sendable {
 
   /// The addresses at which other machines reach the masters, the leader first.
   func reachableAddresses() async throws(Refusal) -> [Address] {
-    let masterAddresses = await masters.compactMap { try? Address(parsing: $0.address) }.filter { $0.port != 0 }
+    let masterAddresses = await masters.compactMap { try? Address(parsing: $0.address) }.filter {
+      $0.port != 0
+    }
     guard !masterAddresses.isEmpty else {
       throw Refusal(.unavailable, "the master can't read the addresses of the masters", hint: "try again")
     }
@@ -65,7 +67,8 @@ package struct MasterGroup: Sendable {
     let masterRecords = await records()
     let standbys = masterRecords.dropFirst()
     guard address.isEmpty || address != masterRecords.first?.address else { return address }
-    let successor = address.isEmpty ? standbys.max { $0.count < $1.count } : standbys.first { $0.address == address }
+    let successor =
+      address.isEmpty ? standbys.max { $0.count < $1.count } : standbys.first { $0.address == address }
     guard let successor else {
       let standbyList = standbys.map(\.address).joined(separator: ", ")
       throw Refusal(

@@ -73,7 +73,9 @@ extension MasterRuntime {
   /// Waits up to 30 s for the addresses of the masters. A new leader can order machines before it listens.
   private func publishedAddresses() async throws(Refusal) -> [Address] {
     for _ in 0..<300 {
-      if let masterAddresses = try? await listeningGroup.value?.group.reachableAddresses() { return masterAddresses }
+      if let masterAddresses = try? await listeningGroup.value?.group.reachableAddresses() {
+        return masterAddresses
+      }
       await MonotonicTimer.shared.sleep(for: .milliseconds(100))
     }
     throw Refusal(.unavailable, "the master hasn't published its address yet")

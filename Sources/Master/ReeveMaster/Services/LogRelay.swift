@@ -135,7 +135,9 @@ struct LogRelay: Sendable {
       return follows && last.reason == .nodeLost ? nil : last
     }
     guard logRequest.attempt != task.attempt else { return nil }
-    if let earlierAttempt = attempts.first(where: { $0.attempt == logRequest.attempt }) { return earlierAttempt }
+    if let earlierAttempt = attempts.first(where: { $0.attempt == logRequest.attempt }) {
+      return earlierAttempt
+    }
     throw Refusal(
       .notFound,
       field: "attempt",
@@ -146,7 +148,9 @@ struct LogRelay: Sendable {
 
   /// Sends the output that is available now, and the result if no more follows.
   /// - Returns: Whether the relay is finished.
-  @concurrent private func relayAvailable(_ source: SourceAttempt, _ relayed: inout Relayed) async throws -> Bool {
+  @concurrent private func relayAvailable(_ source: SourceAttempt, _ relayed: inout Relayed) async throws
+    -> Bool
+  {
     if source.attempt != relayed.attempt { relayed = Relayed(attempt: source.attempt, tail: relayed.tail) }
     if source.hasStarted, !relayed.isWhole { try await relay(source, &relayed) }
     guard source.isOver || !follows else { return false }

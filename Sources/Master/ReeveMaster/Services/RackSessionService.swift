@@ -150,7 +150,9 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
     // Tasks of other clusters can have the same numbers.
     try check(request.cluster, of: request.node)
     let task = TaskNumber(request.task)
-    let checkpointHolders = await runtime.ask(runtime.holders) { .holdersSought($0, task, node: request.node) }.value
+    let checkpointHolders = await runtime.ask(runtime.holders) {
+      .holdersSought($0, task, node: request.node)
+    }.value
     var answer = Reeve_V1_FindHoldersReply()
     answer.holders = checkpointHolders.holders.map { holder in
       var wire = Reeve_V1_CheckpointHolder()

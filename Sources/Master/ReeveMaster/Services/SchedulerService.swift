@@ -52,18 +52,18 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
   ) async throws {
     let call = try gate.enter(context, for: .submit)
     // Requests are read up to the window, and answered in order.
-    let asked = Outbox<Promise<Result<Submission, Refusal>>>()
+    let pendingAnswers = Outbox<Promise<Result<Submission, Refusal>>>()
     let room = FlowWindow(Self.window)
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask {
-        defer { asked.close() }
+        defer { pendingAnswers.close() }
         for try await message in request {
           await room.enter()
-          asked.post(call.submit(message.job))
+          pendingAnswers.post(call.submit(message.job))
         }
       }
       group.addTask {
-        while let replies = await asked.next() {
+        while let replies = await pendingAnswers.next() {
           for reply in replies {
             let value = await reply.value
             room.leave()

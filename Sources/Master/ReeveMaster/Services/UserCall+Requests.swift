@@ -7,11 +7,15 @@ import ReeveWire
 // Requests that need the runtime. Streams get promises, so that they can read further requests meanwhile.
 extension UserCall {
   func submit(_ wire: Reeve_V1_JobSpec) -> Promise<Result<Submission, Refusal>> {
-    do { return submit(try JobSpec(wire: wire)) } catch { return fulfilled(.failure(Refusal(ofRequest: error))) }
+    do { return submit(try JobSpec(wire: wire)) } catch {
+      return fulfilled(.failure(Refusal(ofRequest: error)))
+    }
   }
 
   func submit(_ spec: JobSpec) -> Promise<Result<Submission, Refusal>> {
-    do { return runtime.submit(try permit.admit(spec), by: permit) } catch { return fulfilled(.failure(error)) }
+    do { return runtime.submit(try permit.admit(spec), by: permit) } catch {
+      return fulfilled(.failure(error))
+    }
   }
 
   func resize(_ request: Reeve_V1_ResizeRequest) async throws(Refusal) -> Reeve_V1_ResizeReply {

@@ -95,8 +95,13 @@ struct StoredReply {
     var reply = Reeve_V1_FilesReply()
     repeat {
       let readsAhead = request.files.paths.count > 1
-      let bytes = try await reader.read(content, from: offset, atMost: Self.chunkBytes, readsAhead: readsAhead)
-        .bytes
+      let bytes = try await reader.read(
+        content,
+        from: offset,
+        atMost: Self.chunkBytes,
+        readsAhead: readsAhead
+      )
+      .bytes
       offset += Int64(bytes.count)
       (reply.data, reply.ends) = (Data(bytes), bytes.isEmpty || offset >= content.size)
       try await send(reply)

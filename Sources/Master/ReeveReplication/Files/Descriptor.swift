@@ -50,7 +50,12 @@ struct Descriptor: ~Copyable {
   func write(_ bytes: UnsafeRawBufferPointer, at offset: Int) throws(JournalError) {
     var writtenBytes = 0
     while writtenBytes < bytes.count {
-      let written = pwrite(number, bytes.baseAddress.map { $0 + writtenBytes }, bytes.count - writtenBytes, offset + writtenBytes)
+      let written = pwrite(
+        number,
+        bytes.baseAddress.map { $0 + writtenBytes },
+        bytes.count - writtenBytes,
+        offset + writtenBytes
+      )
       if written < 0 && errno == EINTR { continue }
       guard written > 0 else { throw .system(written < 0 ? errno : ENOSPC, "write", path) }
       writtenBytes += written

@@ -66,7 +66,8 @@ package final class FileLease: Lease {
   }
 
   /// Takes the lock on a known file system. Standbys call this many times a second.
-  package static func acquire(_ directory: String, on fileSystem: String?) throws(JournalError) -> FileLease? {
+  package static func acquire(_ directory: String, on fileSystem: String?) throws(JournalError) -> FileLease?
+  {
     do throws(JournalError) {
       return try FileLease(taking: directory, on: fileSystem)
     } catch {

@@ -125,7 +125,9 @@ package struct FileSnapshots: Snapshots, Sendable {
       throw JournalError.system(errno, "rename", path(of: snapshot.position))
     }
     try Directory.sync(directory)
-    let damagedNames = try Directory.names(in: directory).filter { $0.hasSuffix(Self.damagedSuffix) }.sorted(by: >)
+    let damagedNames = try Directory.names(in: directory).filter { $0.hasSuffix(Self.damagedSuffix) }.sorted(
+      by: >
+    )
     for name in damagedNames.dropFirst(Self.damagedMax) { try Directory.remove("\(directory)/\(name)") }
     return damagedPath
   }

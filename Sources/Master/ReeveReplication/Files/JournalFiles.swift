@@ -29,7 +29,11 @@ package struct JournalFiles: Sendable {
       var (offset, position) = (SegmentHeader.blockBytes, first)
       while position <= last {
         guard
-          let (frameOffset, frame) = image.frame(at: offset, position: position, steppingOverThrough: start + 1)
+          let (frameOffset, frame) = image.frame(
+            at: offset,
+            position: position,
+            steppingOverThrough: start + 1
+          )
         else { throw JournalError.unreadable(path(of: first), offset: offset, position: position) }
         (offset, position) = (frameOffset, frame.position)
         if position > start {

@@ -25,7 +25,9 @@ package struct MachineWatch: Sendable {
   ///   - ownAddress: The ID of this machine.
   ///   - elapsed: The time since the last check.
   /// - Returns: Whether this machine may use the directory.
-  package mutating func check(_ record: MasterRecord?, from ownAddress: String, after elapsed: Duration) -> Verdict {
+  package mutating func check(_ record: MasterRecord?, from ownAddress: String, after elapsed: Duration)
+    -> Verdict
+  {
     // On one machine the lock is sufficient. A master that ends removes its address and its machine from the
     // record.
     guard let record, record.machine != ownAddress, !record.machine.isEmpty || !record.address.isEmpty else {

@@ -109,7 +109,8 @@ package final class TermFile: Sendable {
       var newState = state
       body(&newState)
       guard let newState, newState != state else { return }
-      let line = "\(Self.format) \(String(cluster, radix: 16)) \(newState.highest) \(newState.term) \(newState.position)"
+      let line =
+        "\(Self.format) \(String(cluster, radix: 16)) \(newState.highest) \(newState.term) \(newState.position)"
       let padding = String(repeating: " ", count: Self.bytes - 1 - line.utf8.count)
       try write(Array((line + padding + "\n").utf8))
       state = newState
@@ -155,7 +156,8 @@ extension JournalError {
       actualPosition == 0
       ? "has no journal"
       : hasJournal
-        ? "has a journal up to position \(actualPosition)" : "has no journal, only a snapshot at position \(actualPosition)"
+        ? "has a journal up to position \(actualPosition)"
+        : "has no journal, only a snapshot at position \(actualPosition)"
     let data = directory.hasSuffix("/master") ? String(directory.dropLast("/master".count)) : directory
     return JournalError(
       .segmentMissing,

@@ -59,7 +59,9 @@ struct CheckpointBucket: CheckpointStore {
 
   private func delete(_ checkpoints: some Sequence<Checkpoint>, of task: String) throws(DataError) {
     let prefix = try prefix(of: task)
-    for checkpoint in checkpoints { try Self.wait { try await s3.delete(prefix.appending(checkpoint.fileName)) } }
+    for checkpoint in checkpoints {
+      try Self.wait { try await s3.delete(prefix.appending(checkpoint.fileName)) }
+    }
   }
 
   private func prefix(of task: String) throws(DataError) -> S3Location {

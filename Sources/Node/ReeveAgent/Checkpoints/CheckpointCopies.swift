@@ -147,7 +147,11 @@ final class CheckpointCopies: Sendable {
     while true {
       let locatedCopies = try await locateCopies(for: task)
       do {
-        return try await fetchNewest(task, locatedCopies, isLast: ContinuousClock.now - start > Self.transferRetryTime)
+        return try await fetchNewest(
+          task,
+          locatedCopies,
+          isLast: ContinuousClock.now - start > Self.transferRetryTime
+        )
       } catch is Interrupted { try await Task.sleep(for: Self.pause) }
     }
   }
@@ -158,7 +162,8 @@ final class CheckpointCopies: Sendable {
   /// Tries once to fetch the newest checkpoint. In the last try, an older one is accepted.
   private func fetchNewest(_ task: TaskNumber, _ locatedCopies: Found, isLast: Bool) async throws -> String? {
     let localCheckpoints = try store.list("\(task)")
-    var problem = locatedCopies.silent.isEmpty ? nil : "\(locatedCopies.silent.joined(separator: ", ")) didn't answer"
+    var problem =
+      locatedCopies.silent.isEmpty ? nil : "\(locatedCopies.silent.joined(separator: ", ")) didn't answer"
     for checkpoint in Set(localCheckpoints).union(locatedCopies.addresses.keys).sorted(by: >) {
       var (failure, mayStillArrive) = ("", false)
       if localCheckpoints.contains(checkpoint) {
@@ -233,7 +238,9 @@ final class CheckpointCopies: Sendable {
       }
       return await group.reduce(into: Found()) { locatedCopies, answer in
         guard let checkpoints = answer.1 else { return locatedCopies.silent.append(answer.0.node) }
-        for checkpoint in checkpoints { locatedCopies.addresses[checkpoint, default: []].append(answer.0.address) }
+        for checkpoint in checkpoints {
+          locatedCopies.addresses[checkpoint, default: []].append(answer.0.address)
+        }
       }
     }
   }
@@ -248,7 +255,9 @@ final class CheckpointCopies: Sendable {
   }
 
   /// Fetches a checkpoint from another agent. The store gets the complete file or nothing.
-  private func fetchCheckpoint(_ checkpoint: Checkpoint, of task: TaskNumber, from address: String) async throws {
+  private func fetchCheckpoint(_ checkpoint: Checkpoint, of task: TaskNumber, from address: String)
+    async throws
+  {
     try FileManager.default.createDirectory(
       atPath: incoming,
       withIntermediateDirectories: true,

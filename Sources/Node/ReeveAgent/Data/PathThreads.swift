@@ -66,7 +66,9 @@ final class PathThreads: Sendable {
     let (result, number) = (Promise<Result<Value, any Error>>(), numbers.next())
     let directory = UserDirectory(user: user, path: path[..<(path.lastIndex(of: "/") ?? path.endIndex)])
     let first = state.withLock { state in
-      state.waiting.append(Call(number: number, directory: directory) { result.fulfill(Result(catching: body)) })
+      state.waiting.append(
+        Call(number: number, directory: directory) { result.fulfill(Result(catching: body)) }
+      )
       return state.takeNext()
     }
     if let first { Thread.detachNewThread { [self] in work(from: first) } }

@@ -54,7 +54,8 @@ struct ContainerLaunch {
     if mayStartInImage(request) { (settings["FIND_DIRECTORY"], request.directory) = ("yes", "") }
     let driverEnvironment = try drivers.caller.environment(of: program, for: account, pull: container.pull)
     request.environment =
-      driverEnvironment.map { "\($0.key)=\($0.value)" } + settings.map { "REEVE_DRIVER_\($0.key)=\($0.value)" }
+      driverEnvironment.map { "\($0.key)=\($0.value)" }
+      + settings.map { "REEVE_DRIVER_\($0.key)=\($0.value)" }
     request.arguments =
       [drivers.caller.builtIn, "--prepare"] + program.command + ["run", container.image] + request.arguments
     request.directory = container.pathOnNode(of: request.directory)
@@ -108,7 +109,9 @@ struct ContainerLaunch {
       "REEVE_SOCKET": TaskSocket.path(in: sockets), "REEVE_LOGIN_SOCKET": TaskLogins.path(in: sockets),
     ]
     var (settings, names, defaults) = ([String: String](), [String](), [String]())
-    let missingVariables = ["HOME=", "TMPDIR="].filter { start in !environment.contains { $0.hasPrefix(start) } }
+    let missingVariables = ["HOME=", "TMPDIR="].filter { start in
+      !environment.contains { $0.hasPrefix(start) }
+    }
     for variable in environment + missingVariables {
       let bytes = variable.utf8.prefix { $0 != UInt8(ascii: "=") }
       let name = String(decoding: bytes, as: UTF8.self)
@@ -124,7 +127,8 @@ struct ContainerLaunch {
       }
       let value = String(decoding: variable.utf8.dropFirst(bytes.count + 1), as: UTF8.self)
       let directory = explicitNames.contains(name) ? nil : privateDirectory(name, onNode: value, with: mounts)
-      if !explicitNames.contains(name), Self.defaults.contains(name) || inherited.contains(variable), name != "PWD",
+      if !explicitNames.contains(name), Self.defaults.contains(name) || inherited.contains(variable),
+        name != "PWD",
         directory == nil,
         !name.hasPrefix("REEVE_"), !name.hasSuffix("_VISIBLE_DEVICES")
       {

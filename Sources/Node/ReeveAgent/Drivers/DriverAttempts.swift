@@ -84,7 +84,8 @@ final class DriverAttempts: Sendable {
       attemptToMeasure = row
     }
     if let attemptToMeasure, let program = caller.program(attemptToMeasure.driver), program.mayWriteOutside {
-      Thread.detachNewThread { [self] in measureScratch(of: attempt, as: attemptToMeasure.user, with: program) }
+      Thread.detachNewThread { [self] in measureScratch(of: attempt, as: attemptToMeasure.user, with: program)
+      }
     }
     return bytes
   }
@@ -149,7 +150,9 @@ final class DriverAttempts: Sendable {
 
   /// Cleans up after earlier agents and after failed calls, until a call fails.
   func cleanEnded(of program: DriverProgram) {
-    let endedAttempts = rows.withLock { $0.filter { $0.value.needsCleaning && $0.value.driver == program.name }.keys }
+    let endedAttempts = rows.withLock {
+      $0.filter { $0.value.needsCleaning && $0.value.driver == program.name }.keys
+    }
     // The order is random, so that an attempt that always fails doesn't block the others.
     for attempt in endedAttempts.shuffled() where clean(attempt) != nil { return }
   }
@@ -160,8 +163,8 @@ final class DriverAttempts: Sendable {
     guard listReply.hasSucceeded else { return }
     // An attempt is noted before its start. So each one that was listed and still runs is known by now.
     let knownNames = Set(rows.withLock { $0.keys }.map(caller.name))
-    for name in listReply.output.split(whereSeparator: \.isNewline).map(String.init) where !knownNames.contains(name)
-    {
+    for name in listReply.output.split(whereSeparator: \.isNewline).map(String.init)
+    where !knownNames.contains(name) {
       guard name.first != "-", name.allSatisfy({ $0.isLetter || $0.isNumber || "-.".contains($0) }) else {
         continue
       }

@@ -44,8 +44,7 @@ struct DriverCaller: Sendable {
   func name(of attempt: AttemptID) -> String { "\(attempt)-\(suffix)" }
 
   /// Runs a command of a driver, and waits for it. `account` is the task's user. `nil`: the agent's.
-  func call(_ program: DriverProgram, _ arguments: String..., for account: Account?) -> DriverCall.Reply
-  {
+  func call(_ program: DriverProgram, _ arguments: String..., for account: Account?) -> DriverCall.Reply {
     do {
       let limit = Duration.microseconds(timeout.microseconds)
       return try prepare(program, arguments, for: account, .total(limit)).run()

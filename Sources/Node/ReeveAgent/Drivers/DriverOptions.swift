@@ -44,9 +44,13 @@ package struct DriverOptions: Sendable {
     let site = files.sorted().filter { (try? ContainerSpec.validate(driver: $0, field: "")) != nil }.map {
       DriverProgram(name: $0, command: ["\(Self.siteDirectory)/\($0)"], isBuiltIn: false)
     }
-    let builtInPrograms = Self.builtInNames.map { DriverProgram(name: $0, command: [builtIn, $0], isBuiltIn: true) }
+    let builtInPrograms = Self.builtInNames.map {
+      DriverProgram(name: $0, command: [builtIn, $0], isBuiltIn: true)
+    }
     var names: Set<String> = []
-    return (named + site + (access(builtIn, X_OK) == 0 ? builtInPrograms : [])).filter { names.insert($0.name).inserted }
+    return (named + site + (access(builtIn, X_OK) == 0 ? builtInPrograms : [])).filter {
+      names.insert($0.name).inserted
+    }
   }
 }
 

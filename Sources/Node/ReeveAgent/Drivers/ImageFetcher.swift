@@ -65,8 +65,7 @@ final class ImageFetcher: Sendable {
     } catch { post(.driver(.fetchFailed(key, .couldNotStart, "\(error)"))) }
   }
 
-  private func message(of reply: DriverCall.Reply, _ key: ImageKey, _ program: DriverProgram) -> String
-  {
+  private func message(of reply: DriverCall.Reply, _ key: ImageKey, _ program: DriverProgram) -> String {
     let start = "The driver \(key.driver.quoted) couldn't fetch the image \(key.name.quoted)"
     guard reply.ending != .late else {
       return "\(start): it printed nothing for \(Quantity.text(timeout)). Check that the node can reach the "

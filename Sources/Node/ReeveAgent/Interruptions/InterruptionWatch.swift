@@ -79,7 +79,9 @@ final class InterruptionWatch: Sendable {
   /// Continues the interruption that an earlier agent has begun.
   func recover() {
     // Only a metadata service can withdraw a notice that leaves the agent running.
-    if let notice = InterruptionNotice(file: file), notice.endsAgent || service != nil { recordNotice(notice) }
+    if let notice = InterruptionNotice(file: file), notice.endsAgent || service != nil {
+      recordNotice(notice)
+    }
   }
 
   /// Starts the interruption, or moves its deadline forward.
@@ -109,7 +111,9 @@ final class InterruptionWatch: Sendable {
   func noteTermination() {
     guard let shutdownGrace else { return }
     let deadline = Date(timeIntervalSinceNow: shutdownGrace.seconds)
-    recordNotice(InterruptionNotice(cause: "got SIGTERM, and will shut down", deadline: deadline, endsAgent: true))
+    recordNotice(
+      InterruptionNotice(cause: "got SIGTERM, and will shut down", deadline: deadline, endsAgent: true)
+    )
   }
 
   private func withdraw() {

@@ -60,7 +60,9 @@ struct FileCopier: Sendable {
   }
 
   /// Repeats a read that has found nothing. The archive renames a directory when it closes a group.
-  private func retryingOnce<Value>(_ read: () throws -> Value?) throws -> Value? { try (try? read()) ?? read() }
+  private func retryingOnce<Value>(_ read: () throws -> Value?) throws -> Value? {
+    try (try? read()) ?? read()
+  }
 
   private func copy(
     _ stream: OutputLog.Stream,

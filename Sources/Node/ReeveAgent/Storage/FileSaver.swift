@@ -143,7 +143,11 @@ final class FileSaver: Sendable {
     let all = Mutex<Set<Int>>([])
   }
 
-  @concurrent private func copy(_ items: [UnsavedFiles.Numbered], _ copier: FileCopier, _ savedSerials: SavedSerials)
+  @concurrent private func copy(
+    _ items: [UnsavedFiles.Numbered],
+    _ copier: FileCopier,
+    _ savedSerials: SavedSerials
+  )
     async throws
   {
     if !state.withLock({ $0.hasSeenMarker }) {

@@ -35,5 +35,7 @@ struct ResizeRequests: Sendable {
     return usageSampler[attempt]?.live.memory.last ?? 0
   }
 
-  func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) { waiting.remove(ticket)?.fulfill(result) }
+  func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) {
+    waiting.remove(ticket)?.fulfill(result)
+  }
 }

@@ -101,7 +101,9 @@ struct RunningTasks: Sendable {
       group.addTask { await interruptions.runUntilCancelled() }
       group.addTask(executorPreference: FileThreads.shared) { await limiter?.runUntilCancelled() }
       for directory in directories {
-        group.addTask { await TaskSocket(directory: directory, requestHandler: requestHandler, log: log).serve() }
+        group.addTask {
+          await TaskSocket(directory: directory, requestHandler: requestHandler, log: log).serve()
+        }
       }
       group.addTask(executorPreference: FileThreads.shared) { await copies?.sweep() }
     }

@@ -40,7 +40,9 @@ final class VirtualExecutor: Sendable {
     func signal(_ attempt: AttemptID, _ number: Int32) {}
     func resize(_ attempt: AttemptID, to resources: Resources) {}
     func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) {}
-    func save(_ attempt: AttemptID) { sharedExecutor.post([AgentFleet.Event(index, .checkpointMade(attempt))]) }
+    func save(_ attempt: AttemptID) {
+      sharedExecutor.post([AgentFleet.Event(index, .checkpointMade(attempt))])
+    }
     func notify(_ messages: [TaskMessage]) {}
     func forget(_ attempts: [AttemptID]) {}
     func fetch(_ item: DataItem, from address: String) {}
@@ -71,7 +73,8 @@ final class VirtualExecutor: Sendable {
         }
       }
       post(events)
-      return tasks.nextDeadline.map { newDeadline in previousDeadline.map { newDeadline < $0 } ?? true } ?? false
+      return tasks.nextDeadline.map { newDeadline in previousDeadline.map { newDeadline < $0 } ?? true }
+        ?? false
     }
     if isSooner { self.isSooner.signal() }
   }

@@ -32,7 +32,10 @@ struct VirtualNodeSessions: Sendable {
     while let switches = await switches.next() {
       for sessionSwitch in switches {
         if sessionSwitch.isOn {
-          lines[sessionSwitch.index] = line(of: runtimes[sessionSwitch.index], after: lines[sessionSwitch.index])
+          lines[sessionSwitch.index] = line(
+            of: runtimes[sessionSwitch.index],
+            after: lines[sessionSwitch.index]
+          )
         } else {
           lines[sessionSwitch.index].cancel()
         }

@@ -113,8 +113,7 @@ extension AttemptArchive {
 
   /// Moves everything of a job to the trash.
   @discardableResult
-  private func discard(_ job: String, in group: String, _ state: inout State) -> DiscardedFiles
-  {
+  private func discard(_ job: String, in group: String, _ state: inout State) -> DiscardedFiles {
     let pack = "\(group)/output/\(job)"
     if state.pack?.path == pack { state.closePack() }
     state.indexes[pack] = nil

@@ -99,7 +99,8 @@ extension UnsavedFiles.Item {
       return
     }
     let words = line.split(separator: " ", maxSplits: 3)
-    guard words.count == 4, let id = UInt64(words[1]), let endedMicros = Int64(words[2]), words[3].contains("/")
+    guard words.count == 4, let id = UInt64(words[1]), let endedMicros = Int64(words[2]),
+      words[3].contains("/")
     else { return nil }
     let attempt = ArchivedAttempt(AttemptID(id), of: String(words[3]), hasFailed: words[0] == "failed")
     self = .attempt(attempt, WallTime(microseconds: endedMicros))

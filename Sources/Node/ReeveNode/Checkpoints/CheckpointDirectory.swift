@@ -118,7 +118,9 @@ package struct CheckpointDirectory: CheckpointStore {
     do throws(FileError) {
       return try Files.list(root).reduce(into: [:]) { ages, name in
         var fileStatus = stat()
-        guard stat("\(root)/\(name)", &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFDIR else { return }
+        guard stat("\(root)/\(name)", &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFDIR else {
+          return
+        }
         ages[name] = time(nil) - fileStatus.st_mtim.tv_sec
       }
     } catch { throw DataError(.system, "\(error)") }

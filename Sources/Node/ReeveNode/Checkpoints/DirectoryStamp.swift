@@ -17,7 +17,8 @@ package struct DirectoryStamp: Equatable, Sendable {
       // Uses the change time, because programs can set the other times.
       sum &+= Self.mixed([
         UInt64(fileStatus.st_ino), UInt64(bitPattern: Int64(fileStatus.st_size)),
-        UInt64(bitPattern: Int64(fileStatus.st_ctim.tv_sec)), UInt64(bitPattern: Int64(fileStatus.st_ctim.tv_nsec)),
+        UInt64(bitPattern: Int64(fileStatus.st_ctim.tv_sec)),
+        UInt64(bitPattern: Int64(fileStatus.st_ctim.tv_nsec)),
       ])
     }
   }

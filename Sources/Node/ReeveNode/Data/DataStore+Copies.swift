@@ -13,7 +13,9 @@ extension DataStore {
   /// - Returns: `nil` if the store doesn't have it any more.
   /// - Throws: if it can't be opened now.
   package func openData(_ name: DataName) throws(DataError) -> OpenData? {
-    guard let row = row(name), !row.isShared(in: directory), matchingRow(row.held.item) != nil else { return nil }
+    guard let row = row(name), !row.isShared(in: directory), matchingRow(row.held.item) != nil else {
+      return nil
+    }
     return OpenData(item: row.held.item, reader: try read(name, row.held.item.checksum))
   }
 
@@ -28,7 +30,8 @@ extension DataStore {
   /// - Returns: the file that the store has. `nil`: it must be fetched.
   package func keepAsOriginal(_ item: DataItem) throws(DataError) -> HeldData? {
     try uploading.withLock { (_) throws(DataError) in
-      guard let storedItem = row(item.name)?.held.item, storedItem.isSame(as: item) || storedItem.supersedes(item),
+      guard let storedItem = row(item.name)?.held.item,
+        storedItem.isSame(as: item) || storedItem.supersedes(item),
         let row = matchingRow(storedItem)
       else { return nil }
       return row.held.isCopy ? try keepForGood(row) : row.held

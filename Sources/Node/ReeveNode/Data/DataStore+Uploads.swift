@@ -36,7 +36,9 @@ extension DataStore {
     var acceptedBytes = FileStamp(file: file)?.size ?? 0
     let skipped = acceptedBytes - offset
     if skipped >= 0, skipped < bytes.count {
-      guard Files.write(bytes[Int(skipped)...], to: file, at: acceptedBytes) else { throw Self.unwritable(path) }
+      guard Files.write(bytes[Int(skipped)...], to: file, at: acceptedBytes) else {
+        throw Self.unwritable(path)
+      }
       acceptedBytes = offset + Int64(bytes.count)
     }
     guard acceptedBytes >= item.size else { return (acceptedBytes, nil) }

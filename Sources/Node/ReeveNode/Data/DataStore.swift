@@ -133,7 +133,9 @@ package final class DataStore: Sendable {
   /// Adds and removes files of a shared directory. The store's own files take precedence.
   func share(_ rows: [Row], insteadOf removedNames: [DataName]) {
     state.withLock { state in
-      for name in removedNames where state.rows[name]?.isShared(in: directory) == true { state.rows[name] = nil }
+      for name in removedNames where state.rows[name]?.isShared(in: directory) == true {
+        state.rows[name] = nil
+      }
       for row in rows where state.rows[row.held.item.name]?.isShared(in: directory) ?? true {
         state.rows[row.held.item.name] = row
       }

@@ -14,7 +14,9 @@ extension AgentCore {
   }
 
   mutating func used(_ usage: NodeUse) {
-    guard rack.isSynchronized, rack.reportedUse.map({ usage.isWorthReporting(after: $0) }) ?? true else { return }
+    guard rack.isSynchronized, rack.reportedUse.map({ usage.isWorthReporting(after: $0) }) ?? true else {
+      return
+    }
     rack.reportedUse = usage
     outbox.enqueue(usage)
   }

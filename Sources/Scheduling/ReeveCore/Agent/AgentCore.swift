@@ -250,7 +250,9 @@ extension AgentCore {
     guard attempts[launch.attempt] == nil, !outbox.has(launch.attempt), !queue.has(launch.attempt) else {
       return
     }
-    guard health.isHealthy, let sharedTemplate = rack.templates[launch.template], attempts.mayFit(sharedTemplate) else {
+    guard health.isHealthy, let sharedTemplate = rack.templates[launch.template],
+      attempts.mayFit(sharedTemplate)
+    else {
       return outbox.refuse(TaskAttempt(attempt: launch.attempt, task: launch.task))
     }
     let spawn = AgentEffect.Spawn(

@@ -119,7 +119,8 @@ package struct AttemptTable: Sendable {
 
   /// Whether an attempt with this template fits on the empty node.
   package func mayFit(_ sharedTemplate: SharedTemplate) -> Bool {
-    sharedTemplate.template.resources.fits(in: usable) && sharedTemplate.template.placement.units.fits(in: units.total)
+    sharedTemplate.template.resources.fits(in: usable)
+      && sharedTemplate.template.placement.units.fits(in: units.total)
   }
 
   /// Adds an attempt that the supervisor still runs.
@@ -226,7 +227,9 @@ package struct AttemptTable: Sendable {
   package func violations() -> [String] {
     var violations: [String] = []
     let usedResources = rows.values.reduce(Resources.zero) { $0 + $1.resources }
-    if free + usedResources != usable { violations.append("\(free) free and \(usedResources) held are not \(usable)") }
+    if free + usedResources != usable {
+      violations.append("\(free) free and \(usedResources) held are not \(usable)")
+    }
     violations += units.violations()
     let limited = limits.attempts
     for (attempt, row) in rows.sorted(by: { $0.key < $1.key })

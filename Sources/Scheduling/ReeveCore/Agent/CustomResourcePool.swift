@@ -28,7 +28,9 @@ package struct CustomResourcePool: Sendable {
   {
     guard !requestedUnits.isEmpty else { return [] }
     var granted = requestedUnits
-    for i in granted.indices { granted[i].ids = stocks[requestedUnits[i].name]?.chooseIDs(for: requestedUnits[i]) ?? [] }
+    for i in granted.indices {
+      granted[i].ids = stocks[requestedUnits[i].name]?.chooseIDs(for: requestedUnits[i]) ?? []
+    }
     recover(granted, of: attempt)
     return granted
   }
@@ -61,7 +63,9 @@ package struct CustomResourcePool: Sendable {
       for unit in grants.values.compactMap({ $0[totalUnits.name] }) {
         for id in unit.ids { loads[id, default: 0] += unit.millisPerUnit }
       }
-      return loads.filter { $0.value > 1_000 }.keys.sorted().map { "\(totalUnits.name) \($0) is overcommitted" }
+      return loads.filter { $0.value > 1_000 }.keys.sorted().map {
+        "\(totalUnits.name) \($0) is overcommitted"
+      }
     }
   }
 }
@@ -104,7 +108,9 @@ private struct UnitStock: Sendable {
   }
 
   private func fullestShared(for requestedUnits: CustomResourceAmount) -> Int? {
-    shared.lazy.filter { loads[$0] + requestedUnits.millisPerUnit <= 1_000 }.min { (loads[$1], $0) < (loads[$0], $1) }
+    shared.lazy.filter { loads[$0] + requestedUnits.millisPerUnit <= 1_000 }.min {
+      (loads[$1], $0) < (loads[$0], $1)
+    }
   }
 
   /// Counts a grant. With a `sign` of -1, it is released.

@@ -45,7 +45,8 @@ package struct HealthTracker: Sendable {
 
   /// Notes the result of a check, as one line. `nil`: it has passed.
   /// - Returns: whether the health of the node has changed.
-  package mutating func recordCheck(_ check: HealthCheck, problem: String?, _ settings: AgentSettings) -> Bool {
+  package mutating func recordCheck(_ check: HealthCheck, problem: String?, _ settings: AgentSettings) -> Bool
+  {
     var streak = streaks[Int(check.rawValue)]
     if let problem {
       streak.failures += 1

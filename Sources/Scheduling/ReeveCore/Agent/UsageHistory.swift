@@ -42,7 +42,10 @@ package struct UsageHistory: Sendable {
     for sample in counterSamples {
       var row =
         rows[sample.attempt]
-        ?? AttemptSamples(sampledAt: now, usage: AttemptUse(attempt: sample.attempt, total: .init(), live: .init()))
+        ?? AttemptSamples(
+          sampledAt: now,
+          usage: AttemptUse(attempt: sample.attempt, total: .init(), live: .init())
+        )
       // The first sample has no earlier one to compute the CPU use from.
       if row.sampledAt < now {
         let cpuMicros = sample.total.cpu.microseconds - row.usage.total.cpu.microseconds

@@ -20,7 +20,9 @@ extension MasterCore {
       usageByUser[user, default: .zero] += cluster.state.templates[attempt.template.index].shape.amounts
       let state = cluster.state.state(of: task)
       if state != (attempt.hasStarted ? .running : .assigned) {
-        problems.append("task \(task) is \(state.map { "\($0)" } ?? "unknown") with attempt \(attempt.attempt)")
+        problems.append(
+          "task \(task) is \(state.map { "\($0)" } ?? "unknown") with attempt \(attempt.attempt)"
+        )
       }
     }
     if leadership.isLeading, membership.scaler.table != cluster.state.pools.table {
@@ -34,7 +36,9 @@ extension MasterCore {
     if counts != cluster.state.jobs.counts {
       problems.append("all jobs together count \(cluster.state.jobs.counts), have \(counts)")
     }
-    let openCount = cluster.state.jobs.jobs.count { $0.head == $0.number && !cluster.state.jobs.isOver($0.head) }
+    let openCount = cluster.state.jobs.jobs.count {
+      $0.head == $0.number && !cluster.state.jobs.isOver($0.head)
+    }
     if openCount != cluster.state.jobs.openCount {
       problems.append("\(openCount) jobs are open, \(cluster.state.jobs.openCount) are counted")
     }
@@ -48,7 +52,9 @@ extension MasterCore {
     }
     for user in cluster.state.jobs.users.all
     where cluster.state.jobs.users[user].used != usageByUser[user] ?? .zero {
-      problems.append("user \(user) has \(cluster.state.jobs.users[user]), and tasks of \(usageByUser[user] ?? .zero)")
+      problems.append(
+        "user \(user) has \(cluster.state.jobs.users[user]), and tasks of \(usageByUser[user] ?? .zero)"
+      )
     }
     for (task, _) in cluster.state.retryStates where cluster.state.state(of: task)?.isTerminal ?? true {
       problems.append("task \(task) has ended, and its setbacks are kept")
@@ -87,10 +93,13 @@ extension MasterCore {
     return cluster.state.jobs.jobs.flatMap { job in
       (0..<job.count).compactMap { taskIndex in
         let inheritedPriority = queue.factors.priorities.value(at: taskIndex, of: job)?.priority
-        guard !job.states[taskIndex].isTerminal, inheritedPriority != recomputed.value(at: taskIndex, of: job)?.priority else {
+        guard !job.states[taskIndex].isTerminal,
+          inheritedPriority != recomputed.value(at: taskIndex, of: job)?.priority
+        else {
           return nil
         }
-        return "task \(taskIndex) of \(job.spec.id) inherits \(inheritedPriority.map { "\($0)" } ?? "nothing")"
+        return
+          "task \(taskIndex) of \(job.spec.id) inherits \(inheritedPriority.map { "\($0)" } ?? "nothing")"
       }
     }
   }
@@ -115,7 +124,9 @@ extension MasterCore {
     var violations: [String] = []
     for i in usageByFramework.indices {
       let number = FrameworkNumber(UInt32(i))
-      if usageByFramework[i] != cluster.state.frameworks[number].used { violations.append("framework \(i) uses \(usageByFramework[i])") }
+      if usageByFramework[i] != cluster.state.frameworks[number].used {
+        violations.append("framework \(i) uses \(usageByFramework[i])")
+      }
       if leadership.isLeading, offered[i] != frameworks[number].offered {
         violations.append("framework \(i) is offered \(offered[i])")
       }
@@ -123,7 +134,9 @@ extension MasterCore {
     for charge in cluster.nodes.racks.flatMap(\.charges) {
       if case .slices(let number) = charge.owner { charged[number, default: 0] -= charge.count }
     }
-    if charged.values.contains(where: { $0 != 0 }) { violations.append("the charges differ from the open offers") }
+    if charged.values.contains(where: { $0 != 0 }) {
+      violations.append("the charges differ from the open offers")
+    }
     return violations
   }
 
@@ -137,7 +150,9 @@ extension MasterCore {
         problems.append("task \(taskIndex) of \(job.spec.id) is blocked and waits for nothing")
       }
     }
-    if job.counts != recounted { problems.append("job \(job.spec.id) counts \(job.counts), has \(recounted)") }
+    if job.counts != recounted {
+      problems.append("job \(job.spec.id) counts \(job.counts), has \(recounted)")
+    }
     var recomputed = job
     recomputed.recountUnmet(externalUnmet: cluster.state.externalUnmet(of: job))
     if recomputed.unmet != job.unmet {
@@ -156,7 +171,9 @@ extension MasterCore {
   private func violations(of openJob: OpenJob, _ id: JobID) -> [String] {
     var (recounted, violations) = (TaskCounts(), [String]())
     for part in openJob.parts { recounted += cluster.state.jobs[part].counts }
-    if recounted != openJob.counts { violations.append("open job \(id) counts \(openJob.counts), has \(recounted)") }
+    if recounted != openJob.counts {
+      violations.append("open job \(id) counts \(openJob.counts), has \(recounted)")
+    }
     if openJob.isOver != (openJob.ended != .none) {
       violations.append("open job \(id) ended at \(openJob.ended) with \(recounted.unfinished) unfinished")
     }

@@ -187,7 +187,9 @@ package struct MasterCore: Core {
     usage.recordEntry(entry, before: cluster.state)
     cluster.apply(entry, queued: &queue.pending)
     noteUrgency(entry)
-    if entry.changesSharing || cluster.state.frameworks.live.count != frameworkCount { allocator.sorter = nil }
+    if entry.changesSharing || cluster.state.frameworks.live.count != frameworkCount {
+      allocator.sorter = nil
+    }
     effects.append(.record(entry))
   }
 

@@ -6,11 +6,14 @@ extension NodeCapacity {
   @inline(__always) package func score(for needs: TaskNeeds, by rule: PlacementRule) -> Double {
     let usedShares = scale.shares(of: total - free + needs.resources)
     guard rule == .pack else {
-      return usedShares.cpu * usedShares.cpu + usedShares.memory * usedShares.memory + usedShares.disk * usedShares.disk + gpuLoad(with: needs)
+      return usedShares.cpu * usedShares.cpu + usedShares.memory * usedShares.memory + usedShares.disk
+        * usedShares.disk + gpuLoad(with: needs)
     }
     // The volume of the leftover resources is smallest if one node is filled completely. See Panigrahy et al.,
     // "Heuristics for Vector Bin Packing" (2011). It grows with the node, so that large nodes stay free.
-    let volume = (Self.fullShare - usedShares.cpu) * (Self.fullShare - usedShares.memory) * (Self.fullShare - usedShares.disk)
+    let volume =
+      (Self.fullShare - usedShares.cpu) * (Self.fullShare - usedShares.memory)
+      * (Self.fullShare - usedShares.disk)
     let leftover = volume * Double(total.cpuMillis) * Self.leftoverWeight
     return gpuCount == 0 && units.isEmpty ? leftover : (1_000 * customWaste(of: needs)).rounded() + leftover
   }

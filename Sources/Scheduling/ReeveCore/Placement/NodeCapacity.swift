@@ -86,7 +86,8 @@ package struct NodeCapacity: Sendable {
   /// Whether the end of an occupant would free something that a task lacks.
   func lacks(partOf occupant: TaskNeeds, for needs: TaskNeeds) -> Bool {
     let (shortfall, usedResources) = (needs.resources - free, occupant.resources)
-    return shortfall.cpuMillis > 0 && usedResources.cpuMillis > 0 || shortfall.memory > 0 && usedResources.memory > 0
+    return shortfall.cpuMillis > 0 && usedResources.cpuMillis > 0
+      || shortfall.memory > 0 && usedResources.memory > 0
       || shortfall.disk > 0 && usedResources.disk > 0 || needs.isExclusive || occupant.isExclusive
       || occupant.gpuMillis > 0 && needs.gpuMillis > largestGPURequest
       || !needs.group.isEmpty && needs.group == occupant.group

@@ -28,8 +28,11 @@ extension RackCore {
       guard nodes[node].preemptors == preemptors[node] else {
         return "node \(room.number): \(nodes[node].preemptors) preemptors, not \(preemptors[node])"
       }
-      guard room.free + usedResources[node] != room.total || nodes[node].running != count[node] else { return nil }
-      return "node \(room.number): \(room.free) free of \(room.total), \(count[node]) hold \(usedResources[node])"
+      guard room.free + usedResources[node] != room.total || nodes[node].running != count[node] else {
+        return nil
+      }
+      return
+        "node \(room.number): \(room.free) free of \(room.total), \(count[node]) hold \(usedResources[node])"
     }
   }
 
@@ -69,7 +72,8 @@ extension RackCore {
     }
     return (loads == payloadNeeds ? [] : ["payloads are needed \(loads), not \(payloadNeeds)"])
       + (useCounts == templateUses ? [] : ["templates are used \(useCounts), not \(templateUses)"])
-      + (readerCounts == locality.catalogue.useCounts ? [] : ["inputs are read \(readerCounts), not \(locality.catalogue.useCounts)"])
+      + (readerCounts == locality.catalogue.useCounts
+        ? [] : ["inputs are read \(readerCounts), not \(locality.catalogue.useCounts)"])
       + (expected == locality.catalogue.expected
         ? [] : ["nodes expect \(expected) inputs, not \(locality.catalogue.expected)"])
   }

@@ -18,7 +18,9 @@ extension RackCore {
     for node in nodes.expect(assignment.nodes, at: now) { disown(node) }
     nodes.drain(assignment.drained)
     nodes.rule = assignment.placement
-    if previousGeneration != assignment.generation { requireRegistrations(hadRack: previousGeneration != nil, at: now, into: &effects) }
+    if previousGeneration != assignment.generation {
+      requireRegistrations(hadRack: previousGeneration != nil, at: now, into: &effects)
+    }
     // The rack had another scheduler meanwhile, so this backlog is outdated. The registration omits it, and
     // the master sends the valid launches again.
     if let previousGeneration, previousGeneration != assignment.generation { dropBacklog() }
@@ -29,7 +31,8 @@ extension RackCore {
   ///
   /// The rack registers with the master after that. Disconnected and lost nodes are always expected.
   /// Connected nodes must register again only if this process had the rack before (`hadRack`).
-  private mutating func requireRegistrations(hadRack: Bool, at now: Instant, into effects: inout [RackEffect]) {
+  private mutating func requireRegistrations(hadRack: Bool, at now: Instant, into effects: inout [RackEffect])
+  {
     for node in nodes.indices where !nodes[node].isDeregistered && (hadRack || !nodes[node].isConnected) {
       if nodes[node].isConnected, let session = nodes[node].session {
         effects.append(
@@ -80,7 +83,9 @@ extension RackCore {
   /// Adds a node to the rack. The node may have connected before the master assigned it.
   private mutating func expect(_ node: RegisteredNode, at now: Instant, into effects: inout [RackEffect]) {
     let index = nodes.expect(node, at: now)
-    if nodes[index].isConnected, nodes[index].welcomed < node.lowestGeneration { welcome(index, into: &effects) }
+    if nodes[index].isConnected, nodes[index].welcomed < node.lowestGeneration {
+      welcome(index, into: &effects)
+    }
   }
 
   /// Removes a node that belongs to another rack now.
@@ -239,8 +244,8 @@ extension RackCore {
   /// Recalls the launches that haven't started on a node.
   mutating func takeBackUnstarted(on node: Int) {
     guard nodes[node].isConnected else { return }
-    for index in attempts.occupying(on: node) where attempts[index].phase == .sent && attempts[index].kill == .none
-    {
+    for index in attempts.occupying(on: node)
+    where attempts[index].phase == .sent && attempts[index].kill == .none {
       outbox.recall(attempts[index].name.attempt, on: node)
     }
   }

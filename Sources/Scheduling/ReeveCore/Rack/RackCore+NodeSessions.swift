@@ -12,7 +12,8 @@ extension RackCore {
       return effects.append(.refuse(session, registration.node, Self.removalReason))
     }
     let previousNode = nodes.index(of: registration.node).map { nodes[$0] }
-    if let previousNode, previousNode.isConnected, previousNode.state == .up, previousNode.incarnation != registration.incarnation,
+    if let previousNode, previousNode.isConnected, previousNode.state == .up,
+      previousNode.incarnation != registration.incarnation,
       previousNode.session.map({ $0 < session }) ?? false
     {
       // Rejects a second agent with the same node name. Otherwise two of them would replace each other
@@ -39,7 +40,8 @@ extension RackCore {
     if !registration.health.isHealthy { dropReservations(on: node) }
     releaseStrays(of: node)
     let isFromOlderGeneration =
-      previousNode.map { $0.welcomed != master.generation.map { nodes.generation(of: node, in: $0) } } ?? false
+      previousNode.map { $0.welcomed != master.generation.map { nodes.generation(of: node, in: $0) } }
+      ?? false
     takeBackMissing(
       in: registration,
       on: node,
@@ -181,7 +183,8 @@ extension RackCore {
 
   /// Updates an attempt that a node runs. If the attempt is on another node or has ended, this copy is a
   /// stray.
-  private mutating func reconcile(_ reportedAttempt: NodeRegistration.HeldAttempt, on node: Int, at now: Now) {
+  private mutating func reconcile(_ reportedAttempt: NodeRegistration.HeldAttempt, on node: Int, at now: Now)
+  {
     nodes.hold(reportedAttempt.resources, on: node)
     // Must run last, because `free` releases the previous claim of the same attempt.
     defer {

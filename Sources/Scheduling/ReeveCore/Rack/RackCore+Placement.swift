@@ -45,7 +45,9 @@ extension RackCore {
         fill(node, (room + 1) / 2, with: head, because: PlacementReason(.ahead), at: now, into: &effects)
         backlog.returnToPass(head)
       } else if nodes.mayFit(head.shape) {
-        if !awaitedConstraints.contains(head.shape.constraints) { awaitedConstraints.append(head.shape.constraints) }
+        if !awaitedConstraints.contains(head.shape.constraints) {
+          awaitedConstraints.append(head.shape.constraints)
+        }
         backlog.block(head, at: now)
       } else if master.isSynchronized {
         // No node of this rack can ever run this shape. The master may know another rack that can.

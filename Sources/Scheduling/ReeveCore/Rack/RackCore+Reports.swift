@@ -70,7 +70,12 @@ extension RackCore {
       master.hasChanges || dueAt <= now
     else { return nil }
     let offer = takeOffer(ofAllNodes: false)
-    let isWorthReporting = master.offerReporter.isWorthReporting(offer, countedIn: master.countedIn, as: versions, at: now)
+    let isWorthReporting = master.offerReporter.isWorthReporting(
+      offer,
+      countedIn: master.countedIn,
+      as: versions,
+      at: now
+    )
     return isWorthReporting ? offer : nil
   }
 

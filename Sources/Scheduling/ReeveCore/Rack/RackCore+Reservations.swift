@@ -13,8 +13,14 @@ extension RackCore {
 
   /// Releases reservations and starts the launches that claim them. If the node is gone or full, the launch
   /// stays in the backlog.
-  mutating func claimReservations(_ claims: [ReservationClaim], releasing released: [ReservationID], at now: Instant) {
-    let grantedRows = claims.map { claim in reservations[claim.reservation].flatMap { $0.isGranted ? $0 : nil } }
+  mutating func claimReservations(
+    _ claims: [ReservationClaim],
+    releasing released: [ReservationID],
+    at now: Instant
+  ) {
+    let grantedRows = claims.map { claim in
+      reservations[claim.reservation].flatMap { $0.isGranted ? $0 : nil }
+    }
     for id in released { release(id) }
     for (claim, row) in zip(claims, grantedRows) {
       guard let row, let node = row.node, let index = attempts.index(of: claim.attempt),
@@ -66,7 +72,8 @@ extension RackCore {
     let mayPreempt = reservations.rows.contains { !$0.isGranted && $0.mayPreempt }
     let attemptsByNode = mayPreempt ? attempts.occupying(onEachOf: nodes.rooms.count) : []
     var failed: [ReservationID] = []
-    for i in reservations.rows.indices where !reservations.rows[i].isGranted && !settle(i, attemptsByNode, at: now) {
+    for i in reservations.rows.indices
+    where !reservations.rows[i].isGranted && !settle(i, attemptsByNode, at: now) {
       failed.append(reservations.rows[i].id)
     }
     for id in failed { withdraw(id) }
@@ -81,8 +88,12 @@ extension RackCore {
       grant(reservationIndex, on: node)
       return true
     }
-    guard row.mayPreempt, preemptAttempts(for: reservationIndex, among: attemptsByNode, at: now) else { return false }
-    if let node = reservations.rows[reservationIndex].node, nodes.takesLaunches(node), nodes.fits(row.shape, on: node) > 0 {
+    guard row.mayPreempt, preemptAttempts(for: reservationIndex, among: attemptsByNode, at: now) else {
+      return false
+    }
+    if let node = reservations.rows[reservationIndex].node, nodes.takesLaunches(node),
+      nodes.fits(row.shape, on: node) > 0
+    {
       nodes.addPreemptors(-1, on: node)
       grant(reservationIndex, on: node)
     }

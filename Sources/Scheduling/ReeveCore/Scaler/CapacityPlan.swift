@@ -85,7 +85,8 @@ struct CapacityPlan {
     let (horizon, first) = (pool.finishWithin, supplies.count)
     for supplyIndex in supplies.indices { measure(supplyIndex, until: horizon) }
     for needIndex in unmetIndices {
-      for supplyIndex in (needs[needIndex].hasUsedSupplies ? first : 0)..<supplies.count where !needs[needIndex].isMet {
+      for supplyIndex in (needs[needIndex].hasUsedSupplies ? first : 0)..<supplies.count
+      where !needs[needIndex].isMet {
         assign(needIndex, to: supplyIndex, within: horizon)
       }
       needs[needIndex].hasUsedSupplies = true
@@ -129,7 +130,10 @@ struct CapacityPlan {
       needs[needIndex].unplaced -= placed
     }
     // The lower bound avoids a division by zero.
-    let work = max(1e-12, Self.share(of: shape, in: supply) * needs[needIndex].demand.time.seconds / horizon.seconds)
+    let work = max(
+      1e-12,
+      Self.share(of: shape, in: supply) * needs[needIndex].demand.time.seconds / horizon.seconds
+    )
     let plannedCount = min(needs[needIndex].unplanned, max(0, 1 - supply.running - supply.planned) / work)
     supply.planned += plannedCount * work
     needs[needIndex].unplanned -= plannedCount

@@ -35,7 +35,10 @@ extension ScalerCore {
   }
 
   mutating func update(_ machineOrder: MachineOrder, into effects: inout [ScalerEffect]) {
-    record(machineOrder.expected > 0 ? .orderSet(machineOrder) : .orderClosed(key: machineOrder.key), into: &effects)
+    record(
+      machineOrder.expected > 0 ? .orderSet(machineOrder) : .orderClosed(key: machineOrder.key),
+      into: &effects
+    )
   }
 
   private mutating func move(
@@ -115,14 +118,22 @@ extension ScalerCore {
   ) {
     for var machineOrder in table.orders(of: pool.name) where machineOrder.isAccepted {
       let (entries, missingCount) = (
-        listing.filter { $0.key == machineOrder.key }, machineOrder.expected - table.startingCount(of: machineOrder)
+        listing.filter { $0.key == machineOrder.key },
+        machineOrder.expected - table.startingCount(of: machineOrder)
       )
-      guard missingCount > 0, entries.count >= machineOrder.count, let stoppingMachine = entries.last(where: \.isStopping) else {
+      guard missingCount > 0, entries.count >= machineOrder.count,
+        let stoppingMachine = entries.last(where: \.isStopping)
+      else {
         continue
       }
       machineOrder.expected -= missingCount
       update(machineOrder, into: &effects)
-      giveUp(missingCount, of: pool.name, Self.words(ended: stoppingMachine.id, because: stoppingMachine.reason), at: now)
+      giveUp(
+        missingCount,
+        of: pool.name,
+        Self.words(ended: stoppingMachine.id, because: stoppingMachine.reason),
+        at: now
+      )
     }
   }
 
@@ -226,7 +237,9 @@ extension ScalerCore {
       timers.orders[machineOrder.key] = since
       guard record.isRemoved || now - since >= pool.joinWithin else { continue }
       let delayed = record.isRemoved ? [] : delayedMachines(of: machineOrder, in: pool, at: now)
-      let (starting, lateCount) = (table.startingMachines(of: machineOrder), machineOrder.expected - delayed.count)
+      let (starting, lateCount) = (
+        table.startingMachines(of: machineOrder), machineOrder.expected - delayed.count
+      )
       guard lateCount > 0 else { continue }
       if starting.count < machineOrder.expected { providers[pool.name]?.expectLateMachines(from: now) }
       machineOrder.expected = delayed.count

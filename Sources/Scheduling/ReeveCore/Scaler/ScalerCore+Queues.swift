@@ -10,7 +10,8 @@ extension ScalerCore {
   }
 
   /// The machines of an order that are queued, or that have left the queue less than `joinWithin` ago.
-  func delayedMachines(of machineOrder: MachineOrder, in pool: MachinePool, at now: Instant) -> [PoolMachine] {
+  func delayedMachines(of machineOrder: MachineOrder, in pool: MachinePool, at now: Instant) -> [PoolMachine]
+  {
     table.startingMachines(of: machineOrder).filter { machine in
       machine.isQueued
         || providers[pool.name]?.dequeued[machine.id].map { now - $0 < pool.joinWithin } == true
@@ -33,7 +34,8 @@ extension ScalerCore {
     var excess = machines.count - pool.machinesMax
     for machine in machines.reversed() where machine.isQueued {
       guard var machineOrder = table.order(machine.key) else { continue }
-      let hasExpired = TimeSpan.zero.adding(from: machineOrder.orderedAt, to: now.wall) >= MachinePool.queueTimeMax
+      let hasExpired =
+        TimeSpan.zero.adding(from: machineOrder.orderedAt, to: now.wall) >= MachinePool.queueTimeMax
       guard isUnneeded || excess > 0 || hasExpired else { continue }
       stop(machine, into: &effects)
       (machineOrder.expected, excess) = (machineOrder.expected - 1, excess - 1)

@@ -24,8 +24,10 @@ extension ScalerCore {
     if table.countedSize >= table.limit.machines {
       return "The cluster has reached its limit of \(Self.words(machines: table.limit.machines)). \(change)"
     }
-    guard let machineTimeLimit = table.limit.machineTime, table.machineTime(at: now.wall) >= machineTimeLimit else { return nil }
-    return "The cluster has used up its limit of \(Quantity.text(machineTimeLimit)) of machine time. \(change)"
+    guard let machineTimeLimit = table.limit.machineTime, table.machineTime(at: now.wall) >= machineTimeLimit
+    else { return nil }
+    return
+      "The cluster has used up its limit of \(Quantity.text(machineTimeLimit)) of machine time. \(change)"
   }
 
   /// Says why a removed pool is still listed.
@@ -99,7 +101,12 @@ extension ScalerCore {
     var (view, totals) = (PoolView(record.pool), record)
     for machine in table.machines(of: name) {
       totals.count(machine, until: now.wall)
-      var machineView = MachineView(id: machine.id, node: machine.node, phase: machine.phase, since: machine.since)
+      var machineView = MachineView(
+        id: machine.id,
+        node: machine.node,
+        phase: machine.phase,
+        since: machine.since
+      )
       machineView.isInterrupted = machine.isInterrupted
       if machine.hasNode, !machine.isInterrupted {
         machineView.keptBecause = nodes[machine.node]?.keptBecause ?? ""
@@ -115,7 +122,8 @@ extension ScalerCore {
     let retryAt = health.listFailure == nil ? health.retryAt : health.nextList(isChanging: true, at: now.boot)
     if now.boot < retryAt { view.retryIn = retryAt - now.boot }
     view.sentence =
-      (problems(of: record, health, at: now) + interruptions(of: name) + Self.keptMachineSentences(view.machines)).joined(
+      (problems(of: record, health, at: now) + interruptions(of: name)
+      + Self.keptMachineSentences(view.machines)).joined(
         separator: " "
       )
     return view
@@ -137,7 +145,8 @@ extension ScalerCore {
   private static func keptMachineSentences(_ machines: [MachineView]) -> [String] {
     let keptMachines = machines.filter { !$0.keptBecause.isEmpty }
     guard let first = keptMachines.first else { return [] }
-    let machinesPhrase = keptMachines.count == 1 ? "1 idle machine is" : "\(keptMachines.count) idle machines are"
+    let machinesPhrase =
+      keptMachines.count == 1 ? "1 idle machine is" : "\(keptMachines.count) idle machines are"
     return [
       "\(machinesPhrase) kept, because node \(first.node.quoted) \(first.keptBecause).",
       "A machine stops once its files are copied or no longer needed.",

@@ -104,7 +104,12 @@ package struct ScalerCore: Core {
       // A busy provider gets the order in a moment, so the next pool doesn't.
       guard count > 0, providers[pool.name]?.isBusy == false else { continue }
       lastOrder += 1
-      let machineOrder = MachineOrder(key: "\(term)-\(lastOrder)", pool: pool.name, count: count, orderedAt: now.wall)
+      let machineOrder = MachineOrder(
+        key: "\(term)-\(lastOrder)",
+        pool: pool.name,
+        count: count,
+        orderedAt: now.wall
+      )
       self.record(.orderSet(machineOrder), into: &effects)
       timers.orders[machineOrder.key] = now.boot
     }

@@ -8,15 +8,31 @@ extension TaskView {
     (inputs, outputs, outputFiles, shortValue) = ([], [], .none, "")
     guard let fullDetails = details else { return }
     // Only the listed fields are copied, so that a new field is private until it is added here.
-    var redactedDetails = Details(command: [], environment: [], after: fullDetails.after, end: nil, attempts: fullDetails.attempts)
-    (redactedDetails.durable, redactedDetails.queued, redactedDetails.prioritySource) = (fullDetails.durable, fullDetails.queued, fullDetails.prioritySource)
+    var redactedDetails = Details(
+      command: [],
+      environment: [],
+      after: fullDetails.after,
+      end: nil,
+      attempts: fullDetails.attempts
+    )
+    (redactedDetails.durable, redactedDetails.queued, redactedDetails.prioritySource) = (
+      fullDetails.durable, fullDetails.queued, fullDetails.prioritySource
+    )
     redactedDetails.cancelledBy = fullDetails.cancelledBy
     for i in redactedDetails.attempts.indices { redactedDetails.attempts[i].image = nil }
     // The message of a task that never ran only names the failed dependency.
-    redactedDetails.end = fullDetails.end.map { TaskEnd.Detail(message: isSkipped ? $0.message : "", pastAttempts: $0.pastAttempts) }
-    for i in (fullDetails.end?.pastAttempts ?? []).indices { redactedDetails.end?.pastAttempts[i].image = nil }
+    redactedDetails.end = fullDetails.end.map {
+      TaskEnd.Detail(message: isSkipped ? $0.message : "", pastAttempts: $0.pastAttempts)
+    }
+    for i in (fullDetails.end?.pastAttempts ?? []).indices {
+      redactedDetails.end?.pastAttempts[i].image = nil
+    }
     redactedDetails.live = fullDetails.live.map { liveUsage in
-      var redactedUsage = LiveUse(cpuMillis: liveUsage.cpuMillis, memory: liveUsage.memory, processes: liveUsage.processes)
+      var redactedUsage = LiveUse(
+        cpuMillis: liveUsage.cpuMillis,
+        memory: liveUsage.memory,
+        processes: liveUsage.processes
+      )
       redactedUsage.checkpoint = liveUsage.checkpoint
       redactedUsage.checkpoint?.problem = ""
       redactedUsage.progress = liveUsage.progress

@@ -29,7 +29,8 @@ package struct Role: Hashable, Sendable {
   package func isBelowGuarantee(_ usage: ResourceSet) -> Bool {
     guard let guarantee else { return false }
     let (usedResources, guaranteed) = (usage.standard, guarantee.standard)
-    return usedResources.cpuMillis < guaranteed.cpuMillis && usedResources.memory < guaranteed.memory && usedResources.disk < guaranteed.disk
+    return usedResources.cpuMillis < guaranteed.cpuMillis && usedResources.memory < guaranteed.memory
+      && usedResources.disk < guaranteed.disk
       && guarantee.custom.allSatisfy { usage[$0.key] < $0.value }
   }
 

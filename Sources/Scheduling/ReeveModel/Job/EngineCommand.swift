@@ -19,7 +19,9 @@ package struct EngineCommand: Hashable, Sendable {
     let singleEntries = (0..<min(job.entryCount, Self.entriesMax)).lazy.filter {
       job.templates[Int(job.taskTemplates[$0])].container == nil
     }
-    guard let engine = singleEntries.compactMap({ Self.engine(of: job.command($0)) }).first else { return nil }
+    guard let engine = singleEntries.compactMap({ Self.engine(of: job.command($0)) }).first else {
+      return nil
+    }
     self.engine = String(engine)
   }
 

@@ -158,7 +158,9 @@ extension JobSpec {
         + Self.bytesMax(of: array.values.count, upTo: array.values.bytes.count)
     }
     let external = externalDependencies.reduce(0) { $0 + 48 + $1.job.text.utf8.count + $1.task.utf8.count }
-    let totalBytes = templates.reduce(256 + texts + columns + arraysSize + external + Self.bytesMax(of: labels)) {
+    let totalBytes = templates.reduce(
+      256 + texts + columns + arraysSize + external + Self.bytesMax(of: labels)
+    ) {
       $0 + $1.wireBytesMax
     }
     return totalBytes - sharedEnvironmentBytes

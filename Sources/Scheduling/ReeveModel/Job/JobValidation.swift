@@ -169,7 +169,8 @@ extension JobSpec {
   private func bytes(ofArguments task: Int) -> Int {
     let argumentRange = arguments.range(task)
     guard let last = argumentRange.last else { return 0 }
-    let bytes = arguments.strings.range(argumentRange.lowerBound).lowerBound..<arguments.strings.range(last).upperBound
+    let bytes =
+      arguments.strings.range(argumentRange.lowerBound).lowerBound..<arguments.strings.range(last).upperBound
     return bytes.count + wordBytes * argumentRange.count
   }
 

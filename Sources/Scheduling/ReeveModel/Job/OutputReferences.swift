@@ -45,7 +45,9 @@ package struct OutputReferences: Hashable, Sendable {
     }
     var finder = Finder(spec)
     // Filter the names once for all entries with the same template.
-    for i in templateReferences.indices where !templateReferences[i].isEmpty { templateReferences[i] = finder.meaningful(Set(templateReferences[i])) }
+    for i in templateReferences.indices where !templateReferences[i].isEmpty {
+      templateReferences[i] = finder.meaningful(Set(templateReferences[i]))
+    }
     var allReferences: [Reference] = []
     var sharedCount = 0
     for entry in 0..<spec.entryCount {

@@ -33,8 +33,12 @@ extension AttributeConstraint {
   package var isAboutTimeLeft: Bool { attribute == NodeLifetime.attribute }
 
   func isTimeLeft(on node: NodeAttributes) -> Bool {
-    guard let value = node.reported.first(where: { $0.name == NodeLifetime.attribute })?.value else { return true }
-    guard let remainingTime = NodeLifetime.time(value), let neededTime = values.first.flatMap(NodeLifetime.time) else {
+    guard let value = node.reported.first(where: { $0.name == NodeLifetime.attribute })?.value else {
+      return true
+    }
+    guard let remainingTime = NodeLifetime.time(value),
+      let neededTime = values.first.flatMap(NodeLifetime.time)
+    else {
       return false
     }
     return neededTime <= remainingTime

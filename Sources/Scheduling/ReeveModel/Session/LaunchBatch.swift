@@ -154,7 +154,9 @@ package struct LaunchBatch: Hashable, Sendable {
   package mutating func referLast(to values: [ReferredOutput]) {
     let last = launches.count - 1
     // Tasks of an array share the same strings, so this comparison is cheap.
-    if let previousOutputs = outputs.last, previousOutputs.lines.upperBound == last, previousOutputs.values == values {
+    if let previousOutputs = outputs.last, previousOutputs.lines.upperBound == last,
+      previousOutputs.values == values
+    {
       outputs[outputs.count - 1].lines = previousOutputs.lines.lowerBound..<last + 1
     } else {
       refer(to: values, from: last..<last + 1)

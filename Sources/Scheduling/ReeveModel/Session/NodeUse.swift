@@ -53,7 +53,8 @@ package struct NodeUse: Hashable, Sendable {
       || abs(memory - oldUsage.memory) >= step || abs(diskFree - oldUsage.diskFree) >= step
       || abs(received - oldUsage.received) >= step / 16 || abs(sent - oldUsage.sent) >= step / 16
       || [
-        pressure.cpu - oldUsage.pressure.cpu, pressure.memory - oldUsage.pressure.memory, pressure.io - oldUsage.pressure.io,
+        pressure.cpu - oldUsage.pressure.cpu, pressure.memory - oldUsage.pressure.memory,
+        pressure.io - oldUsage.pressure.io,
       ]
       .contains { abs($0) >= 20 }
   }

@@ -279,8 +279,10 @@ package struct RackCommands: Hashable, Sendable {
     launches.isEmpty && kills.isEmpty && recalls.isEmpty && shapes.isEmpty && reservedNodes == nil
       && suggestions.isEmpty && reservations.isEmpty
       && releases.isEmpty
-      && attemptFacts.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty && placement == nil
-      && messages.isEmpty && reservationClaims.isEmpty && data.isEmpty && removals.isEmpty && recordedPowerCuts.isEmpty
+      && attemptFacts.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty
+      && placement == nil
+      && messages.isEmpty && reservationClaims.isEmpty && data.isEmpty && removals.isEmpty
+      && recordedPowerCuts.isEmpty
   }
 }
 

@@ -183,7 +183,9 @@ package struct CustomResourceAmount: Hashable, Sendable {
 
   /// Variables with another meaning, and the reason for the error message.
   private static let reservedVariables: [String: String] = {
-    var reservedNames = ["REEVE_CPUS": "CPUs are requested with cpus", "REEVE_CPU": "CPUs are requested with cpus"]
+    var reservedNames = [
+      "REEVE_CPUS": "CPUs are requested with cpus", "REEVE_CPU": "CPUs are requested with cpus",
+    ]
     reservedNames["REEVE_MEMORY"] = "every node has memory"
     reservedNames["REEVE_DISK"] = "every node has a disk"
     for word in [

@@ -37,13 +37,15 @@ package struct MemoryShortage: Hashable, Sendable {
       // Some kernels report a lower peak, although the task has reached its limit.
       let usedText = Self.text(max(used, requested))
       let option = mayGrow ? "--memory-max" : "--memory"
-      return "\(victim) was killed because the task reached its memory limit (\(usedText) used of \(requestedText)). "
+      return
+        "\(victim) was killed because the task reached its memory limit (\(usedText) used of \(requestedText)). "
         + "Raise the limit with \(option)."
     }
     let start = "\(victim) was killed because the node or its container ran out of memory."
     let usedText = Self.text(self.used)
     guard hasLimit else {
-      return "\(start) The task used \(usedText), and \(requestedText) was reserved for it. Tasks without --memory "
+      return
+        "\(start) The task used \(usedText), and \(requestedText) was reserved for it. Tasks without --memory "
         + "are killed first, so request enough memory."
     }
     let advice = self.used > requested ? " Request more with --memory." : ""

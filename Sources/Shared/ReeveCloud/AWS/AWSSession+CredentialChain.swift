@@ -20,7 +20,10 @@ extension AWSSession {
         )
       }
     }
-    if let foundCredentials = try await credentials(ofProfile: profileName, in: AWSProfiles(environment: environment)) {
+    if let foundCredentials = try await credentials(
+      ofProfile: profileName,
+      in: AWSProfiles(environment: environment)
+    ) {
       return foundCredentials
     }
     if let foundCredentials = try await containerCredentials() { return foundCredentials }
@@ -154,7 +157,9 @@ extension AWSSession {
     signedBy source: AWSCredentials?
   ) async throws -> AWSCredentials {
     let region = try await region() ?? "us-east-1"
-    let commonParameters = ["Version": "2011-06-15", "RoleArn": role, "RoleSessionName": sessionName ?? "reeve"]
+    let commonParameters = [
+      "Version": "2011-06-15", "RoleArn": role, "RoleSessionName": sessionName ?? "reeve",
+    ]
     let request = try queryRequest(form.merging(commonParameters) { $1 }, to: "sts", in: region)
     let signer = source.map { SignatureV4(credentials: $0, service: "sts", region: region) }
     return try await Self.asking("the role \(role)") {

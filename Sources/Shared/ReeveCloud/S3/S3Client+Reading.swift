@@ -53,7 +53,8 @@ extension S3Client {
   package func download(_ location: S3Location, toFile path: String) async throws -> S3Object {
     let (object, storedChecksum) = try await describe(location)
     let file = try TransferFile(path, flags: O_WRONLY | O_CREAT | O_TRUNC)
-    let partSize = storedChecksum?.partSize ?? PartChecksum.partSize(for: object.size, preferred: options.partSize)
+    let partSize =
+      storedChecksum?.partSize ?? PartChecksum.partSize(for: object.size, preferred: options.partSize)
     // The condition keeps parts of different versions out of one file.
     let call = S3Call(
       "GET",
@@ -62,7 +63,10 @@ extension S3Client {
     )
     let ranges = PartChecksum.parts(of: object.size, partSize: partSize)
     let digests = try await ranges.concurrentMap(atMost: options.parallelParts) { range in
-      try await self.receive(IncomingPart(file: file, range: range, isHashed: storedChecksum != nil), by: call)
+      try await self.receive(
+        IncomingPart(file: file, range: range, isHashed: storedChecksum != nil),
+        by: call
+      )
     }
     if let storedChecksum, storedChecksum != PartChecksum(partSize: partSize, digests: digests) {
       throw call.explain(PartChecksum.mismatch)

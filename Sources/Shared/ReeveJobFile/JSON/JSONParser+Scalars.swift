@@ -66,7 +66,11 @@ extension JSONParser {
     guard count > 0, cursor + count <= source.count, second.contains(source[cursor + 1]),
       source[cursor + 2..<max(cursor + 2, cursor + count)].allSatisfy({ $0 & 0xc0 == 0x80 })
     else {
-      throw failure(at: cursor, "invalid UTF-8 byte 0x\(String(leadByte, radix: 16))", hint: "save the file as UTF-8")
+      throw failure(
+        at: cursor,
+        "invalid UTF-8 byte 0x\(String(leadByte, radix: 16))",
+        hint: "save the file as UTF-8"
+      )
     }
     cursor += count
   }

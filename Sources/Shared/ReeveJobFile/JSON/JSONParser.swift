@@ -73,7 +73,9 @@ package struct JSONParser {
       guard byte == word.utf8Start[i] else { throw unexpected("\(word)") }
       cursor += 1
     }
-    nodes.append(.init(kind: kind, offset: UInt32(start), start: UInt32(start), length: UInt32(cursor - start)))
+    nodes.append(
+      .init(kind: kind, offset: UInt32(start), start: UInt32(start), length: UInt32(cursor - start))
+    )
   }
 
   private mutating func array() throws(Refusal) {
@@ -106,7 +108,9 @@ package struct JSONParser {
       if byte == UInt8(ascii: "}") {
         close(object, count: count)
         let duplicateKey = Document.secondOfEqualKeys(in: object, nodes, source: source, decoded: decoded)
-        if let duplicateKey { throw Document.duplicate(duplicateKey, nodes, source: source, decoded: decoded) }
+        if let duplicateKey {
+          throw Document.duplicate(duplicateKey, nodes, source: source, decoded: decoded)
+        }
         return
       }
       try comma(of: object, closedBy: "}")

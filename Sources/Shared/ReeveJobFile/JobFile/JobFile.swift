@@ -96,7 +96,9 @@ struct JobFileReader {
           )
         }
         job.id = JobID(try text(of: value, "id"))
-        if job.id.text.isEmpty { throw invalidValue(value, word, "an ID such as \"nightly\", or leave it out") }
+        if job.id.text.isEmpty {
+          throw invalidValue(value, word, "an ID such as \"nightly\", or leave it out")
+        }
       case .name: job.name = try text(of: value, "name")
       case .labels: job.labels = try variables(of: value, "labels")
       case .maxFailures:

@@ -127,7 +127,11 @@ extension JobFileReader {
   func checkpointRule(of value: Int, _ field: JobFileField) throws(Refusal) -> CheckpointRule {
     guard document.kind(value) == .object else {
       guard document.kind(value) == .string else {
-        throw invalidValue(value, field, #"a directory, such as "state", or {"directory": "state", "every": "5m"}"#)
+        throw invalidValue(
+          value,
+          field,
+          #"a directory, such as "state", or {"directory": "state", "every": "5m"}"#
+        )
       }
       return CheckpointRule(directory: document.string(value))
     }
@@ -150,7 +154,8 @@ extension JobFileReader {
   }
 
   /// Creates a refusal for an unknown key in the object of a field.
-  func unknownKey(_ word: String, at node: Int, of field: JobFileField, among validKeys: [String]) -> Refusal {
+  func unknownKey(_ word: String, at node: Int, of field: JobFileField, among validKeys: [String]) -> Refusal
+  {
     document.refusal(
       .unknownKey,
       at: node,
@@ -220,7 +225,8 @@ extension JobFileReader {
       try placed(value, field) { text throws(Refusal) in try Quantity.duration(number: text, field: "") }
     case .string:
       try placed(value, field) { text throws(Refusal) in try Quantity.duration(text, field: "") }
-    default: throw invalidValue(value, field, "a duration, such as \"10m\" or \"1h30m\", or a number of seconds")
+    default:
+      throw invalidValue(value, field, "a duration, such as \"10m\" or \"1h30m\", or a number of seconds")
     }
   }
 

@@ -22,12 +22,16 @@ extension JobFileReader {
         hasLimit = true
       case .delay: rule.delay = try duration(of: value, field)
       case .exitCodes:
-        rule.exitCodes = try list(value, path) { node throws(Refusal) in try wholeNumber(node, path, UInt8.max) }
+        rule.exitCodes = try list(value, path) { node throws(Refusal) in
+          try wholeNumber(node, path, UInt8.max)
+        }
       case .reasons:
         rule.reasons = try list(value, path) { node throws(Refusal) in try reason(of: node, path) }
       }
     }
-    guard hasLimit else { throw invalidValue(value, field, "an object with a \"limit\", such as {\"limit\": 3}") }
+    guard hasLimit else {
+      throw invalidValue(value, field, "an object with a \"limit\", such as {\"limit\": 3}")
+    }
     return rule
   }
 

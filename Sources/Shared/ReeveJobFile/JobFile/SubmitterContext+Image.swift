@@ -9,6 +9,8 @@ extension SubmitterContext {
     guard template.hasImage else { return environment }
     let otherVariables = environment.filter { $0.name != "PWD" }
     guard template.directory == nil, let directory else { return otherVariables }
-    return (otherVariables + [TaskTemplate.Variable(name: "PWD", value: directory)]).sorted { $0.name < $1.name }
+    return (otherVariables + [TaskTemplate.Variable(name: "PWD", value: directory)]).sorted {
+      $0.name < $1.name
+    }
   }
 }

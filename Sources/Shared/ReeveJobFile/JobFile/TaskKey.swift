@@ -66,7 +66,9 @@ extension JobFileReader {
     case .constraints:
       let taskConstraints = try constraints(of: value, field)
       let constrainedAttributes = Set(taskConstraints.map(\.attribute))
-      let otherConstraints = fields.template.constraints.filter { !constrainedAttributes.contains($0.attribute) }
+      let otherConstraints = fields.template.constraints.filter {
+        !constrainedAttributes.contains($0.attribute)
+      }
       fields.template.constraints = (otherConstraints + taskConstraints).normalised
     case .placement: fields.template.placement.rule = try placementRule(of: value, field)
     case .gpus: fields.gpus = value

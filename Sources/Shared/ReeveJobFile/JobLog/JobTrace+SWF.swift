@@ -46,7 +46,9 @@ extension JobTrace {
 
   private mutating func read(_ line: SWFLine) throws(Refusal) {
     let run = try line.time(.runTime)
-    let (requested, allocated) = (try line.wholeNumber(.requestedCores), try line.wholeNumber(.allocatedCores))
+    let (requested, allocated) = (
+      try line.wholeNumber(.requestedCores), try line.wholeNumber(.allocatedCores)
+    )
     let cores = requested > 0 ? requested : allocated
     let limit = try line.time(.requestedTime)
     if run < .zero {

@@ -51,7 +51,8 @@ extension SchemaValue {
     }
   }
 
-  private static func block(_ opener: String, _ lines: [String], _ close: String, _ indent: String) -> String {
+  private static func block(_ opener: String, _ lines: [String], _ close: String, _ indent: String) -> String
+  {
     opener + "\n" + lines.map { indent + "  " + $0 }.joined(separator: ",\n") + "\n" + indent + close
   }
 }

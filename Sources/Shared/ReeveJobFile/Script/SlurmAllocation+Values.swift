@@ -156,7 +156,9 @@ extension SlurmArgument {
       } else {
         names.append(String(prefix))
       }
-      guard unparsed.isEmpty || unparsed.first == ",", names.count <= Limits.constraintValues, names.last != "" else {
+      guard unparsed.isEmpty || unparsed.first == ",", names.count <= Limits.constraintValues,
+        names.last != ""
+      else {
         throw noHosts()
       }
       unparsed = unparsed.dropFirst()
@@ -169,7 +171,8 @@ extension SlurmArgument {
   private static func numbers(_ text: Substring, _ directive: SlurmArgument) throws(Refusal) -> [String] {
     let ends = text.split(separator: "-", omittingEmptySubsequences: false)
     guard let first = ends.first, let last = ends.last, ends.count < 3, !first.isEmpty,
-      let from = wholeNumber(first), let to = wholeNumber(last), from <= to, to - from < Limits.constraintValues
+      let from = wholeNumber(first), let to = wholeNumber(last), from <= to,
+      to - from < Limits.constraintValues
     else { throw directive.noHosts() }
     return (from...to).map { number in
       let digits = String(number)

@@ -26,7 +26,8 @@ struct SlurmArgument {
       let (option, spelling, attached) = try parse(word, line)
       var value = attached
       switch option.arity {
-      case .none where value != nil: throw refusal(line, "\(spelling) takes no value", hint: "remove the value")
+      case .none where value != nil:
+        throw refusal(line, "\(spelling) takes no value", hint: "remove the value")
       case .one where value == nil: value = remainingWords.popFirst()
       default: break
       }

@@ -34,7 +34,9 @@ extension YAMLParser {
   }
 
   /// A clearer message and a hint for a frequent error. `byte` is the byte at its position. `nil`: there is none.
-  private static func clearerMessage(_ mistake: YAMLStream.Mistake, byte: UInt8) -> (message: String, hint: String)? {
+  private static func clearerMessage(_ mistake: YAMLStream.Mistake, byte: UInt8) -> (
+    message: String, hint: String
+  )? {
     switch mistake.problem {
     case "found character that cannot start any token" where byte == UInt8(ascii: "\t"),
       "found a tab character that violates indentation",

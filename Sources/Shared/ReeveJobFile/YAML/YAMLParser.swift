@@ -144,7 +144,8 @@ package struct YAMLParser {
     }
     node.start = UInt32(decoded.count)
     // An empty value has no position and no text. Errors therefore refer to its key, and call it `null`.
-    if node.kind == .null && text.isEmpty, let parentContainer = open.last, nodes[parentContainer.node].kind == .object,
+    if node.kind == .null && text.isEmpty, let parentContainer = open.last,
+      nodes[parentContainer.node].kind == .object,
       let key = nodes.last
     {
       node.offset = key.offset
@@ -201,7 +202,12 @@ package struct YAMLParser {
     nodes[container.node].start = container.count
     nodes[container.node].length = UInt32(nodes.count)
     if nodes[container.node].kind == .object {
-      let duplicateKey = Document.secondOfEqualKeys(in: container.node, nodes, source: source, decoded: decoded)
+      let duplicateKey = Document.secondOfEqualKeys(
+        in: container.node,
+        nodes,
+        source: source,
+        decoded: decoded
+      )
       if let duplicateKey { throw Document.duplicate(duplicateKey, nodes, source: source, decoded: decoded) }
     }
     endValue()

@@ -27,12 +27,12 @@ package enum AttemptChoice: Hashable, Sendable {
 
   /// Finds the attempt in the details of a task. `nil`: it isn't known, or not known any more.
   package func find(in task: Reeve_Api_V1_Task) -> Reeve_Api_V1_Attempt? {
-    let known = task.details.attempts
+    let knownAttempts = task.details.attempts
     switch self {
-    case .id(let id): return known.first { $0.attemptID == id.description }
+    case .id(let id): return knownAttempts.first { $0.attemptID == id.description }
     case .number(let number):
-      let index = number - 1 - max(0, Int(task.attemptCount) - known.count)
-      return known.indices.contains(index) ? known[index] : nil
+      let index = number - 1 - max(0, Int(task.attemptCount) - knownAttempts.count)
+      return knownAttempts.indices.contains(index) ? knownAttempts[index] : nil
     }
   }
 }

@@ -51,7 +51,9 @@ package struct LogLines: Sendable {
       partialLine += bytes[start..<end]
       let isReturn = bytes[end] == UInt8(ascii: "\r")
       // A carriage return makes no empty line, and neither does a line feed after it.
-      if !partialLine.isEmpty || !isReturn && !isAfterReturn { select(partialLine + [UInt8(ascii: "\n")], into: &outputBytes) }
+      if !partialLine.isEmpty || !isReturn && !isAfterReturn {
+        select(partialLine + [UInt8(ascii: "\n")], into: &outputBytes)
+      }
       isAfterReturn = isReturn && (isAfterReturn || !partialLine.isEmpty)
       partialLine.removeAll(keepingCapacity: true)
       start = end + 1

@@ -34,8 +34,9 @@ extension Reeve_Api_V1_TaskDetails {
 
   /// The requested custom resources, including a fraction of a GPU.
   var units: [CustomResourceAmount] {
-    let whole = customResources.sortedByKey.map { CustomResourceAmount($0.key, $0.value) }
-    return gpus > 0 && gpus < 1 ? (whole + [CustomResourceAmount(gpuMillis: gpus.millis)]).inOrder : whole
+    let wholeUnits = customResources.sortedByKey.map { CustomResourceAmount($0.key, $0.value) }
+    return gpus > 0 && gpus < 1
+      ? (wholeUnits + [CustomResourceAmount(gpuMillis: gpus.millis)]).inOrder : wholeUnits
   }
 }
 

@@ -175,7 +175,9 @@ extension TimeSpan {
 extension Amounts {
   /// Formats an amount of at least 0 with two decimals: `0.50`, `1,234.00`.
   fileprivate static func hundredths(_ amount: Double) -> String {
-    let (integerPart, remainder) = Int(max(0, min(1e15, amount)) * 100 + 0.5).quotientAndRemainder(dividingBy: 100)
+    let (integerPart, remainder) = Int(max(0, min(1e15, amount)) * 100 + 0.5).quotientAndRemainder(
+      dividingBy: 100
+    )
     return "\(count(integerPart)).\(remainder < 10 ? "0" : "")\(remainder)"
   }
 }

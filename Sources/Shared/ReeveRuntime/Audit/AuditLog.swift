@@ -50,7 +50,9 @@ package final class AuditLog: Sendable {
     hasFailed.withLock { hasFailed in
       let now = clock.now()
       var bytes: [UInt8] = []
-      for record in buffer.withLock({ $0.takeDueRecords(at: now, isLast: isLast) }) { record.write(into: &bytes) }
+      for record in buffer.withLock({ $0.takeDueRecords(at: now, isLast: isLast) }) {
+        record.write(into: &bytes)
+      }
       guard !bytes.isEmpty else { return }
       let problem = append(bytes)
       if let problem, !hasFailed {

@@ -116,7 +116,8 @@ final class ConnectionTable: Sendable {
   /// - Returns: `nil` if the client has no limit, or hasn't logged in yet.
   /// - Throws: If the client's incomplete messages are too large together. The connection is then closed.
   func reserve(_ bytes: Int, on number: UInt64) throws(Refusal) -> LimitTicket? {
-    let trackedConnection = state.withLock { state -> (client: String, total: Int, channel: any NIOCore.Channel)? in
+    let trackedConnection = state.withLock {
+      state -> (client: String, total: Int, channel: any NIOCore.Channel)? in
       guard let entry = state.entries[number], entry.isLimited, let client = entry.client else { return nil }
       state.bytes[client, default: 0] += bytes
       return (client, state.bytes[client, default: 0], entry.channel)

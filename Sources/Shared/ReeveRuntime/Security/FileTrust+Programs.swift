@@ -63,7 +63,9 @@ extension FileTrust {
       log.warning("directory in PATH ignored", metadata: ["path": "\(directory)", "reason": "\(problem)"])
       return false
     }
-    if safeDirectories != directories { setenv("PATH", safeDirectories.isEmpty ? "/usr/bin:/bin" : safeDirectories.joined(separator: ":"), 1) }
+    if safeDirectories != directories {
+      setenv("PATH", safeDirectories.isEmpty ? "/usr/bin:/bin" : safeDirectories.joined(separator: ":"), 1)
+    }
   }
 
   /// Whether a file is as safe as this program, which the operator has chosen to run.
@@ -73,7 +75,9 @@ extension FileTrust {
       program.components(separatedBy: "/").dropLast() == path.components(separatedBy: "/").dropLast(),
       stat("/proc/self/exe", &ownStatus) == 0, lstat(path, &fileStatus) == 0
     else { return false }
-    return (fileStatus.st_uid, fileStatus.st_gid, fileStatus.st_mode) == (ownStatus.st_uid, ownStatus.st_gid, ownStatus.st_mode)
+    return (fileStatus.st_uid, fileStatus.st_gid, fileStatus.st_mode) == (
+      ownStatus.st_uid, ownStatus.st_gid, ownStatus.st_mode
+    )
   }
 
   private static func interpreter(of path: String) -> String? {

@@ -64,7 +64,8 @@ package enum FileTrust {
     let owner = userName(of: file.st_uid)
     var (entry, entryPointer) = (group(), UnsafeMutablePointer<group>?.none)
     return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 16_384) { buffer in
-      guard let start = buffer.baseAddress, getgrgid_r(file.st_gid, &entry, start, buffer.count, &entryPointer) == 0,
+      guard let start = buffer.baseAddress,
+        getgrgid_r(file.st_gid, &entry, start, buffer.count, &entryPointer) == 0,
         entryPointer != nil
       else { return false }
       return String(cString: entry.gr_name) == owner && entry.gr_mem.pointee == nil

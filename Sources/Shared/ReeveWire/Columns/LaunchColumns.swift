@@ -48,7 +48,10 @@ extension LaunchBatch {
     for (i, wireOutputs) in wire.outputs.enumerated() {
       let (first, end) = (Int(wireOutputs.place), Int(wireOutputs.place) + Int(wireOutputs.more) + 1)
       guard end <= count, outputs.last.map({ $0.lines.upperBound <= first }) ?? true else {
-        throw WireError("outputs[\(i)].place", "\(wireOutputs.place) is out of order, or beyond \(count) launches")
+        throw WireError(
+          "outputs[\(i)].place",
+          "\(wireOutputs.place) is out of order, or beyond \(count) launches"
+        )
       }
       refer(to: [ReferredOutput](wire: wireOutputs.values), from: first..<end)
     }

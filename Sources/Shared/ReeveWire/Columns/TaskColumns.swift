@@ -71,7 +71,9 @@ extension JobSpec {
   /// Appends the conditions of dependencies. There is one for each dependency, or none at all.
   private mutating func appendKinds(_ wire: Reeve_V1_TaskColumns) throws(WireError) {
     let kindBytes = [UInt8](wire.dependencyKinds)
-    if !kindBytes.isEmpty { try check("dependency_kinds", length: kindBytes.count, is: wire.dependencies.count) }
+    if !kindBytes.isEmpty {
+      try check("dependency_kinds", length: kindBytes.count, is: wire.dependencies.count)
+    }
     try check("dependency_kinds", kindBytes, bits: 3)
     if kindBytes.isEmpty && dependencyKinds.isEmpty { return }
     dependencyKinds += Array(repeating: 0, count: dependencies.count - dependencyKinds.count)

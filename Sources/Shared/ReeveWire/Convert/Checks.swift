@@ -38,7 +38,8 @@ func check(_ field: String, amounts column: [Int64]) throws(WireError) -> [Int64
   // A single pass of ORs has no branches. Columns are on the hot path.
   var combinedBits: Int64 = 0
   for value in column { combinedBits |= value }
-  guard !Limits.amounts.contains(combinedBits), let index = column.firstIndex(where: { !Limits.amounts.contains($0) })
+  guard !Limits.amounts.contains(combinedBits),
+    let index = column.firstIndex(where: { !Limits.amounts.contains($0) })
   else { return column }
   if OwnRecords.areRead { return column.map { $0.clamped(to: Limits.amounts) } }
   throw WireError(

@@ -14,8 +14,12 @@ extension Reeve_V1_NodeReport {
     sharedGpus = report.sharedGPUs.map { grant in
       .with { ($0.attempt, $0.device) = (grant.attempt.rawValue, UInt32(clamping: grant.device)) }
     }
-    if let allAttributes = report.attributes { attributes.attributes = allAttributes.map { Reeve_V1_Variable($0) } }
-    if let waitingAttempts = report.awaitingDriver { awaitingDriver.attempts = waitingAttempts.map(\.rawValue) }
+    if let allAttributes = report.attributes {
+      attributes.attributes = allAttributes.map { Reeve_V1_Variable($0) }
+    }
+    if let waitingAttempts = report.awaitingDriver {
+      awaitingDriver.attempts = waitingAttempts.map(\.rawValue)
+    }
     if let bytes = report.usableDisk { usableDisk = bytes }
     if let nodeWrites = report.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
   }

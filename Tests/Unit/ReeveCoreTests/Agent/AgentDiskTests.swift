@@ -21,7 +21,11 @@ import Testing
   /// A measurement in GiB, with a reserve of 8 GiB.
   private func measured(free: Int64, _ uses: [AttemptID: Int64] = [:]) -> AgentEvent {
     .diskMeasured(
-      DiskSample(available: free << 30, reserve: 8 << 30, usageByAttempt: uses.mapValues { DiskUse(bytes: $0 << 30) })
+      DiskSample(
+        available: free << 30,
+        reserve: 8 << 30,
+        usageByAttempt: uses.mapValues { DiskUse(bytes: $0 << 30) }
+      )
     )
   }
 
@@ -53,7 +57,9 @@ import Testing
     var story = agent(requests: 0)
     story.at(
       1,
-      .diskMeasured(DiskSample(available: 0, reserve: 1 << 30, usageByAttempt: [1: DiskUse(bytes: 100 << 20)]))
+      .diskMeasured(
+        DiskSample(available: 0, reserve: 1 << 30, usageByAttempt: [1: DiskUse(bytes: 100 << 20)])
+      )
     )
     #expect(kills(story) == [])
   }

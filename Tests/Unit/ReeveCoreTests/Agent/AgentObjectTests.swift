@@ -50,7 +50,9 @@ import Testing
     launch(1, reading: input.url, at: 1)
     story.at(2, .objectsFound(1, .found([item.name: 7])))
     story.at(3, .fetchFailed(item, from: input.url, "too slow"))
-    #expect(story.reported.ends.map(\.reason) == [.dataUnavailable] && story.reported.data.missingInputs == [])
+    #expect(
+      story.reported.ends.map(\.reason) == [.dataUnavailable] && story.reported.data.missingInputs == []
+    )
     #expect(story.reported.ends.first?.detail?.message == "An input couldn't be fetched: too slow.")
   }
 

@@ -81,6 +81,8 @@ import Testing
     #expect(story.at(1, .rackOrdered(1, commands)) == [])
     commands.recordedPowerCut = WriteEpoch(11)
     story.at(2, .rackOrdered(1, commands))
-    #expect(story.reported.health == .healthy && story.reported.writes == NodeWrites(unsynced: epochs(12, 13)))
+    #expect(
+      story.reported.health == .healthy && story.reported.writes == NodeWrites(unsynced: epochs(12, 13))
+    )
   }
 }

@@ -75,6 +75,9 @@ import Testing
     for i in 1...40 as ClosedRange<UInt64> {
       retryState.recordAttempt(PastAttempt(attempt: AttemptID(i), node: 1, rack: 1, reason: .preempted))
     }
-    #expect(retryState.pastAttempts.count == PastAttempt.rememberedMax && retryState.pastAttempts.last?.attempt == 40)
+    #expect(
+      retryState.pastAttempts.count == PastAttempt.rememberedMax
+        && retryState.pastAttempts.last?.attempt == 40
+    )
   }
 }

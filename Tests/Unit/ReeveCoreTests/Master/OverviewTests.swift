@@ -46,7 +46,9 @@ import Testing
     master.offer(Resources(cpuMillis: 3_000))
     master.report { [start = master.start(2, on: node)] in $0.started = [start] }
     func names(on node: String) -> [String]? {
-      master.turn(.asked(master.request(), .tasks(Query.TaskFilter(selector: TaskSelector(job: ""), node: node))))
+      master.turn(
+        .asked(master.request(), .tasks(Query.TaskFilter(selector: TaskSelector(job: ""), node: node)))
+      )
       guard case .answered(_, .tasks(let views, _))? = master.sent.first else { return nil }
       return views.map(\.name)
     }

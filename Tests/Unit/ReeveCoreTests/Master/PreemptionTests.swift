@@ -61,7 +61,9 @@ import Testing
       $0.ends = ends
       $0.grantedReservations = [GrantedReservation(id: 1, node: 1)]
     }
-    #expect(ordered.flatMap(\.reservationClaims) == [ReservationClaim(attempt: master.attempt(5), reservation: 1)])
+    #expect(
+      ordered.flatMap(\.reservationClaims) == [ReservationClaim(attempt: master.attempt(5), reservation: 1)]
+    )
     // A preempted task waits in the rack's backlog, behind the reservation.
     #expect((3...5).map { master.state($0) } == [.assigned, .queued, .assigned])
     let retryState = master.core.state.retryStates[4]

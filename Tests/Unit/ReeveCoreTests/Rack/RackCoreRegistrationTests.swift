@@ -31,7 +31,9 @@ import Testing
     #expect(story.core.nextDeadline == Now.ms(10_500).boot)
     story.at(10_500)
     let reason = "not connected within 10s after its rack scheduler started"
-    #expect(story.registration?.nodes == [NodeStatus(number: 1, name: "n-1", state: .lost, trialReason: reason)])
+    #expect(
+      story.registration?.nodes == [NodeStatus(number: 1, name: "n-1", state: .lost, trialReason: reason)]
+    )
   }
 
   @Test mutating func `after 10 s, the registration is sent without silent nodes`() {

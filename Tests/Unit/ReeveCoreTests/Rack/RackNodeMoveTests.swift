@@ -69,7 +69,9 @@ import Testing
 
   @Test mutating func `the rack still has a deadline after an expected node never arrived`() {
     var commands = RackCommands()
-    commands.arrivals = [RegisteredNode(number: 3, name: "n-3", lowestGeneration: Generation(term: 1, number: 9))]
+    commands.arrivals = [
+      RegisteredNode(number: 3, name: "n-3", lowestGeneration: Generation(term: 1, number: 9))
+    ]
     story.at(1, .masterOrdered(1, commands))
     for second in 1...11 as ClosedRange<Int64> { story.at(1_000 * second, .nodeBeat(1, 1), .nodeBeat(2, 2)) }
     story.at(12_000)

@@ -18,7 +18,9 @@ import Testing
       )
       if i == 2 {
         story.at(2, .masterOrdered(1, .hold(99, of: 2)))
-        (commands.reservationClaims, commands.releases) = ([ReservationClaim(attempt: 2, reservation: 99)], [99])
+        (commands.reservationClaims, commands.releases) = (
+          [ReservationClaim(attempt: 2, reservation: 99)], [99]
+        )
       }
       story.at(2, .masterOrdered(1, commands))
       let node = NodeNumber(UInt32(i))

@@ -57,7 +57,8 @@ struct DrainNodes: Command {
 
   private func line(running: Int) -> String {
     let nodeNames = nodes.unpacked
-    let names = nodeNames.count <= 3 ? nodeNames.joined(separator: ", ") : Amounts.count(nodeNames.count, "node")
+    let names =
+      nodeNames.count <= 3 ? nodeNames.joined(separator: ", ") : Amounts.count(nodeNames.count, "node")
     guard running > 0 else { return "drained \(names): no tasks running" }
     return "draining \(names): \(Amounts.count(running, "task")) running"
       + (deadline.map { ", will be stopped in \(Quantity.text($0))" } ?? "")

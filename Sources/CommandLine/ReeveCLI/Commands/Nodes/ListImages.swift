@@ -39,7 +39,9 @@ struct ListImages: Command {
       )
     }
     let output = ListOutput<ImageRow>(list.format)
-    output.page(ImageRow.rows(of: images.filter { requestedNames.isEmpty || requestedNames.contains($0.node) }))
+    output.page(
+      ImageRow.rows(of: images.filter { requestedNames.isEmpty || requestedNames.contains($0.node) })
+    )
     output.end()
     return ExitStatus.done
   }

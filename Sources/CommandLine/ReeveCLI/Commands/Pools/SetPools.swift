@@ -116,7 +116,9 @@ struct SetPools: Command {
   private static func noteOldMachines(of pool: MachinePool, among existing: [Reeve_Api_V1_Pool]) throws {
     guard let existingPool = existing.first(where: { $0.spec.name == pool.name }) else { return }
     var comparablePool = try MachinePool(existingPool.spec, field: "pools")
-    (comparablePool.machinesMax, comparablePool.idle, comparablePool.hourlyPrice) = (pool.machinesMax, pool.idle, pool.hourlyPrice)
+    (comparablePool.machinesMax, comparablePool.idle, comparablePool.hourlyPrice) = (
+      pool.machinesMax, pool.idle, pool.hourlyPrice
+    )
     (comparablePool.finishWithin, comparablePool.joinWithin, comparablePool.keepOutputs) = (
       pool.finishWithin, pool.joinWithin, pool.keepOutputs
     )

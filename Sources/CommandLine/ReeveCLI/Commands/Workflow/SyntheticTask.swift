@@ -21,7 +21,9 @@ struct SyntheticTask: ParsableCommand {
 
   func run() throws {
     var work = Work(seconds: cpu, sleep: sleep, inputs: read)
-    work.outputs = write.enumerated().map { Work.Output(path: "output-\($0)", size: $1, dependsOnInputs: false) }
+    work.outputs = write.enumerated().map {
+      Work.Output(path: "output-\($0)", size: $1, dependsOnInputs: false)
+    }
     for text in make {
       guard let output = Work.Output(parsing: text) else {
         throw UsageError("invalid value \(text) for --make", hint: "write FILE=BYTES")

@@ -31,7 +31,8 @@ extension ClusterMethods {
   {
     let pools = try request.pools.enumerated().map { try MachinePool($1, field: "pools[\($0)]") }
     try await call.perform(.pools(.set(pools)), fields: Reeve_Api_V1_PoolSpec.fieldsByKey)
-    let changedPools = try await poolsView(call).pools.filter { view in pools.contains { $0.name == view.pool.name }
+    let changedPools = try await poolsView(call).pools.filter { view in
+      pools.contains { $0.name == view.pool.name }
     }
     return .with { $0.pools = changedPools.map { Reeve_Api_V1_Pool($0) } }
   }

@@ -64,7 +64,9 @@ extension ClusterMethods {
     -> Reeve_Api_V1_ListFrameworksResponse
   {
     let pager = try NamePager("frameworks", size: request.pageSize, token: request.pageToken, for: call)
-    let frameworkViews = try await call.fetch(.frameworks) { if case .frameworks(let frameworkViews) = $0 { frameworkViews } else { nil } }
+    let frameworkViews = try await call.fetch(.frameworks) {
+      if case .frameworks(let frameworkViews) = $0 { frameworkViews } else { nil }
+    }
     let page = pager.page(of: frameworkViews, name: \.info.id.text)
     return .with {
       ($0.frameworks, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Framework($0) }, page.next)

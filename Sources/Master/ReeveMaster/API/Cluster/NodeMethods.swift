@@ -116,7 +116,9 @@ enum NodeMethods {
         ? Refusal.mutuallyExclusive("as_labelled", and: "rack")
         : Refusal.missing("rack", hint: "name a rack, or set as_labelled")
     }
-    let movedCount = try await call.perform(.moveNodes(request.nodes, to: request.asLabelled ? nil : request.rack))
+    let movedCount = try await call.perform(
+      .moveNodes(request.nodes, to: request.asLabelled ? nil : request.rack)
+    )
     return .with { $0.movedCount = Int32(clamping: movedCount) }
   }
 

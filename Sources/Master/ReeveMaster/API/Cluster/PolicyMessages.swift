@@ -22,7 +22,8 @@ extension OperatorCommand {
       self = .placement(rule)
       return
     }
-    guard let queueOrder = QueueOrder.allCases.first(where: { Reeve_Api_V1_QueueOrder($0) == policy.order }) else {
+    guard let queueOrder = QueueOrder.allCases.first(where: { Reeve_Api_V1_QueueOrder($0) == policy.order })
+    else {
       throw .missing("order", hint: "use a value such as QUEUE_ORDER_PRIORITY, or set only placement")
     }
     var terms: [PriorityCriteria.WeightedFactor] = []

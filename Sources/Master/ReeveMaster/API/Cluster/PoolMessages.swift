@@ -89,7 +89,9 @@ extension Reeve_Api_V1_PoolLimit {
       Int32(clamping: view.limit.machines),
       Int32(clamping: view.pools.reduce(0) { $0 + $1.ordered + $1.machines.count })
     )
-    if let machineTimeLimit = view.limit.machineTime { maxMachineDuration = Google_Protobuf_Duration(machineTimeLimit) }
+    if let machineTimeLimit = view.limit.machineTime {
+      maxMachineDuration = Google_Protobuf_Duration(machineTimeLimit)
+    }
     machineDuration = Google_Protobuf_Duration(view.machineTime)
     if view.limit.since != .none { startTime = Google_Protobuf_Timestamp(view.limit.since) }
   }

@@ -21,7 +21,9 @@ extension UserCall {
   /// - Throws: The reason why the command changed nothing.
   @discardableResult
   func perform(_ command: OperatorCommand, fields: [String: String] = [:]) async throws(Refusal) -> Int {
-    do throws(Refusal) { return try await cluster.execute(command, []) } catch { throw error.renaming(fields) }
+    do throws(Refusal) { return try await cluster.execute(command, []) } catch {
+      throw error.renaming(fields)
+    }
   }
 }
 

@@ -42,9 +42,9 @@ enum BatchJobMethods {
   private static func watchJobs(_ request: Request, _ call: UserCall, _ writer: RPCWriter<Reeve_Api_V1_Job>)
     async throws
   {
-    var seen: Set<JobID> = []
+    var seenJobs: Set<JobID> = []
     do {
-      try await call.watch(try ids(of: request).filter { seen.insert($0).inserted }) { progress in
+      try await call.watch(try ids(of: request).filter { seenJobs.insert($0).inserted }) { progress in
         try await writer.write(Reeve_Api_V1_Job(progress))
         return true
       }

@@ -34,7 +34,9 @@ struct TaskListing: Sendable {
       guard !request.jobID.isEmpty else {
         throw Refusal.missing("job_id", hint: "set it, or leave start_position out")
       }
-      guard order == TaskScan.naturalOrder else { throw Refusal.mutuallyExclusive("start_position", and: "order_by") }
+      guard order == TaskScan.naturalOrder else {
+        throw Refusal.mutuallyExclusive("start_position", and: "order_by")
+      }
     }
     (hasDetails, hasSettings) = (request.includeDetails, request.includeSettings)
     size = min(try ListLimits.pageSize(request.pageSize), hasDetails ? Self.detailedMax : .max)

@@ -108,7 +108,11 @@ struct TaskScan: ListScan {
     let numbers = await onThread {
       copies.reduce(into: [TaskNumber]()) { matchingTasks, copy in
         guard matchingTasks.count < filter.limit else { return }
-        matchingTasks += search.tasks(of: copy, after: filter.after, limit: filter.limit - matchingTasks.count)
+        matchingTasks += search.tasks(
+          of: copy,
+          after: filter.after,
+          limit: filter.limit - matchingTasks.count
+        )
       }
     }
     var views = await call.cluster.views(of: numbers)

@@ -114,7 +114,11 @@ struct TaskWatch {
 
 extension TaskStates {
   /// Finds the tasks in a wanted state whose state or hold flag differs from `oldStates`. `nil`: all tasks are new.
-  fileprivate func changes(in range: Range<Int>, since oldStates: TaskStates?, to targetStates: Set<TaskState>) -> [Range<
+  fileprivate func changes(
+    in range: Range<Int>,
+    since oldStates: TaskStates?,
+    to targetStates: Set<TaskState>
+  ) -> [Range<
     Int
   >] {
     var (changes, start) = ([Range<Int>](), range.lowerBound)

@@ -15,7 +15,8 @@ extension UserCall {
 
   func createJob(_ request: Reeve_Api_V1_CreateJobRequest) async throws(Refusal) -> Reeve_Api_V1_Job {
     guard request.hasSpec == request.jobFile.isEmpty else {
-      throw request.hasSpec ? .mutuallyExclusive("job_file", and: "spec") : .missing("spec", hint: "set spec or job_file")
+      throw request.hasSpec
+        ? .mutuallyExclusive("job_file", and: "spec") : .missing("spec", hint: "set spec or job_file")
     }
     let key = try creationKey(jobID: request.jobID, requestID: request.requestID)
     if request.hasSpec, request.hasSubmitter { throw .mutuallyExclusive("submitter", and: "spec") }

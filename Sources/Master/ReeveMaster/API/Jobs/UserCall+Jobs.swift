@@ -67,8 +67,8 @@ extension UserCall {
     defer { runtime.leave(runtime.watches, number) }
     while let messages = await outbox.next() {
       let progress = messages.compactMap { if case .progress(let progress) = $0 { progress } else { nil } }
-      var seen: Set<JobID> = []
-      let newest: [JobProgress] = progress.reversed().filter { seen.insert($0.id).inserted }
+      var seenJobs: Set<JobID> = []
+      let newest: [JobProgress] = progress.reversed().filter { seenJobs.insert($0.id).inserted }
       for job in newest.reversed() { guard try await changed(job) else { return } }
       guard case .ended(let refusal)? = messages.last else { continue }
       if let refusal { throw refusal.withRequestField }
@@ -102,7 +102,9 @@ extension UserCall {
     to selectors: [TaskSelector],
     requestID: String
   ) async throws(Refusal) -> Int {
-    guard let key = try key(ofRequest: requestID) else { return try await cluster.execute(command, selectors) }
+    guard let key = try key(ofRequest: requestID) else {
+      return try await cluster.execute(command, selectors)
+    }
     var hasher = Hasher()
     hasher.combine(command)
     hasher.combine(selectors)

@@ -93,11 +93,19 @@ extension UserCall {
     _ request: Reeve_Api_V1_StreamLogsRequest,
     to writer: RPCWriter<Reeve_Api_V1_StreamLogsResponse>
   ) async throws {
-    var logRequest = LogFollow(task: try await authorized(.readJob, jobID: request.jobID, taskID: request.taskID))
+    var logRequest = LogFollow(
+      task: try await authorized(.readJob, jobID: request.jobID, taskID: request.taskID)
+    )
     (logRequest.stdout, logRequest.stderr) = (request.stream != .stderr, request.stream != .stdout)
-    logRequest.tail.lines = UInt64(try Refusal.check(request.tailLines, in: 0...Int32.max, field: "tail_lines"))
-    logRequest.tail.bytes = UInt64(try Refusal.check(request.tailBytes, in: 0...Int64.max, field: "tail_bytes"))
-    if request.tailBytes > 0, request.tailLines > 0 { throw Refusal.mutuallyExclusive("tail_bytes", and: "tail_lines") }
+    logRequest.tail.lines = UInt64(
+      try Refusal.check(request.tailLines, in: 0...Int32.max, field: "tail_lines")
+    )
+    logRequest.tail.bytes = UInt64(
+      try Refusal.check(request.tailBytes, in: 0...Int64.max, field: "tail_bytes")
+    )
+    if request.tailBytes > 0, request.tailLines > 0 {
+      throw Refusal.mutuallyExclusive("tail_bytes", and: "tail_lines")
+    }
     logRequest.attempt = try AttemptID(requested: request.attemptID)
     let relay = LogRelay(runtime: runtime, logRequest: logRequest, follows: request.follow) {
       try await writer.write(Reeve_Api_V1_StreamLogsResponse($0))

@@ -91,7 +91,9 @@ package struct JobSpecBuilder: Sendable {
     var blank = TaskTemplate()
     blank.command = ["true"]
     var defaultsOnly = blank
-    (defaultsOnly.resources, defaultsOnly.priority, defaultsOnly.retry) = (defaults.resources, defaults.priority, defaults.retry)
+    (defaultsOnly.resources, defaultsOnly.priority, defaultsOnly.retry) = (
+      defaults.resources, defaults.priority, defaults.retry
+    )
     (defaultsOnly.environment, defaultsOnly.labels) = (defaults.environment, defaults.labels)
     (defaultsOnly.directory, defaultsOnly.constraints) = (defaults.directory, defaults.constraints)
     do throws(Refusal) { try defaultsOnly.validate(at: path) } catch {

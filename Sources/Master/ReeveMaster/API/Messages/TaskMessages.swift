@@ -111,7 +111,9 @@ extension Reeve_Api_V1_TaskDetails {
     }
     dependencies = details.after
     attempts = details.attempts.map { Reeve_Api_V1_Attempt($0) }
-    if let reportedProgress = details.live?.progress { (progress, progressMessage) = (reportedProgress.fraction, reportedProgress.message) }
+    if let reportedProgress = details.live?.progress {
+      (progress, progressMessage) = (reportedProgress.fraction, reportedProgress.message)
+    }
     if let live = details.live { liveUsage = Reeve_Api_V1_LiveUsage(live) }
     if let status = details.live?.checkpoint { checkpoint = Reeve_Api_V1_CheckpointStatus(status) }
     powerCutMessage = view.powerCutNote ?? ""
@@ -168,7 +170,8 @@ extension Reeve_Api_V1_Attempt {
     return switch placement.cause {
     case .unknown: ""
     case .bestFit where nodes == 1: "the only node with enough free resources"
-    case .bestFit: "best fit of \(nodes)\(nodes == choicesMax ? " or more" : "") nodes with enough free resources"
+    case .bestFit:
+      "best fit of \(nodes)\(nodes == choicesMax ? " or more" : "") nodes with enough free resources"
     case .beside: "backfilled: it ends before the node's reservation starts"
     case .ahead: "sent ahead to a node where a task was about to end"
     case .gathered: "resources were reserved for it"

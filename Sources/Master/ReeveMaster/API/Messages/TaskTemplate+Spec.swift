@@ -27,7 +27,9 @@ extension TaskTemplate {
   }
 
   private static func merge(_ overrides: [String: String], into variables: inout [Variable]) {
-    if !overrides.isEmpty { variables = [Variable](variables.byName.merging(overrides) { _, overrides in overrides }) }
+    if !overrides.isEmpty {
+      variables = [Variable](variables.byName.merging(overrides) { _, overrides in overrides })
+    }
   }
 
   private mutating func applyResources(_ spec: Reeve_Api_V1_TaskSpec) throws(Refusal) {

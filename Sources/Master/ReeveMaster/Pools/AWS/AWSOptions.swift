@@ -45,11 +45,19 @@ struct AWSOptions: Sendable {
     isSpot = try providerOptions.flag("spot") ?? isNamedSpot
     image = try providerOptions.word("image", like: "ami-0123456789abcdef0", /ami-[0-9a-f]{8,17}/)
     volumeGiB = try Self.volumeGiB(providerOptions, for: pool)
-    securityGroups = try providerOptions.words("securityGroups", like: "sg-0123456789abcdef0", /sg-[0-9a-f]{8,17}/)
+    securityGroups = try providerOptions.words(
+      "securityGroups",
+      like: "sg-0123456789abcdef0",
+      /sg-[0-9a-f]{8,17}/
+    )
     instanceProfile = try providerOptions.word("instanceProfile", like: "reeve-node", /[!-~]+/)
     keyName = try providerOptions.word("keyName", like: "my-key", /[!-~][ -~]*/)
     template = try providerOptions.word("template", like: "my-template", /[A-Za-z0-9().\/_-]{3,128}/)
-    let version = try providerOptions.word("templateVersion", like: "3 or $Latest", /[0-9]+|\$Latest|\$Default/)
+    let version = try providerOptions.word(
+      "templateVersion",
+      like: "3 or $Latest",
+      /[0-9]+|\$Latest|\$Default/
+    )
     templateVersion = version ?? "$Default"
     tags = try Self.tags(providerOptions)
     setup = try providerOptions.text("setup")
@@ -59,9 +67,11 @@ struct AWSOptions: Sendable {
   /// Rejects another region or profile while the pool has machines. They would run forever, because the
   /// master no longer finds them. Credentials that are denied can be replaced.
   func checkAccount(replacing existingPool: PoolView?, at path: String) throws(Refusal) {
-    guard let existingPool, existingPool.pool.provider == "aws", existingPool.ordered > 0 || !existingPool.machines.isEmpty,
+    guard let existingPool, existingPool.pool.provider == "aws",
+      existingPool.ordered > 0 || !existingPool.machines.isEmpty,
       let previousOptions = try? AWSOptions(of: existingPool.pool),
-      previousOptions.region != region || (previousOptions.profile != profile && existingPool.failure?.cause != .denied)
+      previousOptions.region != region
+        || (previousOptions.profile != profile && existingPool.failure?.cause != .denied)
     else { return }
     let key = previousOptions.region == region ? "profile" : "region"
     throw Refusal(
@@ -90,7 +100,11 @@ struct AWSOptions: Sendable {
       )
     }
     if template == nil, types.isEmpty {
-      throw providerOptions.invalid("types", "the pool has no instance type", use: "options: {types: [c6i.4xlarge]}")
+      throw providerOptions.invalid(
+        "types",
+        "the pool has no instance type",
+        use: "options: {types: [c6i.4xlarge]}"
+      )
     }
     let choices = max(1, types.count) * max(1, subnets.count)
     guard choices <= Self.choicesMax else {
@@ -113,7 +127,9 @@ struct AWSOptions: Sendable {
     )
   }
 
-  private static func volumeGiB(_ providerOptions: ProviderOptions, for pool: MachinePool) throws(Refusal) -> Int64? {
+  private static func volumeGiB(_ providerOptions: ProviderOptions, for pool: MachinePool) throws(Refusal)
+    -> Int64?
+  {
     guard let text = try providerOptions.text("volume") else { return nil }
     let bytes = try Quantity.bytes(text, field: providerOptions.field("volume"))
     guard bytes > pool.resources.disk, bytes <= volumeGiBMax << 30 else {
@@ -137,7 +153,11 @@ struct AWSOptions: Sendable {
     }
     for (key, value) in tags.sorted(by: <) {
       if key.lowercased().hasPrefix("aws:") || key.hasPrefix("reeve:") {
-        throw providerOptions.invalid("tags", "the tag \(key.quoted) is reserved", use: "a key without aws: or reeve:")
+        throw providerOptions.invalid(
+          "tags",
+          "the tag \(key.quoted) is reserved",
+          use: "a key without aws: or reeve:"
+        )
       }
       guard !(1...128).contains(key.utf16.count) || value.utf16.count > 256 else { continue }
       throw providerOptions.invalid(

@@ -49,7 +49,13 @@ struct ImageCache: Sendable {
       && !sameImages.contains { $0.users.contains(user) }
   }
 
-  mutating func add(_ fetchedImage: FetchedImage, as key: ImageKey, for user: String, job: JobID, at now: WallTime) {
+  mutating func add(
+    _ fetchedImage: FetchedImage,
+    as key: ImageKey,
+    for user: String,
+    job: JobID,
+    at now: WallTime
+  ) {
     var image = CachedImage(
       key: key,
       digest: fetchedImage.digest,
@@ -63,10 +69,13 @@ struct ImageCache: Sendable {
       image.isFetched = cachedImage.isFetched || fetchedImage.isNew
       image.users = cachedImage.users.contains(user) ? cachedImage.users : cachedImage.users + [user]
       if fetchedImage.bytes == 0 { image.bytes = cachedImage.bytes }
-    } else if var cachedImage = rows[key]?.image, cachedImage.isFetched, DriverSettings.usesEngine(key.driver) {
+    } else if var cachedImage = rows[key]?.image, cachedImage.isFetched, DriverSettings.usesEngine(key.driver)
+    {
       // The engine keeps the replaced version without a name.
       cachedImage.key.name = cachedImage.digest
-      if !cachedImage.digest.isEmpty { rows[cachedImage.key] = Row(image: cachedImage, publishedUse: cachedImage.lastUsed) }
+      if !cachedImage.digest.isEmpty {
+        rows[cachedImage.key] = Row(image: cachedImage, publishedUse: cachedImage.lastUsed)
+      }
     }
     var previousRow = rows[key]
     previousRow?.image.lastUsed = now
@@ -116,7 +125,8 @@ struct ImageCache: Sendable {
     let fetched = sorted.map(\.image).filter(\.isFetched)
     var (bytes, count) = (fetched.reduce(0.0) { $0 + Double($1.bytes) }, rows.count)
     var removals: [ImageKey] = []
-    for row in sorted where !pinnedImages.contains(row.image.imageUse) && row.keptUntil.map({ $0 <= now.boot }) ?? true {
+    for row in sorted
+    where !pinnedImages.contains(row.image.imageUse) && row.keptUntil.map({ $0 <= now.boot }) ?? true {
       let image = row.image
       let isOld = now.wall.microseconds - image.lastUsed.microseconds >= settings.imageLifetime.microseconds
       // The newest image stays. Otherwise each task would fetch an image that exceeds the limit by itself.

@@ -68,7 +68,9 @@ struct ImageStaging: Sendable {
   mutating func endRemoval(_ key: ImageKey) { removals.remove(key) }
 
   /// Removes and returns some of the launches that wait for an image.
-  mutating func takeLaunches(_ key: ImageKey, where isSelected: (WaitingLaunch) -> Bool) -> [AgentEffect.Spawn] {
+  mutating func takeLaunches(_ key: ImageKey, where isSelected: (WaitingLaunch) -> Bool) -> [AgentEffect
+    .Spawn]
+  {
     let waitingLaunches = waiting[key] ?? []
     let stillWaiting = waitingLaunches.filter { !isSelected($0) }
     waiting[key] = stillWaiting.isEmpty ? nil : stillWaiting

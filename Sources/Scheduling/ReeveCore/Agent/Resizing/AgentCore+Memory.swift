@@ -7,10 +7,16 @@ extension AgentCore {
   /// If the node has none left, an attempt with a checkpoint is stopped, so that its task continues on
   /// another node. Without a checkpoint it keeps running with its current memory.
   mutating func growMemory(to attempt: AttemptID, using bytes: Int64, into effects: inout [AgentEffect]) {
-    guard let row = attempts[attempt], row.isStarted, row.kill == .none, let memoryLimit = row.memoryMax else {
+    guard let row = attempts[attempt], row.isStarted, row.kill == .none, let memoryLimit = row.memoryMax
+    else {
       return
     }
-    switch MemoryGrowth.next(having: row.resources.memory, using: bytes, upTo: memoryLimit, of: attempts.free.memory)
+    switch MemoryGrowth.next(
+      having: row.resources.memory,
+      using: bytes,
+      upTo: memoryLimit,
+      of: attempts.free.memory
+    )
     {
     case .nothing: break
     case .grow(let memory):

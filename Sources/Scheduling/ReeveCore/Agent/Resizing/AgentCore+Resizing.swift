@@ -58,7 +58,9 @@ extension AgentCore {
         hint: "request less, or try again when other tasks have ended"
       )
     }
-    if newResources.memory < row.resources.memory, newResources.memory > 0, newResources.memory < request.memoryUsed {
+    if newResources.memory < row.resources.memory, newResources.memory > 0,
+      newResources.memory < request.memoryUsed
+    {
       throw Refusal(
         .conflict,
         field: "memory",

@@ -37,7 +37,9 @@ package struct WriteRecord: Equatable, Sendable {
     }
     let (synced, doubtedAttempts) = (Set(syncedResults), Set(doubtedResults))
     next.syncedResults = results.filter(synced.contains)
-    next.doubtedResults = results.filter { doubtedAttempts.contains($0) || !isSameBoot && !synced.contains($0) }
+    next.doubtedResults = results.filter {
+      doubtedAttempts.contains($0) || !isSameBoot && !synced.contains($0)
+    }
     return next
   }
 }

@@ -44,7 +44,9 @@ package struct WriteTracker: Sendable {
 
   /// Begins a sync if one is due. `results`: the unacknowledged ones.
   mutating func takeSync(at now: Instant, results: @autoclosure () -> [AttemptID]) -> Sync? {
-    guard !isSyncing, !record.isClosed, isClosing || nextSyncAt.map({ $0 <= now }) ?? false else { return nil }
+    guard !isSyncing, !record.isClosed, isClosing || nextSyncAt.map({ $0 <= now }) ?? false else {
+      return nil
+    }
     current = current.next
     var next = record
     next.writes.unsynced = current...current.next

@@ -180,7 +180,8 @@ extension MasterCore {
   ///
   /// An attempt without a known start belongs to a rack. Only a node that has moved can bring it to another
   /// rack. Agents with the cluster token aren't checked, because they could also act as a rack scheduler.
-  @inline(__always) func isForged(_ activeTask: ActiveTask, by node: NodeNumber, on rack: RackNumber) -> Bool {
+  @inline(__always) func isForged(_ activeTask: ActiveTask, by node: NodeNumber, on rack: RackNumber) -> Bool
+  {
     guard activeTask.hasStarted ? activeTask.node != node : activeTask.rack != rack else { return false }
     // A removed node has no record any more, and reports of it may still be in transit.
     guard cluster.state.registry.has(node) else { return cluster.state.registry.wasRemoved(node) }

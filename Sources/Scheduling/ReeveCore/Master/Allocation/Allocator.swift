@@ -56,7 +56,8 @@ extension Allocator {
     shares.begin(of: total)
     for (accountIndex, number) in table.live.enumerated() {
       let hasDemand =
-        number == .batch ? queueWants : sessions[number].hasDemand(at: now) || !sessions[number].returned.isEmpty
+        number == .batch
+        ? queueWants : sessions[number].hasDemand(at: now) || !sessions[number].returned.isEmpty
       shares.update(accountIndex, usage: table[number].used + sessions[number].offered, hasDemand: hasDemand)
     }
     shares.open()

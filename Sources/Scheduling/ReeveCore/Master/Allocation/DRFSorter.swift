@@ -35,7 +35,9 @@ package struct DRFSorter: Sendable {
   package mutating func add(_ framework: FrameworkNumber, of role: Role) {
     let roleIndex = roles.firstIndex { $0.role.name == role.name } ?? roles.count
     if roleIndex == roles.count { roles.append(RoleAccount(role: role)) }
-    accounts.append(FrameworkShare(framework: framework, role: roleIndex, usage: .zero, share: 0, isOpen: false))
+    accounts.append(
+      FrameworkShare(framework: framework, role: roleIndex, usage: .zero, share: 0, isOpen: false)
+    )
   }
 
   /// Begins a round without demand.
@@ -151,7 +153,8 @@ package struct DRFSorter: Sendable {
 
   /// The number of tasks that still fit into the guarantee of a framework's role.
   func countWithinGuarantee(of framework: FrameworkNumber, _ shape: ResourceSet) -> Int {
-    guard let role = accountIndex(of: framework).map({ roles[accounts[$0].role] }), role.isBelowGuarantee else {
+    guard let role = accountIndex(of: framework).map({ roles[accounts[$0].role] }), role.isBelowGuarantee
+    else {
       return 0
     }
     return role.role.countWithinGuarantee(of: shape, usage: role.usage)

@@ -49,8 +49,12 @@ package struct FairDivision: Sendable {
     var growing = claims.indices.filter { limits[$0] > 0 }
     while !growing.isEmpty {
       var step = growing.map { (limits[$0] - shares[$0]) / claims[$0].weight }.min() ?? 0
-      let growth = freeShares.indices.map { resourceIndex in growing.reduce(0) { $0 + claims[$1].weight * rates[$1][resourceIndex] } }
-      for resourceIndex in freeShares.indices where growth[resourceIndex] > 0 { step = min(step, freeShares[resourceIndex] / growth[resourceIndex]) }
+      let growth = freeShares.indices.map { resourceIndex in
+        growing.reduce(0) { $0 + claims[$1].weight * rates[$1][resourceIndex] }
+      }
+      for resourceIndex in freeShares.indices where growth[resourceIndex] > 0 {
+        step = min(step, freeShares[resourceIndex] / growth[resourceIndex])
+      }
       for i in growing { shares[i] += step * claims[i].weight }
       for resourceIndex in freeShares.indices { freeShares[resourceIndex] -= step * growth[resourceIndex] }
       let count = growing.count

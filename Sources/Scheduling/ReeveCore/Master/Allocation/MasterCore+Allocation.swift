@@ -134,7 +134,8 @@ extension MasterCore {
 
   /// A framework's request. It is limited to the preferred racks of its demand while these are worth waiting for.
   func request(for name: StarvationTable.Name, at now: Instant) -> AllocationRequest {
-    guard let demand = frameworks[name.framework].demand(named: name), demand.declaredAt + demand.declared.wait > now
+    guard let demand = frameworks[name.framework].demand(named: name),
+      demand.declaredAt + demand.declared.wait > now
     else {
       return AllocationRequest(name: name)
     }

@@ -24,7 +24,8 @@ extension MasterCore {
       guard let unreserved = rackWithBacklog(for: run, in: &round) else { return false }
       choice = unreserved
     }
-    let sharingInputs = run.readsData ? data.windows[run.laneIndex]?.count(sharingInputsOf: run.front.first) : nil
+    let sharingInputs =
+      run.readsData ? data.windows[run.laneIndex]?.count(sharingInputsOf: run.front.first) : nil
     let tasks = queue.ready.accept(
       run,
       count: min(countMax, choice.room, sharingInputs ?? .max),

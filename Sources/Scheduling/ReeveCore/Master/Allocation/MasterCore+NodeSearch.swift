@@ -40,7 +40,9 @@ extension MasterCore {
       reserveNodes(before: request, in: &round)
     }
     if allocator.plan.count > 0 {
-      for index in candidates.indices { candidates[index].score += penalty(of: candidates[index].index, for: request) }
+      for index in candidates.indices {
+        candidates[index].score += penalty(of: candidates[index].index, for: request)
+      }
     }
     var search = NodeSearch(
       request: request,

@@ -102,7 +102,8 @@ extension MasterCore {
     )
     var seenTasks: Set<TaskNumber> = []
     let tasks = queue.ready.tasks(at: run.laneIndex).firstTasks(countMax).filter {
-      readiness.isReady($0.first, $0) && priority(of: $0.first) >= priorityMin && seenTasks.insert($0.first).inserted
+      readiness.isReady($0.first, $0) && priority(of: $0.first) >= priorityMin
+        && seenTasks.insert($0.first).inserted
     }
     return tasks.dropFirst(pending).prefix(allowedCount).map(\.first)
   }
@@ -121,7 +122,9 @@ extension MasterCore {
     var (room, candidates) = (cluster.nodes.rooms[node], [VictimSelection.Preemptible]())
     for occupant in cluster.occupants(of: node, at: now) {
       guard let active = cluster.state.active[occupant.name.task] else { continue }
-      if active.killReason != .none || earlierRequests.contains(where: { $0.victims.contains(active.attempt) }) {
+      if active.killReason != .none
+        || earlierRequests.contains(where: { $0.victims.contains(active.attempt) })
+      {
         room.remove(occupant.needs)
         continue
       }

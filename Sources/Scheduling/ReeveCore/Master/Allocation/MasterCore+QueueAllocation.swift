@@ -4,7 +4,11 @@ import ReeveModel
 extension MasterCore {
   /// Assigns the next tasks of the queue that can start now, or that can join a backlog.
   /// - Returns: `false` if no task is left that could be assigned in this round.
-  mutating func assignFromQueue(in round: inout AllocationRound, at now: Now, into effects: inout [MasterEffect])
+  mutating func assignFromQueue(
+    in round: inout AllocationRound,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  )
     -> Bool
   {
     while let run = queue.ready.first {
@@ -21,7 +25,8 @@ extension MasterCore {
           run: run
         )
         // Anti-affinity between racks is read from the state, so each task is committed before the next.
-        let countMax = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? min(allowance, run.tasksMax) : 1
+        let countMax =
+          cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? min(allowance, run.tasksMax) : 1
         if place(countMax, of: request, run, in: &round, at: now, into: &effects) { return true }
       }
       queue.ready.passOver(run)
@@ -44,7 +49,15 @@ extension MasterCore {
     if wait != nil { data.extendWindow(of: run, in: &queue.ready, &cluster, at: now.boot) }
     if var search = searchNodes(for: request, in: &round) {
       if let wait {
-        return placeNearInputs(countMax, of: run, in: &search, waitingUpTo: wait, &round, at: now, into: &effects)
+        return placeNearInputs(
+          countMax,
+          of: run,
+          in: &search,
+          waitingUpTo: wait,
+          &round,
+          at: now,
+          into: &effects
+        )
       }
       let (tasks, placements) = takeTasks(countMax, in: &search, &round)
       assign(tasks, of: request, to: placements, in: &round, at: now, into: &effects)

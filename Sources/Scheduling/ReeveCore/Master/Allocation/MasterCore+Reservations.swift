@@ -166,7 +166,8 @@ extension MasterCore {
       lane: request.run?.laneIndex
     )
     row.reclaimLimits = surplus.reclaimLimits(from: row.rack, &cluster.roleNumbers)
-    for _ in 0..<min(count, cluster.antiAffinityLimit(row.shape, on: row.rack)) where !row.reclaimLimits.isEmpty {
+    for _ in 0..<min(count, cluster.antiAffinityLimit(row.shape, on: row.rack))
+    where !row.reclaimLimits.isEmpty {
       reserve(row)
     }
   }

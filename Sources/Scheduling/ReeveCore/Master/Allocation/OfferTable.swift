@@ -56,7 +56,9 @@ struct OfferTable: Sendable {
 
   /// Open offers created at `cutoff` or before, the oldest first.
   func created(by cutoff: Instant) -> [OfferID] {
-    creationOrder.lazy.prefix { id in rows[id].map { $0.createdAt <= cutoff } ?? true }.filter { rows[$0] != nil }
+    creationOrder.lazy.prefix { id in rows[id].map { $0.createdAt <= cutoff } ?? true }.filter {
+      rows[$0] != nil
+    }
   }
 
   /// Open offers that meet a condition, the oldest first.

@@ -20,7 +20,10 @@ struct ReclaimableShares: Sendable {
       $0 + (state.frameworks.role(named: $1).guarantee?.finite ?? .zero)
     }
     let claims = names.map {
-      FairDivision.WeightedDemand(weight: state.frameworks.role(named: $0).weight, demanded: usageByRole[$0] ?? .zero)
+      FairDivision.WeightedDemand(
+        weight: state.frameworks.role(named: $0).weight,
+        demanded: usageByRole[$0] ?? .zero
+      )
     }
     let shares = FairDivision.shares(of: total, available: total - guaranteed, among: claims)
     for ((name, claim), share) in zip(zip(names, claims), shares) {
@@ -31,7 +34,8 @@ struct ReclaimableShares: Sendable {
         max($0, min(1, Double(guarantee[$1.name]) / Double($1.millis)))
       }
       let demanded = claim.demanded.standard
-      remainingByRole[name] = demanded - demanded.scaled(by: part).maximum(guarantee.standard).minimum(demanded)
+      remainingByRole[name] =
+        demanded - demanded.scaled(by: part).maximum(guarantee.standard).minimum(demanded)
     }
     guard remainingByRole.values.contains(where: { $0 != .zero }) else { return }
     for attempt in state.active.values {
@@ -47,19 +51,25 @@ struct ReclaimableShares: Sendable {
     func reclaimableAmount(_ rack: RackNumber) -> Int64 {
       (used[rack] ?? [:]).reduce(0) { $0 + $1.value.minimum(remainingByRole[$1.key] ?? .zero).cpuMillis }
     }
-    return used.keys.filter { reclaimableAmount($0) > 0 }.sorted { (reclaimableAmount($1), $0) < (reclaimableAmount($0), $1) }
+    return used.keys.filter { reclaimableAmount($0) > 0 }.sorted {
+      (reclaimableAmount($1), $0) < (reclaimableAmount($0), $1)
+    }
   }
 
   /// The resources to take from each role on a rack.
   ///
   /// All reservations on the rack share this amount. It isn't taken again on another rack.
-  mutating func reclaimLimits(from rack: RackNumber, _ roles: inout RoleNumbers) -> [ReservationRequest.ReclaimLimit] {
+  mutating func reclaimLimits(from rack: RackNumber, _ roles: inout RoleNumbers) -> [ReservationRequest
+    .ReclaimLimit]
+  {
     if let granted = granted[rack] { return granted }
     var preemptionLimits: [ReservationRequest.ReclaimLimit] = []
     for (role, amount) in (used[rack] ?? [:]).sorted(by: { $0.key < $1.key }) {
       let preemptible = amount.minimum(remainingByRole[role] ?? .zero)
       guard preemptible.cpuMillis > 0 || preemptible.memory > 0 else { continue }
-      preemptionLimits.append(ReservationRequest.ReclaimLimit(role: roles.number(of: role), limit: preemptible))
+      preemptionLimits.append(
+        ReservationRequest.ReclaimLimit(role: roles.number(of: role), limit: preemptible)
+      )
       remainingByRole[role, default: .zero] -= preemptible
     }
     if !preemptionLimits.isEmpty { granted[rack] = preemptionLimits }

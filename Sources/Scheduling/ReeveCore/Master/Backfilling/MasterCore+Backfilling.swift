@@ -18,7 +18,9 @@ extension MasterCore {
         blocked.run != nil && overtaker.run != nil
         ? cluster.state.policy.backfills
         : allocator.starvation.hasWaited(blocked.name, for: settings.reserveAfter, at: round.now)
-      if !isProtected || reserveNodes(for: blocked, before: overtaker, in: &round) { unreserved.append(index) }
+      if !isProtected || reserveNodes(for: blocked, before: overtaker, in: &round) {
+        unreserved.append(index)
+      }
     }
     round.unreserved = unreserved
   }
@@ -36,7 +38,10 @@ extension MasterCore {
     }
     let waiting = waitingCount(of: blocked)
     let reservationCount = min(waiting, count(of: blocked, before: overtaker, in: round))
-    let missingCount = min(reservationCount - allocator.plan.nodes(of: blocked.key).count, limit - round.bindingCount)
+    let missingCount = min(
+      reservationCount - allocator.plan.nodes(of: blocked.key).count,
+      limit - round.bindingCount
+    )
     guard missingCount > 0 else { return reservationCount < waiting }
     let candidates = cluster.suitableNodes(for: blocked.shape).members(besides: round.binding).filter {
       !isBound(blocked, byReservationOn: $0, round) && cluster.isAllowed($0, for: blocked)
@@ -188,11 +193,17 @@ extension MasterCore {
     // Half of the round's work is left for new reservations.
     if best.shortage >= row.shortage, round.forecastsLeft > AllocationRound.forecastsMax / 2 {
       let request = request(for: row.request.name, at: round.now)
-      let otherNodes = cluster.suitableNodes(for: request.shape).members(besides: allocator.plan.nodes).filter {
+      let otherNodes = cluster.suitableNodes(for: request.shape).members(besides: allocator.plan.nodes).filter
+      {
         cluster.isAllowed($0, for: request)
       }
-      if let other = rankForReservation(otherNodes, for: row.request, raisesShare: best.raisesShare, in: &round)
-        .first,
+      if let other = rankForReservation(
+        otherNodes,
+        for: row.request,
+        raisesShare: best.raisesShare,
+        in: &round
+      )
+      .first,
         other.raisesShare == best.raisesShare,
         other.wait + other.wait < best.wait
       {
@@ -269,6 +280,7 @@ extension NodeCapacity {
   fileprivate func shortage(of needs: TaskNeeds) -> Double {
     let missingShare = ((needs.isExclusive ? total : needs.resources) - free).orZero.dominantShare(of: total)
     return gpuCount > 0
-      ? max(missingShare, Double(needs.gpuMillis - largestGPURequest) / Double(gpuCount * 1_000)) : missingShare
+      ? max(missingShare, Double(needs.gpuMillis - largestGPURequest) / Double(gpuCount * 1_000))
+      : missingShare
   }
 }

@@ -51,7 +51,8 @@ struct ReleaseTimeline: Sendable {
     }
     var (futureRoom, start) = (room, now)
     // Attempts that end at the same time count together.
-    for (end, index) in limited.sorted(by: { $0.end < $1.end }) where !futureRoom.fits(needs) || end <= start {
+    for (end, index) in limited.sorted(by: { $0.end < $1.end }) where !futureRoom.fits(needs) || end <= start
+    {
       futureRoom.remove(occupants[index].needs)
       start = max(start, end)
     }
@@ -118,7 +119,11 @@ struct ReleaseTimeline: Sendable {
       let occupantAmount = amount(occupants[index].needs)
       for sumIndex in sums.indices where occupantAmount > 0 {
         let sum = sums[sumIndex].saturatingAdd(occupantAmount)
-        if sum >= shortage { smallestSum = min(smallestSum ?? sum, sum) } else if !sums.contains(sum) { sums.append(sum) }
+        if sum >= shortage {
+          smallestSum = min(smallestSum ?? sum, sum)
+        } else if !sums.contains(sum) {
+          sums.append(sum)
+        }
       }
       if smallestSum == shortage || sums.count > Self.sumsMax { return shortage }
     }

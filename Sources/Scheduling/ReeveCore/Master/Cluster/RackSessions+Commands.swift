@@ -22,7 +22,9 @@ extension RackSessions {
   }
 
   /// Sends values of an attempt that the rack scheduler hasn't launched itself, or that have changed.
-  mutating func send(_ facts: AttemptFacts, to rack: RackNumber) { self[rack].commands.attemptFacts.append(facts) }
+  mutating func send(_ facts: AttemptFacts, to rack: RackNumber) {
+    self[rack].commands.attemptFacts.append(facts)
+  }
 
   /// Sends a message of a framework to its task.
   /// - Returns: `false` if too many messages are on their way to the rack.
@@ -139,7 +141,9 @@ extension RackSessions {
   }
 
   /// Asks a rack where it has some data.
-  mutating func requestLocation(_ names: [DataName], on rack: RackNumber) { self[rack].commands.data.soughtNames += names }
+  mutating func requestLocation(_ names: [DataName], on rack: RackNumber) {
+    self[rack].commands.data.soughtNames += names
+  }
 
   /// Tells a rack where data is that it asked for.
   mutating func send(_ location: DataLocation, to rack: RackNumber) {

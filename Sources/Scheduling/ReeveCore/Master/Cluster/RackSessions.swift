@@ -44,7 +44,9 @@ struct RackSessions: Sendable {
   mutating func takeStandby() -> StandbyScheduler? {
     let loads = loads
     let counts = standbys.map { loads[$0.hello.address] ?? 0 }
-    guard let lowestCount = counts.min(), let emptiestIndex = counts.firstIndex(of: lowestCount) else { return nil }
+    guard let lowestCount = counts.min(), let emptiestIndex = counts.firstIndex(of: lowestCount) else {
+      return nil
+    }
     return standbys.remove(at: emptiestIndex)
   }
 

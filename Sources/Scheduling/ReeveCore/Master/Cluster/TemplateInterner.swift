@@ -21,7 +21,8 @@ struct TemplateInterner: Sendable {
   ///   - template: its content.
   ///   - head: job that it belongs to.
   /// - Returns: The number of the first equal template in the same job. `jobTemplate`: there is none.
-  mutating func shared(_ jobTemplate: TemplateNumber, _ template: TaskTemplate, of head: JobNumber) -> TemplateNumber
+  mutating func shared(_ jobTemplate: TemplateNumber, _ template: TaskTemplate, of head: JobNumber)
+    -> TemplateNumber
   {
     if let last, last.own == jobTemplate { return last.shared }
     if first.count >= Self.countMax { first.removeAll(keepingCapacity: true) }

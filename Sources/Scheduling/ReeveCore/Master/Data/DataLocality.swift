@@ -166,7 +166,8 @@ private struct InputNames {
       value: layout.array(at: taskIndex).flatMap {
         spec.arrays[$0].values.isEmpty ? nil : spec.arrays[$0].values[taskIndex - layout.arrays[$0].start]
       },
-      outputs: state.jobs[task.job].references.isEmpty ? [] : referred.values(of: taskIndex, in: task.job, state)
+      outputs: state.jobs[task.job].references.isEmpty
+        ? [] : referred.values(of: taskIndex, in: task.job, state)
     )
     return texts.compactMap { try? DataName(parsing: placeholders.expand($0), of: job) }
   }

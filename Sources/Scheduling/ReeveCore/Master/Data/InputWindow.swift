@@ -90,12 +90,15 @@ struct InputWindow: Sendable {
   /// The first task that has most of its inputs on a node.
   mutating func firstTask(near node: Int) -> (task: ReadyTaskRange, group: UInt64)? {
     while let heldGroup = groupsByNode[node]?.min {
-      guard groups[heldGroup.id]?.isNear(heldGroup.bytes) == true, let task = groups[heldGroup.id]?.tasks.min else {
+      guard groups[heldGroup.id]?.isNear(heldGroup.bytes) == true, let task = groups[heldGroup.id]?.tasks.min
+      else {
         groupsByNode[node]?.removeMin()
         continue
       }
       guard heldGroup.position < task.position else { return (task, heldGroup.id) }
-      groupsByNode[node]?.replaceMin(with: HeldGroup(position: task.position, id: heldGroup.id, bytes: heldGroup.bytes))
+      groupsByNode[node]?.replaceMin(
+        with: HeldGroup(position: task.position, id: heldGroup.id, bytes: heldGroup.bytes)
+      )
     }
     return nil
   }

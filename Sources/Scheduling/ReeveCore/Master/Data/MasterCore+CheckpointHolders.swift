@@ -99,8 +99,12 @@ extension Sequence<(node: NodeNumber, weight: UInt64)> {
   /// Nodes with the highest weights, found in one pass.
   fileprivate func heaviest(_ count: Int) -> [NodeNumber] {
     var heaviestNodes: [(node: NodeNumber, weight: UInt64)] = []
-    for candidate in self where heaviestNodes.count < count || heaviestNodes[count - 1].weight < candidate.weight {
-      heaviestNodes.insert(candidate, at: heaviestNodes.firstIndex { $0.weight < candidate.weight } ?? heaviestNodes.count)
+    for candidate in self
+    where heaviestNodes.count < count || heaviestNodes[count - 1].weight < candidate.weight {
+      heaviestNodes.insert(
+        candidate,
+        at: heaviestNodes.firstIndex { $0.weight < candidate.weight } ?? heaviestNodes.count
+      )
       if heaviestNodes.count > count { heaviestNodes.removeLast() }
     }
     return heaviestNodes.map(\.node)

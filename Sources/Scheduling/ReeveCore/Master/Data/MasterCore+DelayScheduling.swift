@@ -84,7 +84,8 @@ extension MasterCore {
     let (run, readiness) = (matching.run, queue.readiness(as: matching.run.shape, in: cluster))
     var hasPassed = false
     while matching.placed.count < matching.tasksMax, let best = bestNode(in: &search, &round),
-      let frontRange = queue.ready.run(at: run.laneIndex)?.front, run.endPosition.map({ frontRange.position < $0 }) ?? true,
+      let frontRange = queue.ready.run(at: run.laneIndex)?.front,
+      run.endPosition.map({ frontRange.position < $0 }) ?? true,
       let id = matching.window.groupOf[frontRange.first], let askedAt = matching.window.groups[id]?.askedAt
     {
       guard data.isLocated(id, in: matching.window, at: round.now) else {

@@ -53,11 +53,15 @@ struct FrameworkSession: Sendable {
       let oldDemand = demands[demandIndex]
       demand.declaredAt = oldDemand.declaredAt
       demand.offered = oldDemand.offered
-      if frameworkDemand.count <= oldDemand.declared.count { (demand.declines, demand.pausedUntil) = (oldDemand.declines, oldDemand.pausedUntil) }
+      if frameworkDemand.count <= oldDemand.declared.count {
+        (demand.declines, demand.pausedUntil) = (oldDemand.declines, oldDemand.pausedUntil)
+      }
       return demand
     }
     demands = newDemands
-    demandIndexByKey = Dictionary(newDemands.indices.map { (newDemands[$0].declared.key, $0) }) { first, _ in first }
+    demandIndexByKey = Dictionary(newDemands.indices.map { (newDemands[$0].declared.key, $0) }) { first, _ in
+      first
+    }
   }
 
   private func demandIndex(of key: UInt32, _ shape: ShapeNumber) -> Int? {

@@ -23,7 +23,11 @@ extension MasterCore {
       if let olderSession = frameworks.open(session, number) {
         effects.append(.refuseFramework(olderSession, Self.superseded(info.id)))
       }
-      let welcome = FrameworkWelcome(framework: info.id, term: cluster.state.term, isResumed: registered != nil)
+      let welcome = FrameworkWelcome(
+        framework: info.id,
+        term: cluster.state.term,
+        isResumed: registered != nil
+      )
       effects.append(.welcomed(session, welcome))
     } catch { effects.append(.refuseFramework(session, error)) }
   }
@@ -325,7 +329,9 @@ extension MasterCore {
     var finder = EntryFinder()
     for name in names {
       if case .success(let runs) = select(TaskSelector(job: job, task: name), &finder), !runs.isEmpty {
-        for run in runs { matchingTasks.formUnion((run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) }) }
+        for run in runs {
+          matchingTasks.formUnion((run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) })
+        }
       } else {
         unknownTasks.append(TaskUpdate(id: 0, task: name, state: nil))
       }

@@ -35,10 +35,15 @@ extension MasterCore {
     }
     let total = cluster.total
     guard total != .zero else { return }
-    let otherGuarantees = cluster.state.frameworks.roles.values.filter { $0.name != role.name }.compactMap(\.guarantee)
+    let otherGuarantees = cluster.state.frameworks.roles.values.filter { $0.name != role.name }.compactMap(
+      \.guarantee
+    )
     let totalGuarantee = (otherGuarantees + [guarantee]).reduce(ResourceSet.zero) { $0 + $1.finite }
     let custom = guarantee.custom.keys.reduce(into: [String: Int64]()) { $0[$1] = total[$1] }
-    for (name, guaranteed, available) in Self.amounts(totalGuarantee, ResourceQuota(total.standard, custom: custom))
+    for (name, guaranteed, available) in Self.amounts(
+      totalGuarantee,
+      ResourceQuota(total.standard, custom: custom)
+    )
     where guaranteed > available {
       throw Refusal(
         .invalid,

@@ -14,7 +14,9 @@ extension Cluster {
     if !racks[rack].hasOffered { nodes.forget(rack) }
     racks[rack].store(offer, countedIn: batch, at: now)
     nodes.store(offer.nodes, of: rack, named: state.registry[rack].name)
-    nodes.removeCharges(of: rack) { if case .batch(let chargedBatch) = $0 { chargedBatch <= batch } else { false } }
+    nodes.removeCharges(of: rack) {
+      if case .batch(let chargedBatch) = $0 { chargedBatch <= batch } else { false }
+    }
   }
 
   /// Brings the room of all nodes up to date with the sessions, offers and charges.
@@ -75,7 +77,9 @@ extension Cluster {
   mutating func occupants(of node: Int, at now: Instant) -> [NodeOccupant] {
     var nodeOccupants = occupancy.occupants(of: nodes.rooms[node].number, state, at: now)
     // A task that has lost several nodes runs alone, although its template doesn't say so.
-    if nodeOccupants.count == 1, nodes.rooms[node].occupants == 1, nodes.rooms[node].claimed.exclusiveCount > 0 {
+    if nodeOccupants.count == 1, nodes.rooms[node].occupants == 1,
+      nodes.rooms[node].claimed.exclusiveCount > 0
+    {
       nodeOccupants[0].needs.makeExclusive()
     }
     return nodeOccupants
@@ -145,7 +149,8 @@ extension Cluster {
   {
     guard let number = offer.charges else { return [] }
     var (remainingSlices, placements) = (usedSlices, [PredictedPlacement]())
-    for var charge in nodes.removeCharges(of: offer.rack, where: { $0 == .slices(number) }) where remainingSlices > 0 {
+    for var charge in nodes.removeCharges(of: offer.rack, where: { $0 == .slices(number) })
+    where remainingSlices > 0 {
       (charge.owner, charge.count) = (.batch(racks[offer.rack].nextBatch), min(remainingSlices, charge.count))
       nodes.charge(charge, shapes.needs(of: charge.shape), to: offer.rack)
       if let node = charge.node {

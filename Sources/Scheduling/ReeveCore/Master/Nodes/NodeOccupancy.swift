@@ -62,7 +62,9 @@ struct NodeOccupancy: Sendable {
   /// Learns from an attempt that has ended by itself how long tasks on its node can take.
   mutating func noteRunTime(_ time: TimeSpan, on node: NodeNumber, at now: Instant) {
     let span = TimeSpan.microseconds(2 * min(time, Limits.timeLimit).microseconds)
-    guard span > Self.endlessThresholdMin, node.index < nodes.count, span >= endlessThreshold(on: node, at: now) else {
+    guard span > Self.endlessThresholdMin, node.index < nodes.count,
+      span >= endlessThreshold(on: node, at: now)
+    else {
       return
     }
     nodes[node.index].endlessThreshold = (span, now + span)
@@ -84,7 +86,9 @@ struct NodeOccupancy: Sendable {
     let (mayRepeat, active) = (nodes[node.index].mayRepeat, state.active)
     var seenAttempts: Set<AttemptID> = []
     nodes[node.index].entries.removeAll { entry in
-      guard let activeTask = active[entry.name.task], activeTask.attempt == entry.name.attempt else { return true }
+      guard let activeTask = active[entry.name.task], activeTask.attempt == entry.name.attempt else {
+        return true
+      }
       return (entry.isPredicted ? activeTask.hasStarted : activeTask.node != node)
         || mayRepeat && !seenAttempts.insert(activeTask.attempt).inserted
     }
@@ -104,10 +108,13 @@ struct NodeOccupancy: Sendable {
     for entry in nodes[node.index].entries {
       guard let active = state.active[entry.name.task] else { continue }
       let template = active.template
-      let expectedRunTime = state.runTimes[state.kind(of: template)].map { min($0, Limits.timeLimit) } ?? .zero
+      let expectedRunTime =
+        state.runTimes[state.kind(of: template)].map { min($0, Limits.timeLimit) } ?? .zero
       let latestEnd = state.templates[template.index].timeLimit.map { entry.since + $0 }
       // An attempt about which nothing is known is expected to run as long again as it has.
-      let guess = entry.since + expectedRunTime > now ? entry.since + expectedRunTime : latestEnd ?? now + (now - entry.since)
+      let guess =
+        entry.since + expectedRunTime > now
+        ? entry.since + expectedRunTime : latestEnd ?? now + (now - entry.since)
       nodeOccupants.append(
         NodeOccupant(
           name: entry.name,
@@ -119,7 +126,8 @@ struct NodeOccupancy: Sendable {
           since: entry.since,
           expectedEnd: min(guess, latestEnd ?? guess),
           latestEnd: latestEnd,
-          endlessFrom: latestEnd == nil ? entry.since + max(waitLimit, expectedRunTime + expectedRunTime) : nil
+          endlessFrom: latestEnd == nil
+            ? entry.since + max(waitLimit, expectedRunTime + expectedRunTime) : nil
         )
       )
     }

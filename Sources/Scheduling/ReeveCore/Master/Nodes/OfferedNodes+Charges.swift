@@ -34,8 +34,8 @@ extension OfferedNodes {
     to newOwner: NodeCharge.Owner
   ) {
     guard rack.index <= racks.count else { return }
-    for index in racks[rack.index - 1].charges.indices where racks[rack.index - 1].charges[index].owner == oldOwner
-    {
+    for index in racks[rack.index - 1].charges.indices
+    where racks[rack.index - 1].charges[index].owner == oldOwner {
       racks[rack.index - 1].charges[index].owner = newOwner
     }
   }

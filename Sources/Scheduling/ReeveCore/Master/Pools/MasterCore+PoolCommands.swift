@@ -56,7 +56,8 @@ extension MasterCore {
     }
     for (i, pool) in pools.enumerated() {
       // Another provider might not know the machines, which would then run forever. A broken one can be replaced.
-      guard let oldProvider = table[pool.name]?.pool.provider, oldProvider != pool.provider, table.size(of: pool.name) > 0,
+      guard let oldProvider = table[pool.name]?.pool.provider, oldProvider != pool.provider,
+        table.size(of: pool.name) > 0,
         membership.scaler.providers[pool.name]?.listFailure == nil
       else { continue }
       throw Refusal(

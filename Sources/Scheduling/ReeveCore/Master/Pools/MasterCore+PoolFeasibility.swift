@@ -27,7 +27,9 @@ extension MasterCore {
     if let largest = sizes.max(by: { $0.resources.cpuMillis < $1.resources.cpuMillis }) {
       refusal.message += " (pool \(largest.name.quoted) has \(largest.resources.words))"
     }
-    guard let neededTime = shape.constraints.first(where: \.isAboutTimeLeft)?.values.first else { return refusal }
+    guard let neededTime = shape.constraints.first(where: \.isAboutTimeLeft)?.values.first else {
+      return refusal
+    }
     let timeless = shape.withoutTimeLeft
     if let other = neverFits(timeless, field: field, &nodes) { return other }
     let longest = table.pools(thatCanRun: timeless).compactMap(\.lifetime).max()

@@ -21,7 +21,11 @@ extension MasterCore {
     perform(scalerEffects, at: now, into: &effects)
   }
 
-  private mutating func perform(_ scalerEffects: [ScalerEffect], at now: Now, into effects: inout [MasterEffect]) {
+  private mutating func perform(
+    _ scalerEffects: [ScalerEffect],
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
     for effect in scalerEffects {
       switch effect {
       case .record(let change): commit(.poolChanged(change), into: &effects)
@@ -120,7 +124,9 @@ extension MasterCore {
 
   /// The number and the total run time of a lane's tasks, estimated from its first ranges.
   private func work(in run: ReadyQueue.LaneRun) -> (count: Int, seconds: Double) {
-    let (tasks, readiness) = (queue.ready.tasks(at: run.laneIndex), queue.readiness(as: run.shape, in: cluster))
+    let (tasks, readiness) = (
+      queue.ready.tasks(at: run.laneIndex), queue.readiness(as: run.shape, in: cluster)
+    )
     var (sampled, ready, seconds) = (0, 0, 0.0)
     for range in tasks.first(Self.sampledTasks) {
       sampled += Int(range.count)

@@ -62,7 +62,8 @@ struct NodeObserver: Sendable {
       }
       if let fence = fences[number] {
         // A node that has moved may have launches of its former rack.
-        let oldest = nodeEntry.lowestGeneration == .none ? oldestUnstarted[nodeEntry.rack] : oldestUnstarted.values.min()
+        let oldest =
+          nodeEntry.lowestGeneration == .none ? oldestUnstarted[nodeEntry.rack] : oldestUnstarted.values.min()
         node.isDrained = true
         node.isFenced = oldest.map { $0 >= fence } ?? true
       }

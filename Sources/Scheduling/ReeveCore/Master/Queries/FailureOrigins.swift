@@ -18,7 +18,8 @@ struct FailureOrigins {
 
   /// Follows the dependencies of a task that never ran to the first one that ended by itself.
   /// - Returns: `nil` if the search takes too long.
-  mutating func origin(of taskIndex: Int, in job: JobNumber, _ state: ClusterState) -> TaskView.FailedDependency?
+  mutating func origin(of taskIndex: Int, in job: JobNumber, _ state: ClusterState) -> TaskView
+    .FailedDependency?
   {
     let entry = state.jobs[job].layout.entry(at: taskIndex)
     if job == self.job, entry == self.entry { return shared }
@@ -95,7 +96,10 @@ extension ClusterState {
       )
     }
     let innerEach = jobs[job].eachTargets(of: taskIndex, entry).map {
-      (target: ExternalTarget($0.taskIndex..<$0.taskIndex + 1, of: job), condition: $0.condition, isEach: true)
+      (
+        target: ExternalTarget($0.taskIndex..<$0.taskIndex + 1, of: job), condition: $0.condition,
+        isEach: true
+      )
     }
     let outer = spec.outerRange(entry).filter { !spec.externalDependencies[$0].kind.isEach }.map {
       (

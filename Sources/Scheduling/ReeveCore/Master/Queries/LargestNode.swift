@@ -18,7 +18,8 @@ struct LargestNode {
     let node = constraints.isEmpty ? "node" : "node with \(constraints.words)"
     let amounts = zip(Self.texts(of: requested, .up), Self.texts(of: largestAmounts, .down))
     let exceeds = [
-      requested.cpuMillis > largestAmounts.cpuMillis, requested.memory > largestAmounts.memory, requested.disk > largestAmounts.disk,
+      requested.cpuMillis > largestAmounts.cpuMillis, requested.memory > largestAmounts.memory,
+      requested.disk > largestAmounts.disk,
     ]
     for ((amount, limit), isTooMuch) in zip(amounts, exceeds) where isTooMuch {
       return Refusal(

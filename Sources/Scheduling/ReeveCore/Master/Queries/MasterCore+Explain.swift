@@ -41,7 +41,11 @@ extension MasterCore {
     }
     if view.isHeld {
       let releaseCommand = "reeve release \(view.job)/\(view.name)"
-      return Explanation(task: view, code: .held, sentence: "The task is held. Release it with `\(releaseCommand)`.")
+      return Explanation(
+        task: view,
+        code: .held,
+        sentence: "The task is held. Release it with `\(releaseCommand)`."
+      )
     }
     if view.state == .blocked { return explainWait(view, job, taskIndex) }
     if let begin = view.beginTime, now.machineWall < begin {
@@ -58,7 +62,8 @@ extension MasterCore {
     }
     if let key = cluster.state.arrayKey(of: task, job), !queue.throttle.isCounted(task, of: key) {
       let parallelLimit = cluster.state.jobs[job].spec.arrays[key.array].parallel
-      let sentence = "Waiting for the array limit: \(parallelLimit) of \(parallelLimit) allowed tasks are running or starting."
+      let sentence =
+        "Waiting for the array limit: \(parallelLimit) of \(parallelLimit) allowed tasks are running or starting."
       return Explanation(task: view, code: .arrayLimit, sentence: sentence)
     }
     return explainQueued(view, job, at: now)

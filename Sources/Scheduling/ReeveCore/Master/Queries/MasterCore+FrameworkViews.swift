@@ -226,7 +226,10 @@ extension MasterCore {
     -> Double
   {
     let (maximum, totalAmounts) = (limit.standard, total.standard)
-    let pairs = [(maximum.cpuMillis, totalAmounts.cpuMillis), (maximum.memory, totalAmounts.memory), (maximum.disk, totalAmounts.disk)]
+    let pairs = [
+      (maximum.cpuMillis, totalAmounts.cpuMillis), (maximum.memory, totalAmounts.memory),
+      (maximum.disk, totalAmounts.disk),
+    ]
     let standard = pairs.filter { $0.0 != .max && $0.1 > 0 }.map { Double($0.0) / Double($0.1) }.min()
     // The limit of a custom resource doesn't hold back the tasks without it.
     var allowedAmounts = requested

@@ -40,7 +40,9 @@ extension MasterCore {
       filter.before == 0
       ? cluster.state.jobs.jobs.count : Int(min(filter.before, UInt64(cluster.state.jobs.jobs.count) + 1)) - 1
     for i in stride(from: last - 1, through: 0, by: -1) {
-      if last - i > Self.examinedMax || matchingJobs.count == limit { return .jobs(matchingJobs, next: UInt64(i) + 2) }
+      if last - i > Self.examinedMax || matchingJobs.count == limit {
+        return .jobs(matchingJobs, next: UInt64(i) + 2)
+      }
       let number = JobNumber(UInt32(i) + 1)
       // The counts of a job include its later parts.
       guard cluster.state.jobs.jobs[i].head == number else { continue }
@@ -107,7 +109,9 @@ extension MasterCore {
       let tasks = (run.first.rawValue..<run.end.rawValue).lazy.map { TaskNumber($0) }
       let job = cluster.state.jobs.job(of: run.first)
       show(tasks, of: cluster.state.jobs[job], details: filter.details, in: &shownTasks)
-      if shownTasks.isFull, let last = shownTasks.views.last { return .tasks(shownTasks.views, next: last.number.rawValue) }
+      if shownTasks.isFull, let last = shownTasks.views.last {
+        return .tasks(shownTasks.views, next: last.number.rawValue)
+      }
     }
     return .tasks(shownTasks.views, next: page.next)
   }
@@ -228,8 +232,12 @@ extension MasterCore {
     view.started = activeTask.started
     view.awaitsNode = cluster.state.awaited[view.number] != nil
     view.rack = cluster.state.registry[activeTask.rack].name
-    if cluster.state.registry.has(activeTask.node) { view.node = cluster.state.registry[activeTask.node].name }
-    guard view.state == .assigned, let node = cluster.racks[activeTask.rack].awaitingDriver[activeTask.attempt] else {
+    if cluster.state.registry.has(activeTask.node) {
+      view.node = cluster.state.registry[activeTask.node].name
+    }
+    guard view.state == .assigned,
+      let node = cluster.racks[activeTask.rack].awaitingDriver[activeTask.attempt]
+    else {
       return
     }
     (view.isFetchingImage, view.node) = (true, cluster.state.registry[node].name)
@@ -241,7 +249,8 @@ extension MasterCore {
       guard cluster.state.registry.has(number) else { return nil }
       let node = cluster.state.registry[number]
       let reportedStatus = cluster.racks[node.rack].nodes[number]
-      var status = reportedStatus ?? NodeStatus(number: number, name: node.name, state: node.isLost ? .lost : .unknown)
+      var status =
+        reportedStatus ?? NodeStatus(number: number, name: node.name, state: node.isLost ? .lost : .unknown)
       if !withImages { status.images = nil }
       return NodeView(
         status: status,

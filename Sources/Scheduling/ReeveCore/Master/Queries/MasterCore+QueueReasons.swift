@@ -37,7 +37,9 @@ extension MasterCore {
     return explanation
   }
 
-  private func queueExplanation(_ view: TaskView, tasksAhead: Int, _ racks: [Explanation.RackFunnel]) -> Explanation {
+  private func queueExplanation(_ view: TaskView, tasksAhead: Int, _ racks: [Explanation.RackFunnel])
+    -> Explanation
+  {
     if let explanation = noNode(for: view, racks) { return explanation }
     if leadership.isDiskLow {
       return Explanation(
@@ -46,7 +48,9 @@ extension MasterCore {
         sentence: "The master's disk is nearly full, so no tasks start."
       )
     }
-    if let explanation = ownReservation(view, tasksAhead: tasksAhead) ?? beyondLimit(view) ?? waitsForInputs(view)
+    if let explanation = ownReservation(view, tasksAhead: tasksAhead) ?? beyondLimit(view) ?? waitsForInputs(
+      view
+    )
       ?? reserved(view, racks)
     {
       return explanation
@@ -94,7 +98,8 @@ extension MasterCore {
       var feasibility = NodeFeasibility(of: cluster)
       for constraint in view.constraints {
         guard let refusal = feasibility.lacksDriver(for: constraint, field: "") else { continue }
-        let sentence = "The task's container can't start, because \(refusal.message). To continue, \(refusal.hint)."
+        let sentence =
+          "The task's container can't start, because \(refusal.message). To continue, \(refusal.hint)."
         return Explanation(task: view, code: .constraints, sentence: sentence)
       }
       let isMetElsewhere = feasibility.unmet(view.constraints, field: "") == nil
@@ -134,7 +139,8 @@ extension MasterCore {
     let (drained, unhealthy) = racks.reduce((0, 0)) { ($0.0 + $1.drained, $0.1 + $1.unhealthy) }
     guard drained + unhealthy > 0, !racks.contains(where: { $0.largeEnough > 0 }) else { return nil }
     let unavailableCount = drained + unhealthy
-    let nodesPhrase = unavailableCount == 1 ? "the only suitable node is" : "all \(unavailableCount) suitable nodes are"
+    let nodesPhrase =
+      unavailableCount == 1 ? "the only suitable node is" : "all \(unavailableCount) suitable nodes are"
     let nodes = suitableNodes(for: view.shape)
     let remedy =
       if unhealthy == 0, let first = nodes.drained.min() {

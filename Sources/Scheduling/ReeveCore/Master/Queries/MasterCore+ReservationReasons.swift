@@ -18,7 +18,9 @@ extension MasterCore {
 
   /// Explains that attempts are being preempted for the task, or that a node is reserved for it.
   func ownReservation(_ view: TaskView, tasksAhead: Int) -> Explanation? {
-    let (shape, next) = (cluster.shapes.existingNumber(view.shape), tasksAhead == 0 ? "The task is next. " : "")
+    let (shape, next) = (
+      cluster.shapes.existingNumber(view.shape), tasksAhead == 0 ? "The task is next. " : ""
+    )
     for row in allocator.reservations.pending where row.shape == shape {
       guard let lane = row.lane,
         position(of: view, in: lane, among: allocator.reservations.pendingCount(for: lane)) != nil
@@ -90,7 +92,9 @@ extension MasterCore {
 
   /// Explains that tasks of this shape wait for the location of their inputs, or for a node that has them.
   func waitsForInputs(_ view: TaskView) -> Explanation? {
-    guard let code = cluster.shapes.existingNumber(view.shape).flatMap({ data.delays[$0] }) else { return nil }
+    guard let code = cluster.shapes.existingNumber(view.shape).flatMap({ data.delays[$0] }) else {
+      return nil
+    }
     let sentence =
       code == .locatingData
       ? "The master is asking the racks for the location of the inputs."

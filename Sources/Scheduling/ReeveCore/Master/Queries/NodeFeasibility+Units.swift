@@ -30,7 +30,12 @@ extension NodeFeasibility {
     )
   }
 
-  private func unknown(_ unit: CustomResourceAmount, _ nodesPhrase: String, _ nodes: [NodeStatus], field: String)
+  private func unknown(
+    _ unit: CustomResourceAmount,
+    _ nodesPhrase: String,
+    _ nodes: [NodeStatus],
+    field: String
+  )
     -> Refusal
   {
     let names = Set(nodes.flatMap { $0.units.map(\.name) }).sorted()

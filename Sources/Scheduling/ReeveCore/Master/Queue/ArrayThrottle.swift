@@ -36,7 +36,9 @@ struct ArrayThrottle: Sendable {
       : numbers.map { TaskNumber($0) }.filter(admittedTasks.contains)
   }
 
-  func isCounted(_ task: TaskNumber, of key: ArrayKey) -> Bool { arrays[key]?.countedTasks.contains(task) ?? false }
+  func isCounted(_ task: TaskNumber, of key: ArrayKey) -> Bool {
+    arrays[key]?.countedTasks.contains(task) ?? false
+  }
 
   /// Stops counting a task towards the limit, because it has ended or is held.
   mutating func stopCounting(_ task: TaskNumber, of key: ArrayKey) { arrays[key]?.countedTasks.remove(task) }
@@ -54,7 +56,9 @@ struct ArrayThrottle: Sendable {
     while let count = arrays[key]?.countedTasks.count, count < limit,
       let run = arrays[key]?.waiting.pop(1, before: nil)
     {
-      guard isReady(run.first, run), arrays[key]?.countedTasks.insert(run.first).inserted == true else { continue }
+      guard isReady(run.first, run), arrays[key]?.countedTasks.insert(run.first).inserted == true else {
+        continue
+      }
       admitted.append(run)
     }
     return admitted

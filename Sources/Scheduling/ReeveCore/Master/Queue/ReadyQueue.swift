@@ -47,8 +47,12 @@ package struct ReadyQueue: Sendable {
     /// Position among all users.
     var globalPosition: QueuePosition
 
-    package static func < (a: LaneRun, b: LaneRun) -> Bool { (a.globalPosition, a.front) < (b.globalPosition, b.front) }
-    package static func == (a: LaneRun, b: LaneRun) -> Bool { (a.globalPosition, a.front) == (b.globalPosition, b.front) }
+    package static func < (a: LaneRun, b: LaneRun) -> Bool {
+      (a.globalPosition, a.front) < (b.globalPosition, b.front)
+    }
+    package static func == (a: LaneRun, b: LaneRun) -> Bool {
+      (a.globalPosition, a.front) == (b.globalPosition, b.front)
+    }
   }
 
   package init() {}
@@ -159,7 +163,9 @@ package struct ReadyQueue: Sendable {
 
   /// Removes the first tasks of a run, because they are no longer ready.
   mutating func dropFirst(_ count: Int, of run: LaneRun) {
-    guard let poppedRange = queues[run.laneIndex.queue].pop(run.laneIndex.lane, count, before: nil) else { return }
+    guard let poppedRange = queues[run.laneIndex.queue].pop(run.laneIndex.lane, count, before: nil) else {
+      return
+    }
     counts[run.shape.index] -= Int(poppedRange.count)
     refresh(run.laneIndex.queue)
   }
@@ -189,7 +195,10 @@ package struct ReadyQueue: Sendable {
   /// It raises the user's share by at most 1/32, or by 0.2 % of the cluster.
   private func shortestTurn(of run: LaneRun) -> Int {
     let step = shareStep(of: run)
-    let tolerance = max(queues[run.laneIndex.queue].share / 32, 0.002 / queues[run.laneIndex.queue].account.entitledShare)
+    let tolerance = max(
+      queues[run.laneIndex.queue].share / 32,
+      0.002 / queues[run.laneIndex.queue].account.entitledShare
+    )
     return step > 0 ? Int(min(1e9, tolerance / step)) : 1
   }
 
@@ -213,13 +222,16 @@ package struct ReadyQueue: Sendable {
 
   /// Number of tasks in a lane. 0: it no longer exists.
   func count(at laneIndex: LaneIndex) -> Int {
-    guard laneIndex.queue < queues.count, laneIndex.lane < queues[laneIndex.queue].lanes.count else { return 0 }
+    guard laneIndex.queue < queues.count, laneIndex.lane < queues[laneIndex.queue].lanes.count else {
+      return 0
+    }
     return queues[laneIndex.queue].lanes[laneIndex.lane].ready.count
   }
 
   /// First ready tasks of a lane, even if other lanes come first.
   package func run(at laneIndex: LaneIndex) -> LaneRun? {
-    guard count(at: laneIndex) > 0, let frontRange = queues[laneIndex.queue].lanes[laneIndex.lane].ready.front else {
+    guard count(at: laneIndex) > 0, let frontRange = queues[laneIndex.queue].lanes[laneIndex.lane].ready.front
+    else {
       return nil
     }
     let kind = queues[laneIndex.queue].lanes[laneIndex.lane].kind
@@ -264,7 +276,11 @@ package struct ReadyQueue: Sendable {
     let count = min(count, run.tasksMax)
     // A task that was released or changed its priority twice can be in two runs. Take it only once.
     while tasks.count < count,
-      let poppedRange = queues[run.laneIndex.queue].pop(run.laneIndex.lane, count - tasks.count, before: run.endPosition)
+      let poppedRange = queues[run.laneIndex.queue].pop(
+        run.laneIndex.lane,
+        count - tasks.count,
+        before: run.endPosition
+      )
     {
       counts[run.shape.index] -= Int(poppedRange.count)
       for number in poppedRange.first.rawValue..<poppedRange.first.rawValue + UInt64(poppedRange.count) {
@@ -295,7 +311,9 @@ package struct ReadyQueue: Sendable {
         }
       }
     }
-    return firstRanges.sorted { ($0.globalPosition, $0.run) < ($1.globalPosition, $1.run) }.map { ($0.run, $0.shape) }
+    return firstRanges.sorted { ($0.globalPosition, $0.run) < ($1.globalPosition, $1.run) }.map {
+      ($0.run, $0.shape)
+    }
   }
 
   /// Number of tasks before a position of a user's task, at the current shares.
@@ -308,7 +326,9 @@ package struct ReadyQueue: Sendable {
       if queue != userQueue {
         let other = queues[queue].globalPosition(of: queuePosition)
         limit = QueuePosition(rank: userPosition.rank - queues[queue].offset, task: TaskNumber(0))
-        if (other.tieBreaker, other.task, queue) < (userPosition.tieBreaker, userPosition.task, userQueue ?? .max) {
+        if (other.tieBreaker, other.task, queue) < (
+          userPosition.tieBreaker, userPosition.task, userQueue ?? .max
+        ) {
           limit = limit.endOfRank
         }
       }
@@ -319,7 +339,9 @@ package struct ReadyQueue: Sendable {
 
 // The window of a lane: its first tasks, which may pass each other to start near their inputs.
 extension ReadyQueue {
-  func windowCount(at laneIndex: LaneIndex) -> Int { queues[laneIndex.queue].lanes[laneIndex.lane].ready.windowCount }
+  func windowCount(at laneIndex: LaneIndex) -> Int {
+    queues[laneIndex.queue].lanes[laneIndex.lane].ready.windowCount
+  }
 
   func isFrontInWindow(at laneIndex: LaneIndex) -> Bool {
     queues[laneIndex.queue].lanes[laneIndex.lane].ready.isFrontInWindow
@@ -337,13 +359,16 @@ extension ReadyQueue {
   mutating func accept(_ task: ReadyTaskRange, of run: LaneRun, isReady: (TaskNumber, ReadyTaskRange) -> Bool)
     -> Bool
   {
-    let isAccepted = changeWindow(at: run.laneIndex) { $0.removeFromWindow(task) } && isReady(task.first, task)
+    let isAccepted =
+      changeWindow(at: run.laneIndex) { $0.removeFromWindow(task) } && isReady(task.first, task)
     noteServed(isAccepted ? 1 : 0, at: run.laneIndex)
     return isAccepted
   }
 
   private mutating func changeWindow<T>(at laneIndex: LaneIndex, _ body: (inout ReadyTasks) -> T) -> T {
-    let (countBefore, shape) = (count(at: laneIndex), queues[laneIndex.queue].lanes[laneIndex.lane].kind.shape)
+    let (countBefore, shape) = (
+      count(at: laneIndex), queues[laneIndex.queue].lanes[laneIndex.lane].kind.shape
+    )
     defer { counts[shape.index] += count(at: laneIndex) - countBefore }
     return queues[laneIndex.queue].changeWindow(of: laneIndex.lane, body)
   }

@@ -30,7 +30,9 @@ package struct ReadyTaskRange: Comparable, Hashable, Sendable {
 
   /// Number of tasks before a position.
   package func count(before limit: QueuePosition) -> Int {
-    if rank != limit.rank || position.tieBreaker != limit.tieBreaker { return position < limit ? Int(count) : 0 }
+    if rank != limit.rank || position.tieBreaker != limit.tieBreaker {
+      return position < limit ? Int(count) : 0
+    }
     return limit.task <= first ? 0 : Int(min(UInt64(count), limit.task.rawValue - first.rawValue))
   }
 }
@@ -49,11 +51,14 @@ package struct QueuePosition: Comparable, Sendable {
   }
 
   package static func < (a: QueuePosition, b: QueuePosition) -> Bool {
-    a.rank != b.rank ? a.rank < b.rank : a.tieBreaker != b.tieBreaker ? a.tieBreaker < b.tieBreaker : a.task < b.task
+    a.rank != b.rank
+      ? a.rank < b.rank : a.tieBreaker != b.tieBreaker ? a.tieBreaker < b.tieBreaker : a.task < b.task
   }
 
   /// Position directly after this one.
-  var next: QueuePosition { QueuePosition(rank: rank, tieBreaker: tieBreaker, task: TaskNumber(task.rawValue + 1)) }
+  var next: QueuePosition {
+    QueuePosition(rank: rank, tieBreaker: tieBreaker, task: TaskNumber(task.rawValue + 1))
+  }
 
   /// Position after all tasks of the same rank.
   var endOfRank: QueuePosition { QueuePosition(rank: rank, tieBreaker: .max, task: TaskNumber(.max)) }

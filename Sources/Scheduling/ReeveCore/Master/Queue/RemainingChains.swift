@@ -23,7 +23,9 @@ struct RemainingChains: Sendable {
   }
 
   /// The chain of the first of some tasks, and the end of the adjacent tasks with the same one.
-  func run(in taskIndices: Range<Int>, of job: JobNumber, in state: ClusterState) -> (seconds: Float, end: Int) {
+  func run(in taskIndices: Range<Int>, of job: JobNumber, in state: ClusterState) -> (
+    seconds: Float, end: Int
+  ) {
     guard !lengths.isEmpty, let lengths = lengths[job] else { return (0, taskIndices.upperBound) }
     let layout = state.jobs[job].layout
     var entry = layout.entry(at: taskIndices.lowerBound)

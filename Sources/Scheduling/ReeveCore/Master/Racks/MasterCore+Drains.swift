@@ -77,7 +77,9 @@ extension MasterCore {
 
   /// Stops an attempt that has just started on a drained node, by the same rules as for earlier ones.
   mutating func evict(started task: TaskNumber) {
-    if let activeTask = cluster.state.active[task], membership.mustLeave(activeTask, in: cluster) { evict(activeTask) }
+    if let activeTask = cluster.state.active[task], membership.mustLeave(activeTask, in: cluster) {
+      evict(activeTask)
+    }
   }
 
   private mutating func evict(_ activeTask: ActiveTask) {

@@ -20,7 +20,8 @@ extension MasterCore {
     guard let rack = cluster.state.registry.rack(named: name), cluster.racks[rack].session != nil else {
       throw unserved(name)
     }
-    for (i, node) in nodes.enumerated() where cluster.state.registry[node].rack != rack && isChangingRack(node) {
+    for (i, node) in nodes.enumerated()
+    where cluster.state.registry[node].rack != rack && isChangingRack(node) {
       throw Refusal(
         .unavailable,
         field: "nodes[\(i)]",
@@ -52,7 +53,8 @@ extension MasterCore {
       return Refusal(.unavailable, field: "rack", "node \(name) is still connecting to its rack")
     }
     // Two agents with the same name would replace each other forever.
-    guard cluster.racks[oldRack].isSynchronized, let status = cluster.racks[oldRack].nodes[node], status.state == .up
+    guard cluster.racks[oldRack].isSynchronized, let status = cluster.racks[oldRack].nodes[node],
+      status.state == .up
     else {
       return nil
     }
@@ -78,7 +80,11 @@ extension MasterCore {
   /// agent ignores its old rack scheduler. Started attempts are awaited until the new rack has reported them.
   mutating func move(_ node: NodeNumber, to rack: RackNumber, into effects: inout [MasterEffect]) {
     let oldRack = cluster.state.registry[node].rack
-    let placed = RegisteredNode(number: node, name: cluster.state.registry[node].name, lowestGeneration: nextGeneration)
+    let placed = RegisteredNode(
+      number: node,
+      name: cluster.state.registry[node].name,
+      lowestGeneration: nextGeneration
+    )
     commit(.nodePlaced(placed, rack), into: &effects)
     cluster.racks[oldRack].remove(node)
     cluster.racks.announceDeparture(of: node, from: oldRack)
@@ -107,7 +113,11 @@ extension MasterCore {
       return
     }
     let currentRack = cluster.state.registry[node].rack
-    let placed = RegisteredNode(number: node, name: cluster.state.registry[node].name, lowestGeneration: nextGeneration)
+    let placed = RegisteredNode(
+      number: node,
+      name: cluster.state.registry[node].name,
+      lowestGeneration: nextGeneration
+    )
     commit(.nodePlaced(placed, currentRack), into: &effects)
     cluster.racks.announceArrival(of: placed, on: currentRack)
   }
@@ -131,11 +141,16 @@ extension MasterCore {
     var awaitedAttempts: [LostAttempt] = []
     var unstarted: [TaskAttempt] = []
     for attempt in lostAttempts where isGone(attempt.node) {
-      guard let activeTask = cluster.state.current(attempt.name.task, attempt.name.attempt), !activeTask.hasStarted
+      guard let activeTask = cluster.state.current(attempt.name.task, attempt.name.attempt),
+        !activeTask.hasStarted
       else {
         continue
       }
-      if cluster.isUp(attempt.node) { unstarted.append(attempt.name) } else { awaitedAttempts.append(attempt) }
+      if cluster.isUp(attempt.node) {
+        unstarted.append(attempt.name)
+      } else {
+        awaitedAttempts.append(attempt)
+      }
     }
     if !awaitedAttempts.isEmpty { commit(.nodeAwaited(awaitedAttempts), into: &effects) }
     for attempt in awaitedAttempts { markChanged(attempt.name.task) }
@@ -153,7 +168,9 @@ extension MasterCore {
   ) {
     let movedStarts = starts.filter { cluster.state.registry[$0.node].rack != rack && !cluster.isUp($0.node) }
     guard !movedStarts.isEmpty else { return }
-    let lostAttempts = movedStarts.map { LostAttempt(TaskAttempt(attempt: $0.attempt, task: $0.task), on: $0.node) }
+    let lostAttempts = movedStarts.map {
+      LostAttempt(TaskAttempt(attempt: $0.attempt, task: $0.task), on: $0.node)
+    }
     let awaitedAttempts = lostAttempts.filter { !cluster.state.registry[$0.node].isLostForGood }
     if !awaitedAttempts.isEmpty { commit(.nodeAwaited(awaitedAttempts), into: &effects) }
     lose(lostAttempts.filter { cluster.state.registry[$0.node].isLostForGood }, at: now, into: &effects)

@@ -30,11 +30,14 @@ extension MasterCore {
     let loads = cluster.racks.loads
     let standbyAddresses = Set(cluster.racks.standbys.map(\.hello.address))
     let movableRacks = cluster.state.registry.rackList.filter {
-      cluster.racks[$0].session != nil && !cluster.racks[$0].isOwn && !cluster.state.registry[$0].isSetByOperator
+      cluster.racks[$0].session != nil && !cluster.racks[$0].isOwn
+        && !cluster.state.registry[$0].isSetByOperator
     }
     // Addresses break ties, so that the choice is deterministic.
     guard
-      let emptiestRack = loads.filter({ standbyAddresses.contains($0.key) }).min(by: { ($0.value, $0.key) < ($1.value, $1.key) }
+      let emptiestRack = loads.filter({ standbyAddresses.contains($0.key) }).min(by: {
+        ($0.value, $0.key) < ($1.value, $1.key)
+      }
       ),
       let busiestAddress = Set(movableRacks.map { cluster.racks[$0].address }).max(by: {
         (loads[$0] ?? 0, $0) < (loads[$1] ?? 0, $1)

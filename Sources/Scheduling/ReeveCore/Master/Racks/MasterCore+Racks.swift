@@ -222,7 +222,9 @@ extension MasterCore {
         cluster.racks.kill(start.attempt, .cancelled, on: rack)
       }
       // The rack may lack details of this attempt, because another rack or rack scheduler launched it.
-      if activeTask.hasStarted || wasAwaited || activeTask.rack != rack { sendKnownAttempts(start.task, activeTask, to: rack) }
+      if activeTask.hasStarted || wasAwaited || activeTask.rack != rack {
+        sendKnownAttempts(start.task, activeTask, to: rack)
+      }
       guard !activeTask.hasStarted, starts.count == 1 || seenTasks.insert(start.task).inserted
       else { continue }
       counting.append(start)
@@ -267,7 +269,9 @@ extension MasterCore {
         ends.count == 1 || seenTasks.insert(end.task).inserted
       else { continue }
       var end = end
-      if activeTask.killReason != .none, !outranksCancel(end, of: activeTask) { end.override(by: activeTask.killReason) }
+      if activeTask.killReason != .none, !outranksCancel(end, of: activeTask) {
+        end.override(by: activeTask.killReason)
+      }
       if !cluster.state.registry.has(end.node) { (end.node, end.epoch) = (activeTask.node, .none) }
       if end.ended == .none { end.ended = now.wall }
       let preemptor = usage.takePreemptor(of: end.attempt)
@@ -323,7 +327,8 @@ extension MasterCore {
     var started: [LostAttempt] = []
     var awaitedAttempts: [LostAttempt] = []
     let movingBefore = movingBefore
-    for (task, attempt) in missingAttempts.sorted(by: { $0.key < $1.key }) where cluster.state.awaited[task] == nil {
+    for (task, attempt) in missingAttempts.sorted(by: { $0.key < $1.key })
+    where cluster.state.awaited[task] == nil {
       // The rest of the registration may have ended the attempt.
       guard let activeTask = cluster.state.current(task, attempt) else { continue }
       let name = TaskAttempt(attempt: attempt, task: task)

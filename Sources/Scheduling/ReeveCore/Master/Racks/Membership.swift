@@ -140,7 +140,9 @@ extension Membership {
   ) -> Bool {
     if evicted.contains(activeTask.node) { return true }
     let template = cluster.state.templates[activeTask.template.index]
-    guard cluster.state.registry.drains[activeTask.node] != nil, template.checkpoint != nil else { return false }
+    guard cluster.state.registry.drains[activeTask.node] != nil, template.checkpoint != nil else {
+      return false
+    }
     // The scaler resumes its node if a task has started there after all.
     let name = cluster.state.registry[activeTask.node].name
     if cluster.state.pools.table.hasMachine(ofNode: name, in: .draining) { return false }

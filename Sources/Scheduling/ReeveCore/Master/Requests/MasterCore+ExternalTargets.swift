@@ -108,16 +108,23 @@ private struct TargetFinder {
   }
 
   /// Target of the dependency with index `dependencyIndex`.
-  mutating func target(of external: ExternalDependency, _ dependencyIndex: Int) throws(Refusal) -> ExternalTarget {
+  mutating func target(of external: ExternalDependency, _ dependencyIndex: Int) throws(Refusal)
+    -> ExternalTarget
+  {
     if let taskIndices = targetsInJob[dependencyIndex] { return ExternalTarget(taskIndices, of: jobs.next) }
     let (head, name) = try job(of: external)
     if name.isEmpty, !external.kind.isEach { return .whole(head) }
     if name.isEmpty { return try onlyArray(of: head, external) }
     if let entryLocation = names.find(name, in: head, of: jobs) {
-      return ExternalTarget(jobs[entryLocation.part].layout.indices(ofEntry: entryLocation.entry), of: entryLocation.part)
+      return ExternalTarget(
+        jobs[entryLocation.part].layout.indices(ofEntry: entryLocation.entry),
+        of: entryLocation.part
+      )
     }
     if let (stem, number) = JobSpec.numbered(name), let entryLocation = names.find(stem, in: head, of: jobs),
-      let element = jobs[entryLocation.part].spec.array(ofEntry: entryLocation.entry)?.element(ofIndex: number)
+      let element = jobs[entryLocation.part].spec.array(ofEntry: entryLocation.entry)?.element(
+        ofIndex: number
+      )
     {
       let start = jobs[entryLocation.part].layout.indices(ofEntry: entryLocation.entry).lowerBound
       return ExternalTarget(start + element..<start + element + 1, of: entryLocation.part)
@@ -186,7 +193,9 @@ struct EntryFinder {
     searchCounts[head, default: 0] += 1
     guard searchCounts[head, default: 0] > Self.indexedFrom else {
       for part in jobs.parts(of: head) {
-        if let entry = jobs[part].spec.entry(named: name) { return OpenJob.Location(part: part, entry: entry) }
+        if let entry = jobs[part].spec.entry(named: name) {
+          return OpenJob.Location(part: part, entry: entry)
+        }
       }
       return nil
     }

@@ -15,7 +15,9 @@ extension MasterCore {
       var record = CommandRecord(user: user, command: command.journalName)
       let countBefore = effects.count
       let count = try apply(command, selectors, at: now, into: &effects)
-      if command == .cancel { record.cancelled = Self.cancelled(by: effects[countBefore...], in: cluster.state) }
+      if command == .cancel {
+        record.cancelled = Self.cancelled(by: effects[countBefore...], in: cluster.state)
+      }
       if effects[countBefore...].contains(where: \.isRecord) { noteActor(record, into: &effects) }
       effects.append(.obeyed(request, .success(count)))
     } catch { effects.append(.obeyed(request, .failure(error))) }
@@ -200,7 +202,9 @@ extension MasterCore {
   }
 
   private mutating func hold(_ selectedRanges: [TaskRange], into effects: inout [MasterEffect]) -> Int {
-    let affectedRanges = runs(selectedRanges) { state, isHeld in !isHeld && (state == .queued || state == .blocked) }
+    let affectedRanges = runs(selectedRanges) { state, isHeld in
+      !isHeld && (state == .queued || state == .blocked)
+    }
     guard !affectedRanges.isEmpty else { return 0 }
     commit(.held(affectedRanges), into: &effects)
     markChanged(affectedRanges)
@@ -210,7 +214,9 @@ extension MasterCore {
   }
 
   private mutating func release(_ selectedRanges: [TaskRange], into effects: inout [MasterEffect]) -> Int {
-    let affectedRanges = runs(selectedRanges) { state, isHeld in isHeld && (state == .queued || state == .blocked) }
+    let affectedRanges = runs(selectedRanges) { state, isHeld in
+      isHeld && (state == .queued || state == .blocked)
+    }
     guard !affectedRanges.isEmpty else { return 0 }
     commit(.released(affectedRanges), into: &effects)
     markChanged(affectedRanges)
@@ -250,7 +256,9 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) -> Int {
     let isWanted = { (state: TaskState) in state == .failed || alsoCancelled && state == .cancelled }
-    let markedRanges = runs(cluster.state.writes.markedTasks(among: selected, in: cluster.state.jobs)) { state, _ in
+    let markedRanges = runs(cluster.state.writes.markedTasks(among: selected, in: cluster.state.jobs)) {
+      state,
+      _ in
       state == .succeeded
     }
     var selectedRanges = selected

@@ -16,7 +16,11 @@ extension MasterCore {
       }
       let duplicate = try isDuplicate(spec)
       if !duplicate { try acceptJob(spec, hasRoom: hasRoom, at: now, into: &effects) }
-      let submission = Submission(id: spec.id, tasks: spec.count, isDuplicate: duplicate && !isRepeatedCall(spec))
+      let submission = Submission(
+        id: spec.id,
+        tasks: spec.count,
+        isDuplicate: duplicate && !isRepeatedCall(spec)
+      )
       effects.append(.submitted(request, .success(submission)))
     } catch { effects.append(.submitted(request, .failure(error))) }
   }
@@ -149,7 +153,9 @@ extension MasterCore {
       let name = spec.taskNames[entry]
       if openJob.location(ofEntry: name) != nil { return true }
       if let (stem, number) = JobSpec.numbered(name), let entryLocation = openJob.location(ofEntry: stem),
-        cluster.state.jobs[entryLocation.part].spec.array(ofEntry: entryLocation.entry)?.element(ofIndex: number) != nil
+        cluster.state.jobs[entryLocation.part].spec.array(ofEntry: entryLocation.entry)?.element(
+          ofIndex: number
+        ) != nil
       {
         return true
       }
@@ -188,7 +194,8 @@ extension MasterCore {
     var nodes = NodeFeasibility(of: cluster)
     let templates = needsTimeLeft(spec) ? spec.templates.map(\.needingTimeLeft) : spec.templates
     // Only a refusal needs the task's index, whose search can examine all tasks.
-    for (templateIndex, template) in templates.enumerated() where neverFits(template, field: "", &nodes) != nil {
+    for (templateIndex, template) in templates.enumerated()
+    where neverFits(template, field: "", &nodes) != nil {
       let task = spec.taskTemplates.firstIndex(of: UInt32(templateIndex)) ?? 0
       guard var refusal = neverFits(template, field: "tasks[\(task)]", &nodes) else { continue }
       refusal.hint += "; to wait for such a node, use --allow-pending"
@@ -204,7 +211,8 @@ extension MasterCore {
       guard let container = template.container else { return refusal }
       let field = "\(field).\(container.constraintKey)"
       if let refusal = poolLacks(container.constraint, of: template.shape, field: field) { return refusal }
-      return (nodes.haveAllReported ? nodes.lacksDriver(for: container.constraint, field: field) : nil) ?? refusal
+      return (nodes.haveAllReported ? nodes.lacksDriver(for: container.constraint, field: field) : nil)
+        ?? refusal
     }
     guard let memoryLimit = template.memoryMax else { return nil }
     var shape = template.shape

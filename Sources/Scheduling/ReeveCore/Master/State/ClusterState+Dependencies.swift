@@ -79,19 +79,24 @@ extension ClusterState {
 
   /// Queues tasks that waited for a whole job, if that job is over.
   mutating func releaseWaitingForAll(of head: JobNumber, queued: inout [TaskRange]) {
-    guard let waiting = externalDependents[head]?.wholeEdges, !waiting.isEmpty, jobs.isOver(head) else { return }
+    guard let waiting = externalDependents[head]?.wholeEdges, !waiting.isEmpty, jobs.isOver(head) else {
+      return
+    }
     markMet(waiting, queued: &queued)
   }
 
   /// Counts edges that are met now, and queues tasks that have no unmet edge left.
   private mutating func markMet(_ edges: [ExternalEdge], queued: inout [TaskRange]) {
-    for edge in edges where isMet(edge.kind.condition, by: edge.target) && jobs[edge.job].markEdgeMet(edge.entry) {
+    for edge in edges
+    where isMet(edge.kind.condition, by: edge.target) && jobs[edge.job].markEdgeMet(edge.entry) {
       queueReady(edge.entry, of: edge.job, queued: &queued)
     }
   }
 
   private mutating func queueReady(_ entry: Int, of job: JobNumber, queued: inout [TaskRange]) {
-    for taskIndex in jobs[job].layout.indices(ofEntry: entry) { queueIfReady(taskIndex, of: job, queued: &queued) }
+    for taskIndex in jobs[job].layout.indices(ofEntry: entry) {
+      queueIfReady(taskIndex, of: job, queued: &queued)
+    }
   }
 
   private mutating func queueIfReady(_ taskIndex: Int, of job: JobNumber, queued: inout [TaskRange]) {

@@ -24,7 +24,9 @@ extension ClusterState {
     for part in jobs.parts(of: head) {
       let entries = mayBeAddedTo(part) ? Array(0..<jobs[part].spec.entryCount) : jobs[part].references.entries
       for entry in entries {
-        for taskIndex in jobs[part].layout.indices(ofEntry: entry) { outputs[jobs[part].task(taskIndex)] = nil }
+        for taskIndex in jobs[part].layout.indices(ofEntry: entry) {
+          outputs[jobs[part].task(taskIndex)] = nil
+        }
       }
     }
   }

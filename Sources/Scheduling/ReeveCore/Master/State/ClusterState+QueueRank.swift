@@ -24,14 +24,17 @@ extension ClusterState {
   ) -> Candidate {
     let sharedTemplate = templates[template.index]
     // Without estimates, no policy reads the run time.
-    let observedRunTime = estimates.isEmpty ? nil : estimates[kind(of: template)] ?? runTimes[kind(of: template)]
+    let observedRunTime =
+      estimates.isEmpty ? nil : estimates[kind(of: template)] ?? runTimes[kind(of: template)]
     let submitted = jobs[job].submitted
     return Candidate(
       priority: priority,
       submitted: submitted,
       resources: sharedTemplate.resources,
       estimate: sharedTemplate.timeLimit ?? observedRunTime,
-      deadline: sharedTemplate.deadline.map { WallTime(microseconds: submitted.microseconds + $0.microseconds) },
+      deadline: sharedTemplate.deadline.map {
+        WallTime(microseconds: submitted.microseconds + $0.microseconds)
+      },
       labels: sharedTemplate.labels,
       jobLabels: jobs[job].spec.labels
     )
@@ -39,7 +42,10 @@ extension ClusterState {
 
   /// Resources that a user's tasks hold, and the user's configured share.
   func account(of user: UserNumber) -> UserAccount {
-    UserAccount(used: jobs.users[user].used, entitledShare: policy.criteria.entitledShare(of: jobs.users[user].name))
+    UserAccount(
+      used: jobs.users[user].used,
+      entitledShare: policy.criteria.entitledShare(of: jobs.users[user].name)
+    )
   }
 
   /// Queued tasks of a template, without held ones.

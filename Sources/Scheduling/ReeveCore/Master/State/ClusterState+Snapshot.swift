@@ -56,7 +56,11 @@ extension ClusterState {
       },
       nodes: registry.nodes.enumerated().map { i, node in
         SnapshotNode(
-          node: RegisteredNode(number: NodeNumber(UInt32(i) + 1), name: node.name, lowestGeneration: node.lowestGeneration),
+          node: RegisteredNode(
+            number: NodeNumber(UInt32(i) + 1),
+            name: node.name,
+            lowestGeneration: node.lowestGeneration
+          ),
           rack: node.rack,
           isLost: node.isLost,
           lostBefore: node.lostBefore,

@@ -176,7 +176,9 @@ package struct ClusterState: Equatable, Sendable {
     if jobs[number].count == 0 { jobs[number].ended = job.submitted }
     let allIndices = 0..<jobs[number].count
     if jobs[number].counts[.blocked] > 0 {
-      for taskIndex in allIndices where isReady(taskIndex, of: number) { jobs[number].move(taskIndex, to: .queued) }
+      for taskIndex in allIndices where isReady(taskIndex, of: number) {
+        jobs[number].move(taskIndex, to: .queued)
+      }
     }
     if job.spec.isHeld {
       jobs[number].setHeld(true, allIndices)
@@ -234,7 +236,8 @@ extension ClusterState {
 
   /// Gives a queued task its missing attempt back, which still runs on its node.
   private mutating func resume(_ start: TaskStart) {
-    guard let missingAttempt = retryStates[start.task]?.missing, missingAttempt.attempt == start.attempt else {
+    guard let missingAttempt = retryStates[start.task]?.missing, missingAttempt.attempt == start.attempt
+    else {
       preconditionFailure("task \(start.task) misses no attempt \(start.attempt)")
     }
     let job = jobs.job(of: start.task)

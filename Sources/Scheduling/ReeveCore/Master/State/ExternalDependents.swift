@@ -45,7 +45,8 @@ struct ExternalDependents: Equatable, Sendable {
   }
 
   /// Calls `body` with the edges to each array that contains tasks of a range.
-  func forEachArray(of taskIndices: Range<Int>, _ layout: TaskLayout, _ body: (_ entry: Int, OfArray) -> Void) {
+  func forEachArray(of taskIndices: Range<Int>, _ layout: TaskLayout, _ body: (_ entry: Int, OfArray) -> Void)
+  {
     guard !arrays.isEmpty, let last = taskIndices.last else { return }
     let entries = layout.entry(at: taskIndices.lowerBound)..<layout.entry(at: last) + 1
     for key in Self.keys(of: arrays, in: entries) { if let edges = arrays[key] { body(key, edges) } }

@@ -44,7 +44,9 @@ struct InheritedPriorities: Sendable {
   /// Finds the task that a priority comes from, by following the waiting tasks.
   ///
   /// Tasks of an array share one stored source, even if different tasks wait for them.
-  func source(of value: InheritedPriority, at taskIndex: Int, of job: Job, in state: ClusterState) -> TaskNumber {
+  func source(of value: InheritedPriority, at taskIndex: Int, of job: Job, in state: ClusterState)
+    -> TaskNumber
+  {
     var (job, taskIndex) = (job, taskIndex)
     for _ in 0..<Self.sourceStepsMax {
       let next = waiting(forTaskAt: taskIndex, of: job, state).first { $0.value.priority >= value.priority }
@@ -110,17 +112,27 @@ struct InheritedPriorities: Sendable {
     _ = raise(from: waiting, in: state)
     return upstream.sorted().flatMap { number -> [TaskRange] in
       guard let newInheritance = jobs[number] else { return [] }
-      return Self.changes(from: previousJobs[number] ?? JobInheritance(), to: newInheritance, of: state.jobs[number])
+      return Self.changes(
+        from: previousJobs[number] ?? JobInheritance(),
+        to: newInheritance,
+        of: state.jobs[number]
+      )
     }
   }
 
-  private static func changes(from oldInheritance: JobInheritance, to newInheritance: JobInheritance, of job: Job) -> [TaskRange] {
+  private static func changes(
+    from oldInheritance: JobInheritance,
+    to newInheritance: JobInheritance,
+    of job: Job
+  ) -> [TaskRange] {
     var changedRanges: [TaskRange] = []
     var remainingIndices = 0..<job.count
     while !remainingIndices.isEmpty {
       let previousRange = oldInheritance.run(in: remainingIndices, job.layout)
       let newRange = newInheritance.run(in: previousRange.taskIndices, job.layout)
-      if previousRange.priority != newRange.priority { changedRanges.append(job.run(newRange.taskIndices), joining: true) }
+      if previousRange.priority != newRange.priority {
+        changedRanges.append(job.run(newRange.taskIndices), joining: true)
+      }
       remainingIndices = newRange.taskIndices.upperBound..<remainingIndices.upperBound
     }
     return changedRanges
@@ -158,7 +170,9 @@ extension InheritedPriorities {
         let value =
           value(at: first, of: job)
           ?? InheritedPriority(priority: job.priority(at: first), source: job.task(first))
-        blockedTasks.append(BlockedTasks(value: value, job: job.number, entry: entry, taskIndices: similarTasks))
+        blockedTasks.append(
+          BlockedTasks(value: value, job: job.number, entry: entry, taskIndices: similarTasks)
+        )
         remainingIndices = similarTasks.upperBound..<remainingIndices.upperBound
       }
     }
@@ -191,14 +205,17 @@ extension InheritedPriorities {
   /// All targets that some tasks of one entry wait for.
   private static func targets(of taskIndices: Range<Int>, _ entry: Int, _ job: Job) -> [ExternalTarget] {
     let start = job.layout.indices(ofEntry: entry).lowerBound
-    func target(_ taskIndices: Range<Int>, sameElements arrayIndices: Range<Int>, of job: JobNumber) -> ExternalTarget {
+    func target(_ taskIndices: Range<Int>, sameElements arrayIndices: Range<Int>, of job: JobNumber)
+      -> ExternalTarget
+    {
       let shift = arrayIndices.lowerBound - start
       return ExternalTarget(taskIndices.lowerBound + shift..<taskIndices.upperBound + shift, of: job)
     }
     let inner = job.spec.dependencyRange(entry).map { edge in
       let arrayIndices = job.layout.indices(ofEntry: Int(job.spec.dependencies[edge]))
       return job.spec.dependencyKind(edge).isEach
-        ? target(taskIndices, sameElements: arrayIndices, of: job.number) : ExternalTarget(arrayIndices, of: job.number)
+        ? target(taskIndices, sameElements: arrayIndices, of: job.number)
+        : ExternalTarget(arrayIndices, of: job.number)
     }
     let external = job.spec.outerRange(entry).map { i in
       let wholeTarget = job.externalTargets[i]
@@ -215,7 +232,9 @@ extension InheritedPriorities {
     while let next = unvisited.popLast() {
       for target in state.jobs[next].externalTargets {
         for part in state.jobs.parts(of: target)
-        where state.jobs[part].counts.unfinished > 0 && upstreamJobs.insert(part).inserted { unvisited.append(part) }
+        where state.jobs[part].counts.unfinished > 0 && upstreamJobs.insert(part).inserted {
+          unvisited.append(part)
+        }
       }
     }
     return upstreamJobs
@@ -261,7 +280,9 @@ extension InheritedPriorities {
             let taskIndices = target.isWhole ? 0..<partJob.count : target.indices
             guard raise(taskIndices, of: partJob, isWhole: target.isWhole, to: next.value) else { continue }
             raised.append(partJob.run(taskIndices))
-            unvisited += target.isWhole ? partJob.waitingOutside(next.value) : partJob.waiting(in: taskIndices, next.value)
+            unvisited +=
+              target.isWhole
+              ? partJob.waitingOutside(next.value) : partJob.waiting(in: taskIndices, next.value)
           }
         }
       }
@@ -297,7 +318,9 @@ extension Job {
   fileprivate func blocked(in taskIndices: Range<Int>) -> [Range<Int>] {
     if taskIndices.count == 1 { return states[taskIndices.lowerBound] == .blocked ? [taskIndices] : [] }
     var blockedRanges: [Range<Int>] = []
-    forEachRun(in: taskIndices) { state, _, taskIndices in if state == .blocked { blockedRanges.append(taskIndices) } }
+    forEachRun(in: taskIndices) { state, _, taskIndices in
+      if state == .blocked { blockedRanges.append(taskIndices) }
+    }
     return blockedRanges
   }
 
@@ -320,7 +343,9 @@ extension Job {
       while taskIndex < taskIndices.upperBound {
         let entry = layout.entry(at: taskIndex)
         let entryIndices = layout.indices(ofEntry: entry).clamped(to: taskIndex..<taskIndices.upperBound)
-        blockedTasks.append(InheritedPriorities.BlockedTasks(value: value, job: number, entry: entry, taskIndices: entryIndices))
+        blockedTasks.append(
+          InheritedPriorities.BlockedTasks(value: value, job: number, entry: entry, taskIndices: entryIndices)
+        )
         taskIndex = entryIndices.upperBound
       }
       return blockedTasks

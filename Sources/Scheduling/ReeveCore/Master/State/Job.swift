@@ -89,7 +89,9 @@ package struct Job: Equatable, Sendable {
   func run(_ taskIndices: Range<Int>) -> TaskRange {
     TaskRange(first: task(taskIndices.lowerBound), count: UInt32(taskIndices.count))
   }
-  func taskIndices(_ run: TaskRange) -> Range<Int> { taskIndex(run.first)..<taskIndex(run.first) + Int(run.count) }
+  func taskIndices(_ run: TaskRange) -> Range<Int> {
+    taskIndex(run.first)..<taskIndex(run.first) + Int(run.count)
+  }
 
   @inline(__always) func template(at taskIndex: Int) -> TemplateNumber {
     let templateIndex = spec.taskTemplates[layout.entry(at: taskIndex)]
@@ -126,7 +128,8 @@ extension Job {
     states[taskIndex] = next
     counts[state] -= 1
     counts[next] += 1
-    guard !outcomes.isEmpty, state.isTerminal || next.isTerminal, let array = layout.array(at: taskIndex) else {
+    guard !outcomes.isEmpty, state.isTerminal || next.isTerminal, let array = layout.array(at: taskIndex)
+    else {
       return state
     }
     outcomes[array].count(state, -1)
@@ -282,13 +285,17 @@ extension Job {
 
   /// Whether a target meets a condition. `taskIndices` must be one task or a whole entry.
   func isMet(_ condition: DependencyKind.Condition, by taskIndices: Range<Int>) -> Bool {
-    guard taskIndices.count == 1 else { return isMet(condition, byEntry: layout.entry(at: taskIndices.lowerBound)) }
+    guard taskIndices.count == 1 else {
+      return isMet(condition, byEntry: layout.entry(at: taskIndices.lowerBound))
+    }
     let state = states[taskIndices.lowerBound]
     return state.isTerminal && DependencyOutcome(state).satisfies(condition)
   }
 
   func verdict(_ condition: DependencyKind.Condition, by taskIndices: Range<Int>) -> FailureReason {
-    guard taskIndices.count == 1 else { return verdict(condition, byEntry: layout.entry(at: taskIndices.lowerBound)) }
+    guard taskIndices.count == 1 else {
+      return verdict(condition, byEntry: layout.entry(at: taskIndices.lowerBound))
+    }
     let state = states[taskIndices.lowerBound]
     return DependencyOutcome(state).verdict(condition, isOver: state.isTerminal)
   }
@@ -298,11 +305,14 @@ extension Job {
     guard !unmet.isEmpty else { return true }
     let entry = layout.entry(at: taskIndex)
     return unmet[entry] == 0
-      && eachTargets(of: taskIndex, entry).allSatisfy { isMet($0.condition, by: $0.taskIndex..<$0.taskIndex + 1) }
+      && eachTargets(of: taskIndex, entry).allSatisfy {
+        isMet($0.condition, by: $0.taskIndex..<$0.taskIndex + 1)
+      }
   }
 
   /// Tasks of the same job that an array task waits for through `each` dependencies.
-  func eachTargets(of taskIndex: Int, _ entry: Int) -> [(taskIndex: Int, condition: DependencyKind.Condition)] {
+  func eachTargets(of taskIndex: Int, _ entry: Int) -> [(taskIndex: Int, condition: DependencyKind.Condition)]
+  {
     guard !spec.dependencyKinds.isEmpty else { return [] }
     let element = taskIndex - layout.indices(ofEntry: entry).lowerBound
     return spec.dependencyRange(entry).compactMap { edge in

@@ -58,7 +58,10 @@ extension MasterCore {
     for task in attemptsOnNode.map(\.key).sorted() {
       let (job, taskRange) = (cluster.state.jobs.job(of: task), TaskRange(first: task, count: 1))
       let taskIndices = cluster.state.jobs[job].taskIndices(taskRange)
-      if let selectedIndices, !selectedIndices.contains(where: { $0.job == job && $0.taskIndices.contains { $0.overlaps(taskIndices) } })
+      if let selectedIndices,
+        !selectedIndices.contains(where: {
+          $0.job == job && $0.taskIndices.contains { $0.overlaps(taskIndices) }
+        })
       {
         continue
       }
@@ -67,7 +70,9 @@ extension MasterCore {
     }
   }
 
-  private func taskIndices(of selector: TaskSelector) throws(Refusal) -> [(job: JobNumber, taskIndices: [Range<Int>])] {
+  private func taskIndices(of selector: TaskSelector) throws(Refusal) -> [(
+    job: JobNumber, taskIndices: [Range<Int>]
+  )] {
     var names = EntryFinder()
     return try taskIndices(of: selector, &names)
   }
@@ -91,7 +96,11 @@ extension MasterCore {
         let (reach, cost) = selector.label == nil ? (Self.statesMax, 32) : (page.scansLeft, 1)
         let part = start..<min(range.upperBound, start + reach)
         let selectedRanges = narrow([part], of: job, by: selector)
-        page.addTasks(selectedRanges, of: cluster.state.jobs[job].run(part), scanned: 1 + selectedRanges.count + part.count / cost)
+        page.addTasks(
+          selectedRanges,
+          of: cluster.state.jobs[job].run(part),
+          scanned: 1 + selectedRanges.count + part.count / cost
+        )
       }
     }
   }
@@ -119,7 +128,10 @@ extension MasterCore {
     _ names: inout EntryFinder
   ) throws(Refusal) -> (JobNumber, [Range<Int>]) {
     if let entryLocation = names.find(name, in: head, of: cluster.state.jobs) {
-      return (entryLocation.part, [cluster.state.jobs[entryLocation.part].layout.indices(ofEntry: entryLocation.entry)])
+      return (
+        entryLocation.part,
+        [cluster.state.jobs[entryLocation.part].layout.indices(ofEntry: entryLocation.entry)]
+      )
     }
     if let indexed = TaskSelector.indexed(name),
       let entryLocation = names.find(indexed.name, in: head, of: cluster.state.jobs),
@@ -135,9 +147,11 @@ extension MasterCore {
     )
   }
 
-  private func taskIndices(_ ranges: [ClosedRange<UInt32>], ofOnlyArrayIn head: JobNumber) throws(Refusal) -> (
-    JobNumber, [Range<Int>]
-  ) {
+  private func taskIndices(_ ranges: [ClosedRange<UInt32>], ofOnlyArrayIn head: JobNumber) throws(Refusal)
+    -> (
+      JobNumber, [Range<Int>]
+    )
+  {
     let arrays = cluster.state.jobs.arrays(of: head)
     guard arrays.count == 1 else {
       let id = cluster.state.jobs[head].spec.id
@@ -189,7 +203,9 @@ extension MasterCore {
     return merged
   }
 
-  private func narrow(_ indexRanges: [Range<Int>], of job: JobNumber, by selector: TaskSelector) -> [TaskRange] {
+  private func narrow(_ indexRanges: [Range<Int>], of job: JobNumber, by selector: TaskSelector)
+    -> [TaskRange]
+  {
     if hasNothing(job, of: selector) { return [] }
     var runs: [TaskRange] = []
     for range in indexRanges where !range.isEmpty {
@@ -238,7 +254,9 @@ extension MasterCore {
       let end = min(job.layout.indices(ofEntry: entry).upperBound, range.upperBound)
       defer { taskIndex = end }
       let templateIndex = job.spec.taskTemplates[entry]
-      if templateIndex != template { (template, hasLabel) = (templateIndex, job.spec.templates[Int(templateIndex)].labels.contains(label)) }
+      if templateIndex != template {
+        (template, hasLabel) = (templateIndex, job.spec.templates[Int(templateIndex)].labels.contains(label))
+      }
       guard hasLabel else { continue }
       if let last = labelledRanges.last, last.upperBound == taskIndex {
         labelledRanges[labelledRanges.count - 1] = last.lowerBound..<end

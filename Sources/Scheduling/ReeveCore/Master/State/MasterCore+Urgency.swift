@@ -43,8 +43,15 @@ extension MasterCore {
       guard let activeTask = cluster.state.active[TaskNumber(number)] else { continue }
       sendKnownAttempts(TaskNumber(number), activeTask, to: activeTask.rack)
       let taskIndex = cluster.state.jobs[job].taskIndex(TaskNumber(number))
-      let template = cluster.state.launchTemplate(of: TaskNumber(number), at: taskIndex, in: job, queue.suspicion)
-      guard !activeTask.hasStarted, let shape = cluster.shapes.existingNumber(cluster.state.shape(of: template)) else {
+      let template = cluster.state.launchTemplate(
+        of: TaskNumber(number),
+        at: taskIndex,
+        in: job,
+        queue.suspicion
+      )
+      guard !activeTask.hasStarted,
+        let shape = cluster.shapes.existingNumber(cluster.state.shape(of: template))
+      else {
         continue
       }
       cluster.define(shape, on: activeTask.rack)

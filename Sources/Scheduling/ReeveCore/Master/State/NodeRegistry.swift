@@ -123,7 +123,10 @@ package struct NodeRegistry: Equatable, Sendable {
     } else {
       self[nodes[node.number.index - 1].rack].nodeCount -= 1
       nodes[node.number.index - 1].rack = rack
-      nodes[node.number.index - 1].lowestGeneration = max(nodes[node.number.index - 1].lowestGeneration, node.lowestGeneration)
+      nodes[node.number.index - 1].lowestGeneration = max(
+        nodes[node.number.index - 1].lowestGeneration,
+        node.lowestGeneration
+      )
       nodes[node.number.index - 1].isReturning = nodes[node.number.index - 1].isLost
     }
     self[rack].nodeCount += 1
@@ -186,7 +189,11 @@ package struct NodeRegistry: Equatable, Sendable {
   package func expected(in rack: RackNumber) -> [RegisteredNode] {
     nodes.indices.compactMap { i in
       nodes[i].rack == rack && !nodes[i].isLostForGood && !nodes[i].isForgotten
-        ? RegisteredNode(number: NodeNumber(UInt32(i) + 1), name: nodes[i].name, lowestGeneration: nodes[i].lowestGeneration) : nil
+        ? RegisteredNode(
+          number: NodeNumber(UInt32(i) + 1),
+          name: nodes[i].name,
+          lowestGeneration: nodes[i].lowestGeneration
+        ) : nil
     }
   }
 }

@@ -115,8 +115,12 @@ package struct Restoration: Sendable {
       if node.isForgotten { registry.forget(node.node.number) }
     }
     for savedFramework in head.frameworks {
-      guard savedFramework.framework.number == frameworks.next, frameworks[savedFramework.framework.info.id] == nil else {
-        throw SnapshotFlaw("framework \(savedFramework.framework.number) does not follow \(frameworks.rows.count - 1)")
+      guard savedFramework.framework.number == frameworks.next,
+        frameworks[savedFramework.framework.info.id] == nil
+      else {
+        throw SnapshotFlaw(
+          "framework \(savedFramework.framework.number) does not follow \(frameworks.rows.count - 1)"
+        )
       }
       frameworks.restore(savedFramework)
     }
@@ -165,7 +169,9 @@ package struct Restoration: Sendable {
     else { throw SnapshotFlaw("job \(job.number) \"\(job.spec.id)\" does not follow \(jobs.jobs.count)") }
     var newJob = Job(job, head: head, framework: frameworks.framework(ofJob: head))
     guard newJob.restore(savedJob) else {
-      throw SnapshotFlaw("job \(job.number) doesn't have \(newJob.count) tasks, or has results of other tasks")
+      throw SnapshotFlaw(
+        "job \(job.number) doesn't have \(newJob.count) tasks, or has results of other tasks"
+      )
     }
     for (external, target) in zip(job.spec.externalDependencies, job.externalTargets) {
       guard isTarget(target, of: newJob, external) else {
@@ -262,7 +268,8 @@ package struct Restoration: Sendable {
   }
 
   private func checkBlocked(_ job: Job, _ state: ClusterState) throws(SnapshotFlaw) {
-    for taskIndex in 0..<job.count where job.states[taskIndex] == .blocked && state.isReady(taskIndex, of: job.number) {
+    for taskIndex in 0..<job.count
+    where job.states[taskIndex] == .blocked && state.isReady(taskIndex, of: job.number) {
       throw SnapshotFlaw("task \(job.task(taskIndex)) is blocked without a dependency")
     }
   }

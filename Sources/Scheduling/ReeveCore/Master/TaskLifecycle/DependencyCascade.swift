@@ -66,9 +66,16 @@ struct DependencyCascade {
     return rangesByReason
   }
 
-  private mutating func markUnmeetable(entry: Int, of job: JobNumber, _ reason: FailureReason, in state: ClusterState) {
+  private mutating func markUnmeetable(
+    entry: Int,
+    of job: JobNumber,
+    _ reason: FailureReason,
+    in state: ClusterState
+  ) {
     guard state.jobs[job].counts[.blocked] > 0 else { return }
-    for taskIndex in state.jobs[job].layout.indices(ofEntry: entry) { markUnmeetable(taskIndex, of: job, reason, in: state) }
+    for taskIndex in state.jobs[job].layout.indices(ofEntry: entry) {
+      markUnmeetable(taskIndex, of: job, reason, in: state)
+    }
   }
 
   private mutating func markUnmeetable(
@@ -95,8 +102,14 @@ struct DependencyCascade {
     let isNew = isNew(entryTarget, lostTasks, in: state)
     if state.jobs[lostTasks.job].hasDependents {
       let waiting = state.jobs[lostTasks.job].dependents(ofEntry: entry)
-      for edge in waiting.eachEdges { markElementsUnmeetable(ExternalEdge(of: edge, to: entryTarget), lostTasks, in: state) }
-      if isNew { for edge in waiting.wholeEdges { markUnmeetable(ExternalEdge(of: edge, to: entryTarget), lostTasks, in: state) } }
+      for edge in waiting.eachEdges {
+        markElementsUnmeetable(ExternalEdge(of: edge, to: entryTarget), lostTasks, in: state)
+      }
+      if isNew {
+        for edge in waiting.wholeEdges {
+          markUnmeetable(ExternalEdge(of: edge, to: entryTarget), lostTasks, in: state)
+        }
+      }
     }
     guard !state.externalDependents.isEmpty else { return }
     if let waiting = state.externalDependents[lostTasks.job] {
@@ -120,7 +133,9 @@ struct DependencyCascade {
   ///
   /// `false`: they already were, or no condition has become impossible.
   private mutating func isNew(_ target: ExternalTarget, _ lostTasks: Lost, in state: ClusterState) -> Bool {
-    if target.count != 1, !visited.insert(Whole(target: target, reason: lostTasks.reason)).inserted { return false }
+    if target.count != 1, !visited.insert(Whole(target: target, reason: lostTasks.reason)).inserted {
+      return false
+    }
     return DependencyKind.Condition.allCases.contains { verdict($0, target, lostTasks, in: state) != .none }
   }
 
@@ -142,7 +157,11 @@ struct DependencyCascade {
     if reason != .none { markUnmeetable(entry: edge.entry, of: edge.job, reason, in: state) }
   }
 
-  private mutating func markElementsUnmeetable(_ edge: ExternalEdge, _ lostTasks: Lost, in state: ClusterState) {
+  private mutating func markElementsUnmeetable(
+    _ edge: ExternalEdge,
+    _ lostTasks: Lost,
+    in state: ClusterState
+  ) {
     let start = state.jobs[edge.job].layout.indices(ofEntry: edge.entry).lowerBound
     for taskIndex in lostTasks.taskIndices {
       let reason = verdict(

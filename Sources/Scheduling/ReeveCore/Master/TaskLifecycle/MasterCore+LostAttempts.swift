@@ -9,7 +9,8 @@ extension MasterCore {
     var finalEnds: [TaskEnd] = []
     var seenTasks: Set<TaskNumber> = []
     for a in attempts {
-      guard let activeTask = cluster.state.current(a.task, a.attempt), seenTasks.insert(a.task).inserted else {
+      guard let activeTask = cluster.state.current(a.task, a.attempt), seenTasks.insert(a.task).inserted
+      else {
         continue
       }
       if activeTask.killReason != .none {
@@ -33,7 +34,8 @@ extension MasterCore {
     var seenTasks: Set<TaskNumber> = []
     let interrupted = membership.interruptedNodes(in: cluster.state)
     for a in attempts {
-      guard let activeTask = cluster.state.current(a.name.task, a.name.attempt), seenTasks.insert(a.name.task).inserted
+      guard let activeTask = cluster.state.current(a.name.task, a.name.attempt),
+        seenTasks.insert(a.name.task).inserted
       else { continue }
       let choice = cluster.state.templates[activeTask.template.index].onNodeLoss
       let losses = cluster.state.retryStates[a.name.task]?.losses ?? 0
@@ -127,10 +129,14 @@ extension MasterCore {
       guard let activeTask = cluster.state.active[task] else { continue }
       if node == NodeNumber(0) {
         let rack =
-          openRacks[activeTask.rack] ?? (isUnheard(activeTask.rack), cluster.state.registry.lostBefore(in: activeTask.rack))
+          openRacks[activeTask.rack] ?? (
+            isUnheard(activeTask.rack), cluster.state.registry.lostBefore(in: activeTask.rack)
+          )
         openRacks[activeTask.rack] = rack
         let waitsForNode = cluster.state.templates[activeTask.template.index].onNodeLoss == .wait
-        if rack.isUnheard || activeTask.attempt < movingBefore || waitsForNode && activeTask.attempt < rack.lostBefore {
+        if rack.isUnheard || activeTask.attempt < movingBefore
+          || waitsForNode && activeTask.attempt < rack.lostBefore
+        {
           continue
         }
       }

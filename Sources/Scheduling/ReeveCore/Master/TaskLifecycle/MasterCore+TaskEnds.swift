@@ -53,7 +53,8 @@ extension MasterCore {
 
   /// Next memory step for a task that ran out of memory. 0: no retry with more memory.
   private func memoryStep(after end: TaskEnd) -> UInt8 {
-    guard end.reason == .outOfMemory, let activeTask = cluster.state.active[end.task], activeTask.killReason == .none
+    guard end.reason == .outOfMemory, let activeTask = cluster.state.active[end.task],
+      activeTask.killReason == .none
     else {
       return 0
     }
@@ -61,7 +62,9 @@ extension MasterCore {
   }
 
   private func isToBeRetried(_ end: TaskEnd) -> Bool {
-    guard let activeTask = cluster.state.active[end.task], activeTask.killReason == .none else { return false }
+    guard let activeTask = cluster.state.active[end.task], activeTask.killReason == .none else {
+      return false
+    }
     if end.reason.isEviction || end.memoryStep > 0 { return true }
     if end.reason.isNodeLoss, cluster.state.templates[activeTask.template.index].onNodeLoss != .fail {
       // A node that was shut down in order isn't the fault of its tasks.
@@ -176,7 +179,11 @@ extension MasterCore {
     at wall: WallTime,
     into effects: inout [MasterEffect]
   ) {
-    endUnstarted(cascade(in: job, indexRanges ?? [0..<cluster.state.jobs[job].count]), at: wall, into: &effects)
+    endUnstarted(
+      cascade(in: job, indexRanges ?? [0..<cluster.state.jobs[job].count]),
+      at: wall,
+      into: &effects
+    )
   }
 
   /// Ends tasks with a dependency on a finished job that can't be met.

@@ -30,7 +30,9 @@ struct UnrunDependents {
     let entryTarget = ExternalTarget(layout.indices(ofEntry: entry), of: job)
     let isFirst = followed.insert(state.jobs[job].task(entryTarget.indices.lowerBound)).inserted
     let row = state.jobs[job].dependents(ofEntry: entry)
-    var edges = (isFirst ? row.eachEdges + row.wholeEdges : row.eachEdges).map { ExternalEdge(of: $0, to: entryTarget) }
+    var edges = (isFirst ? row.eachEdges + row.wholeEdges : row.eachEdges).map {
+      ExternalEdge(of: $0, to: entryTarget)
+    }
     state.externalDependents[job]?.forEachTask(in: index..<index + 1) { edges += $0 }
     state.externalDependents[job]?.forEachArray(of: index..<index + 1, layout) {
       edges += isFirst ? $1.eachEdges + $1.wholeEdges : $1.eachEdges

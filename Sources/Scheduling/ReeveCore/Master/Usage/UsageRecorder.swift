@@ -11,7 +11,9 @@ struct UsageRecorder: Sendable {
   private var preemptors: [AttemptID: TaskNumber] = [:]
 
   /// Counts the tasks of a journal entry. Call this before the entry is applied to `state`.
-  mutating func recordEntry(_ entry: JournalEntry, before state: ClusterState) { tally.recordEntry(entry, before: state) }
+  mutating func recordEntry(_ entry: JournalEntry, before state: ClusterState) {
+    tally.recordEntry(entry, before: state)
+  }
 
   // MARK: Preemption
 
@@ -96,7 +98,10 @@ extension ClusterState {
       zip(users, entitledShares).map { user, fairAmount in
         (
           user.name,
-          SharePair(share: user.used.dominantShare(of: total), fairShare: sum > 0 ? totalShare * fairAmount / sum : 0)
+          SharePair(
+            share: user.used.dominantShare(of: total),
+            fairShare: sum > 0 ? totalShare * fairAmount / sum : 0
+          )
         )
       }
     ) { first, _ in first }

@@ -43,9 +43,13 @@ extension ClusterState {
   }
 
   /// The first of the given tasks whose files a task may read.
-  func firstSource(among sourceTasks: NodesOfTasks, of taskIndex: Int, in job: JobNumber) -> NodesOfTasks.EndedRun? {
+  func firstSource(among sourceTasks: NodesOfTasks, of taskIndex: Int, in job: JobNumber) -> NodesOfTasks
+    .EndedRun?
+  {
     for dependency in targets(of: taskIndex, in: job) {
-      if let run = sources(among: sourceTasks, in: dependency.target, of: taskIndex, in: job).first { return run }
+      if let run = sources(among: sourceTasks, in: dependency.target, of: taskIndex, in: job).first {
+        return run
+      }
     }
     return nil
   }
@@ -141,7 +145,10 @@ extension ClusterState {
           let entry = layout.entry(at: first)
           if entry != entryResult.entry {
             let allTargets = targets(of: first, in: job)
-            entryResult = (entry, allTargets.contains { !$0.isEach && test($0, first, job) }, allTargets.contains { $0.isEach })
+            entryResult = (
+              entry, allTargets.contains { !$0.isEach && test($0, first, job) },
+              allTargets.contains { $0.isEach }
+            )
           }
           let taskIndices = layout.indices(ofEntry: entry).clamped(to: remainingIndices)
           if entryResult.passes { matchingTasks.append(jobs[job].run(taskIndices), joining: first > 0) }

@@ -20,7 +20,9 @@ extension MasterCore {
         markChanged(row.tasks)
       }
       commit(.writesSettled(node.number, writes), into: &effects)
-      if !affectedTasks.isEmpty { stopDependents(of: affectedTasks, on: node.number, at: now.wall, into: &effects) }
+      if !affectedTasks.isEmpty {
+        stopDependents(of: affectedTasks, on: node.number, at: now.wall, into: &effects)
+      }
     }
     guard let lostEpochs = writes.lost else { return }
     cluster.racks.acknowledge(RecordedPowerCut(node: node.number, epoch: lostEpochs.upperBound), on: rack)
@@ -40,7 +42,12 @@ extension MasterCore {
       let lateAttempts = cluster.state.active.filter { $0.value.hasStarted && $0.value.attempt >= first }
       tasks += cluster.state.jobs.ranges(ofSorted: lateAttempts.keys.sorted())
     }
-    _ = end(cluster.state.dependents(among: tasks.distinct, of: affectedTasks), .dataMissing, at: wall, into: &effects)
+    _ = end(
+      cluster.state.dependents(among: tasks.distinct, of: affectedTasks),
+      .dataMissing,
+      at: wall,
+      into: &effects
+    )
   }
 
   /// Pauses the dependents of unsynced tasks while their nodes are away, and resumes them afterwards.
@@ -83,7 +90,9 @@ extension MasterCore {
 
   /// Adds the message to the result of an attempt that was stopped because of a power cut.
   func namePowerCut(in end: inout TaskEnd) {
-    guard let activeTask = cluster.state.active[end.task], activeTask.killReason == .dataMissing else { return }
+    guard let activeTask = cluster.state.active[end.task], activeTask.killReason == .dataMissing else {
+      return
+    }
     var detail = end.detail ?? TaskEnd.Detail()
     detail.message = cluster.state.powerCutMessage(
       of: cluster.state.jobs[activeTask.job].taskIndex(end.task),

@@ -35,7 +35,9 @@ struct PowerCutGuard: Sendable {
 
   /// Returns the tasks that may enter the queue, and holds back the others.
   mutating func screen(_ runs: [TaskRange], in state: ClusterState) -> [TaskRange] {
-    let (failing, waiting) = (state.doomedByPowerCut(among: runs), state.dependents(among: runs, of: unsyncedTasks))
+    let (failing, waiting) = (
+      state.doomedByPowerCut(among: runs), state.dependents(among: runs, of: unsyncedTasks)
+    )
     doomed += failing
     if !waiting.isEmpty { paused = (paused + waiting).distinct }
     return runs.subtracting(failing).subtracting(waiting)

@@ -28,7 +28,9 @@ extension [TaskRange] {
     guard !removedRanges.isEmpty else { return self }
     var remainingRanges: [TaskRange] = []
     func keep(from first: TaskNumber, to end: TaskNumber) {
-      if first < end { remainingRanges.append(TaskRange(first: first, count: UInt32(end.rawValue - first.rawValue))) }
+      if first < end {
+        remainingRanges.append(TaskRange(first: first, count: UInt32(end.rawValue - first.rawValue)))
+      }
     }
     for run in self {
       var first = run.first

@@ -65,7 +65,9 @@ struct WriteTable: Equatable, Sendable {
       for row in rows {
         let remainingTasks = row.tasks.subtracting(tasks)
         if remainingTasks != row.tasks { removedRanges += row.tasks.subtracting(remainingTasks.distinct) }
-        if !remainingTasks.isEmpty { remainingEpochs.append(EpochTasks(epoch: row.epoch, tasks: remainingTasks)) }
+        if !remainingTasks.isEmpty {
+          remainingEpochs.append(EpochTasks(epoch: row.epoch, tasks: remainingTasks))
+        }
       }
       unsynced[node] = remainingEpochs.isEmpty ? nil : remainingEpochs
     }

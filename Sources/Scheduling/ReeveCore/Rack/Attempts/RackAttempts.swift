@@ -204,7 +204,9 @@ package struct RackAttempts: Sendable {
 
   /// Adds a copy of an attempt that belongs to another node or has ended.
   package mutating func addStray(_ reportedAttempt: NodeRegistration.HeldAttempt, on node: Int) {
-    strays.append(Stray(node: node, attempt: reportedAttempt.start.attempt, resources: reportedAttempt.resources))
+    strays.append(
+      Stray(node: node, attempt: reportedAttempt.start.attempt, resources: reportedAttempt.resources)
+    )
   }
 
   package mutating func removeStray(_ attempt: AttemptID, on node: Int) -> Stray? {

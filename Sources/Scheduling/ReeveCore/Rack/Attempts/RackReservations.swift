@@ -42,7 +42,9 @@ package struct RackReservations: Sendable {
     hasGrown = true
   }
 
-  package mutating func hold(_ reservationIndex: Int, on node: Int) { (rows[reservationIndex].node, rows[reservationIndex].isGranted) = (node, true) }
+  package mutating func hold(_ reservationIndex: Int, on node: Int) {
+    (rows[reservationIndex].node, rows[reservationIndex].isGranted) = (node, true)
+  }
 
   /// Sets the node on which a reservation waits for its victims to end.
   package mutating func reserve(_ reservationIndex: Int, on node: Int) { rows[reservationIndex].node = node }

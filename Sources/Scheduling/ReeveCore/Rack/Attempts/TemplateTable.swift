@@ -55,7 +55,11 @@ package struct TemplateTable: Sendable {
       constraints: constraints,
       kind: lastKind
     )
-    if localNumber.index < records.count { records[localNumber.index] = record } else { records.append(record) }
+    if localNumber.index < records.count {
+      records[localNumber.index] = record
+    } else {
+      records.append(record)
+    }
     ownNumber[incoming.number] = localNumber
     return localNumber
   }

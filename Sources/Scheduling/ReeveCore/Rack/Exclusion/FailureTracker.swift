@@ -99,7 +99,8 @@ package struct FailureTracker: Sendable {
 
   /// Number of failures in the streak for which the node is at fault.
   package func blamedFailureCount(against node: Int) -> Int {
-    guard node < nodes.count, !(totalOutcomes - nodes[node].outcomes - nodes[node].othersBefore).failsOften else { return 0 }
+    guard node < nodes.count, !(totalOutcomes - nodes[node].outcomes - nodes[node].othersBefore).failsOften
+    else { return 0 }
     return nodes[node].streak.count { isEvidence($0, against: node) }
   }
 

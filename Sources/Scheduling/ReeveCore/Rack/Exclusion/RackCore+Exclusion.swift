@@ -3,7 +3,8 @@ import ReeveModel
 // Excludes nodes on which tasks fail that don't fail elsewhere.
 extension RackCore {
   /// Records the result of an attempt, unless Reeve stopped it.
-  mutating func recordOutcome(from end: TaskEnd, of row: RackAttempts.Attempt, on node: Int, at now: Instant) {
+  mutating func recordOutcome(from end: TaskEnd, of row: RackAttempts.Attempt, on node: Int, at now: Instant)
+  {
     guard row.kill == .none else { return }
     if end.reason == .none {
       guard nodes.failures.succeeded(row.kind, on: node, sent: row.sent), nodes[node].trust != .trusted else {
@@ -16,7 +17,9 @@ extension RackCore {
       // This failure can show that a task fails on all nodes. Other nodes excluded for it are then
       // readmitted.
       for other in nodes.indices where other != node && nodes[other].trust != .trusted {
-        if nodes.failures.blamedFailureCount(against: other) < FailureTracker.streakMax { restoreTrust(in: other) }
+        if nodes.failures.blamedFailureCount(against: other) < FailureTracker.streakMax {
+          restoreTrust(in: other)
+        }
       }
     }
   }
@@ -52,7 +55,10 @@ extension RackCore {
   }
 
   private mutating func distrust(_ node: Int, _ end: TaskEnd, at now: Instant) {
-    let pause = min(max(settings.trialAfter, nodes[node].exclusionTime + nodes[node].exclusionTime), settings.trialAfterMax)
+    let pause = min(
+      max(settings.trialAfter, nodes[node].exclusionTime + nodes[node].exclusionTime),
+      settings.trialAfterMax
+    )
     let status = end.reason == .exitCode ? " \(end.status)" : ""
     nodes.distrust(
       node,

@@ -72,7 +72,8 @@ package struct DataCatalogue: Sendable {
   /// Removes files that a node no longer has.
   package mutating func drop(_ names: [DataName], on node: Int) {
     for name in names {
-      guard let entry = entryOf[name], node < entriesByNode.count, entriesByNode[node].remove(entry) != nil else { continue }
+      guard let entry = entryOf[name], node < entriesByNode.count, entriesByNode[node].remove(entry) != nil
+      else { continue }
       removeCopy(of: entry, on: node)
     }
   }
@@ -96,7 +97,9 @@ package struct DataCatalogue: Sendable {
     entries[entry].best =
       counts.max { a, b in
         let (firstOrigin, secondOrigin) = (a.key.origin, b.key.origin)
-        if firstOrigin != secondOrigin { return secondOrigin == .none || firstOrigin != .none && firstOrigin < secondOrigin }
+        if firstOrigin != secondOrigin {
+          return secondOrigin == .none || firstOrigin != .none && firstOrigin < secondOrigin
+        }
         return a.value != b.value ? a.value < b.value : a.key.checksum > b.key.checksum
       }?.key
   }
@@ -224,7 +227,9 @@ package struct DataCatalogue: Sendable {
 
   package func violations() -> [String] {
     var violations: [String] = []
-    for (name, entry) in entryOf where entries[entry].name != name { violations.append("\(name) is not found") }
+    for (name, entry) in entryOf where entries[entry].name != name {
+      violations.append("\(name) is not found")
+    }
     for node in entriesByNode.indices {
       for entry in entriesByNode[node] where !entries[entry].copies.contains(where: { $0.node == node }) {
         violations.append("node at \(node) has no copy of \(entries[entry].name)")

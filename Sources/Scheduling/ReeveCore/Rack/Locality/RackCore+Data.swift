@@ -3,7 +3,8 @@ import ReeveModel
 // Locates files for nodes, for other racks and for the master.
 extension RackCore {
   mutating func receive(_ data: NodeData, from node: Int, at now: Instant) {
-    for outdatedCopy in locality.catalogue.recordItems(data.stored, on: node) where nodes[outdatedCopy.node].isConnected {
+    for outdatedCopy in locality.catalogue.recordItems(data.stored, on: node)
+    where nodes[outdatedCopy.node].isConnected {
       outbox.supersede(outdatedCopy.name, on: outdatedCopy.node)
     }
     for item in data.stored { answerDataLookups(of: item.name) }

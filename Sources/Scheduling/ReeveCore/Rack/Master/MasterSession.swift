@@ -104,7 +104,9 @@ package struct MasterSession: Sendable {
   package mutating func lost(_ attempt: LostAttempt) { if isSynchronized { report.lost.append(attempt) } }
   package mutating func changed(_ status: NodeStatus) { if isSynchronized { report.nodes.append(status) } }
 
-  package mutating func requestLocation(_ name: DataName) { if isSynchronized { report.data.soughtNames.append(name) } }
+  package mutating func requestLocation(_ name: DataName) {
+    if isSynchronized { report.data.soughtNames.append(name) }
+  }
   package mutating func located(_ location: DataLocation) {
     if isSynchronized { report.data.located.append(location) }
   }
@@ -114,7 +116,9 @@ package struct MasterSession: Sendable {
     report.data.holders += holders
     report.data.lastAnswered = id
   }
-  package mutating func reportGrant(_ room: GrantedReservation) { if isSynchronized { report.grantedReservations.append(room) } }
+  package mutating func reportGrant(_ room: GrantedReservation) {
+    if isSynchronized { report.grantedReservations.append(room) }
+  }
   package mutating func unheld(_ reservation: ReservationID) {
     if isSynchronized { report.unheld.append(reservation) }
   }
@@ -133,7 +137,8 @@ package struct MasterSession: Sendable {
   ///
   /// Starts and ends can wait. Returned and lost attempts, reservations, preemptions and file requests can't.
   package mutating func mayBatch(at now: Instant, for interval: TimeSpan) -> Instant? {
-    guard hasChanges, report.returned.isEmpty, report.lost.isEmpty, report.grantedReservations.isEmpty, report.unheld.isEmpty,
+    guard hasChanges, report.returned.isEmpty, report.lost.isEmpty, report.grantedReservations.isEmpty,
+      report.unheld.isEmpty,
       report.preempted.isEmpty,
       report.data.isEmpty,
       report.started.count + report.ends.count < Self.batchItemsMax

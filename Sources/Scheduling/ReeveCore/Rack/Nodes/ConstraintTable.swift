@@ -91,10 +91,14 @@ package struct ConstraintTable: Sendable {
     let node = NodeAttributes(node: name, rack: rack, reported: attributes)
     if index == nodes.count {
       nodes.append(node)
-      for i in records.indices { records[i].isMet.append(records[i].requirements.constraints.areMet(by: node)) }
+      for i in records.indices {
+        records[i].isMet.append(records[i].requirements.constraints.areMet(by: node))
+      }
     } else if nodes[index] != node {
       nodes[index] = node
-      for i in records.indices { records[i].isMet[index] = records[i].requirements.constraints.areMet(by: node) }
+      for i in records.indices {
+        records[i].isMet[index] = records[i].requirements.constraints.areMet(by: node)
+      }
     }
   }
 
@@ -103,7 +107,9 @@ package struct ConstraintTable: Sendable {
     guard self.rack != rack else { return }
     self.rack = rack
     for node in nodes.indices { nodes[node].rack = rack }
-    for i in records.indices { records[i].isMet = nodes.map { records[i].requirements.constraints.areMet(by: $0) } }
+    for i in records.indices {
+      records[i].isMet = nodes.map { records[i].requirements.constraints.areMet(by: $0) }
+    }
   }
 
   /// Removes all other constraints, so that their numbers can be reused.

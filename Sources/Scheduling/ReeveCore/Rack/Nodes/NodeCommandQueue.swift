@@ -88,14 +88,18 @@ package struct NodeCommandQueue: Sendable {
   /// Marks a template number as reused. Each session must then carry the new template.
   package mutating func redefine(_ template: TemplateNumber) {
     let (word, bit) = (template.index / 64, UInt64(1) << UInt64(template.index % 64))
-    for node in sentTemplates.indices where word < sentTemplates[node].count { sentTemplates[node][word] &= ~bit }
+    for node in sentTemplates.indices where word < sentTemplates[node].count {
+      sentTemplates[node][word] &= ~bit
+    }
   }
 
   /// Removes the commands for a node, which the caller must send. `nil`: nothing to send now.
   ///
   /// Acknowledgements wait up to `acknowledgeWithin` for other commands, because a message costs more than
   /// its content.
-  package mutating func takeCommands(_ node: Int, at now: Instant, acknowledgeWithin: TimeSpan) -> NodeCommands? {
+  package mutating func takeCommands(_ node: Int, at now: Instant, acknowledgeWithin: TimeSpan)
+    -> NodeCommands?
+  {
     guard node < commands.count, hasCommands[node] else { return nil }
     if commands[node].launches.isEmpty, commands[node].kills.isEmpty, commands[node].messages.isEmpty,
       commands[node].data.isEmpty, commands[node].recalled.isEmpty, commands[node].recordedPowerCut == .none,

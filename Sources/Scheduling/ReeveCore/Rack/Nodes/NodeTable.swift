@@ -158,15 +158,21 @@ package struct NodeTable: Sendable {
   }
 
   /// The generation under which the rack can command a node.
-  package func generation(of node: Int, in rack: Generation) -> Generation { max(rack, rows[node].lowestGeneration) }
+  package func generation(of node: Int, in rack: Generation) -> Generation {
+    max(rack, rows[node].lowestGeneration)
+  }
 
   /// Opens the session of a node and stores its registration.
   /// - Returns: the index of the node. `nil`: a newer session or registration is known. The message was then
   ///   delayed on an old stream.
-  package mutating func connect(_ session: SessionNumber, _ registration: NodeRegistration, at now: Instant) -> Int? {
+  package mutating func connect(_ session: SessionNumber, _ registration: NodeRegistration, at now: Instant)
+    -> Int?
+  {
     let node = indexOf[registration.node] ?? add(registration.node, name: registration.name, at: now)
     if let currentSession = rows[node].session, currentSession >= session { return nil }
-    if rows[node].incarnation == registration.incarnation, rows[node].serial > registration.serial { return nil }
+    if rows[node].incarnation == registration.incarnation, rows[node].serial > registration.serial {
+      return nil
+    }
     rows[node].session = session
     rows[node].isConnected = true
     rows[node].isDeregistered = false

@@ -11,7 +11,8 @@ extension RackCore {
   ///   - attemptsByNode: the indices of the attempts on each node, by node index.
   ///   - now: the time for which the lost work is computed.
   /// - Returns: whether there will be enough resources.
-  mutating func preemptAttempts(for reservationIndex: Int, among attemptsByNode: [[Int]], at now: Now) -> Bool {
+  mutating func preemptAttempts(for reservationIndex: Int, among attemptsByNode: [[Int]], at now: Now) -> Bool
+  {
     let row = reservations.rows[reservationIndex]
     let remainingLimits = limits(of: row, among: attemptsByNode)
     // Only the master knows whether a task comes before the one for which a node is reserved.
@@ -21,8 +22,12 @@ extension RackCore {
         nodes.mayBeHeld($0, for: row.shape)
           && (!nodes[$0].isReserved || row.preemption == nil || nodes[$0].number == row.suggestedNode)
       }
-    let sites = suitable.map { preemptionSite($0, with: attemptsByNode[$0], for: reservationIndex, remainingLimits, at: now) }
-    guard let best = sites.cheapest(for: nodes.needs(of: row.shape), within: remainingLimits) else { return false }
+    let sites = suitable.map {
+      preemptionSite($0, with: attemptsByNode[$0], for: reservationIndex, remainingLimits, at: now)
+    }
+    guard let best = sites.cheapest(for: nodes.needs(of: row.shape), within: remainingLimits) else {
+      return false
+    }
     if row.node == nil {
       nodes.addPreemptors(1, on: sites[best.site].node)
       reservations.reserve(reservationIndex, on: sites[best.site].node)
@@ -67,7 +72,8 @@ extension RackCore {
         candidates.append(candidate)
       }
     }
-    for other in reservations.rows where other.node == node && !other.isGranted && other.id != reservation.id {
+    for other in reservations.rows where other.node == node && !other.isGranted && other.id != reservation.id
+    {
       room.add(nodes.needs(of: other.shape))
     }
     return PreemptionSite(node: node, room: room, candidates: candidates)

@@ -237,7 +237,9 @@ import Testing
     master.turn()
     // The guarantee is four cores.
     #expect(reservations.count == 4)
-    #expect(Set(reservations.map(\.reclaimLimits)) == [[ReservationRequest.ReclaimLimit(role: 1, limit: .cores(4))]])
+    #expect(
+      Set(reservations.map(\.reclaimLimits)) == [[ReservationRequest.ReclaimLimit(role: 1, limit: .cores(4))]]
+    )
     // Preempted tasks are queued again and use no retry.
     let ends = (5...8).map { master.end($0, .preempted) }
     master.report { $0.ends = ends }

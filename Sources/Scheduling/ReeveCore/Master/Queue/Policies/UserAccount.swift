@@ -5,7 +5,9 @@ package struct UserAccount: Sendable {
   package var used: ResourceSet
   package var entitledShare: Double
 
-  package init(used: ResourceSet = .zero, entitledShare: Double = 1) { (self.used, self.entitledShare) = (used, entitledShare) }
+  package init(used: ResourceSet = .zero, entitledShare: Double = 1) {
+    (self.used, self.entitledShare) = (used, entitledShare)
+  }
 
   /// Dominant share of the cluster, divided by the user's weight.
   func share(of total: ResourceSet) -> Double { used.dominantShare(of: total) / entitledShare }
