@@ -132,7 +132,7 @@ package final class TargetDirectory: Sendable {
     let name = path(of: link.path)
     // An earlier copy may have left a link above this one. From there, `..` could leave the directory.
     var above = link.path
-    for step in link.target.pathParts where step == ".." {
+    for step in link.target.rawPathParts where step == ".." {
       above = Self.parent(of: above)
       guard Self.find(TaskFile(path: above, kind: .link), in: path)?.kind == .link else { continue }
       throw UnwritableFile(path: name, reason: "its target leads out of the link \(path(of: above).quoted)")
@@ -236,7 +236,7 @@ package final class TargetDirectory: Sendable {
   }
 
   private static func parent(of name: String) -> String {
-    name.pathParts.dropLast().joined(separator: "/")
+    name.rawPathParts.dropLast().joined(separator: "/")
   }
 }
 

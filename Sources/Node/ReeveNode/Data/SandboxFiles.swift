@@ -15,7 +15,7 @@ struct SandboxFiles {
   /// - Throws: `.missing` if a matching name isn't UTF-8, because no job could request it.
   func paths(matching pattern: String) throws(DataError) -> [String] {
     var matchingPaths: [String] = []
-    let parts = pattern.pathParts.filter { !$0.isEmpty }
+    let parts = pattern.rawPathParts.filter { !$0.isEmpty }
     guard let directory = openRoot().asDescriptor else { return [] }
     try collect(parts[...], in: directory, below: "", into: &matchingPaths)
     return matchingPaths.sorted()
@@ -120,7 +120,7 @@ struct SandboxFiles {
   ///   - createsMissing: whether to create missing directories.
   /// - Returns: a descriptor that the caller must close, or -1 with `errno`, and the last part of the path.
   func openParent(of path: String, createsMissing: Bool = false) -> (directory: Int32, name: String) {
-    var parts = path.pathParts.filter { !$0.isEmpty }
+    var parts = path.rawPathParts.filter { !$0.isEmpty }
     let last = parts.popLast() ?? ""
     var directory = openRoot()
     for part in parts where directory >= 0 {
@@ -137,7 +137,7 @@ struct SandboxFiles {
   /// Removes a file if it still has this inode, and then its empty parent directories.
   func remove(_ path: String, inode: UInt64) {
     guard let directory = openRoot().asDescriptor else { return }
-    remove(path.pathParts.filter { !$0.isEmpty }[...], inode, in: directory)
+    remove(path.rawPathParts.filter { !$0.isEmpty }[...], inode, in: directory)
   }
 
   /// Closes `directory`.

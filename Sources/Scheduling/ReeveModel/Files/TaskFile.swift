@@ -36,12 +36,12 @@ package struct TaskFile: Hashable, Sendable {
 
   /// Whether the path stays below the sandbox. Nodes send no other paths, unless they are malicious.
   package var isPathValid: Bool {
-    !path.utf8.contains(0) && path.pathParts.allSatisfy { !$0.isEmpty && $0 != "." && $0 != ".." }
+    !path.utf8.contains(0) && path.rawPathParts.allSatisfy { !$0.isEmpty && $0 != "." && $0 != ".." }
   }
 
   /// The paths of all directories above the file, except the sandbox.
   var parents: some Sequence<String> {
-    let parts = path.pathParts
+    let parts = path.rawPathParts
     return parts.indices.dropFirst().lazy.map { parts[..<$0].joined(separator: "/") }
   }
 
@@ -49,10 +49,10 @@ package struct TaskFile: Hashable, Sendable {
   ///
   /// `..` is only allowed at the start of the target. After a name, it could follow another link.
   package var isTargetInside: Bool {
-    guard target.pathParts.first != "", !target.utf8.contains(0) else { return false }
-    let parts = target.pathParts.filter { !$0.isEmpty && $0 != "." }
+    guard target.rawPathParts.first != "", !target.utf8.contains(0) else { return false }
+    let parts = target.rawPathParts.filter { !$0.isEmpty && $0 != "." }
     let upwards = parts.prefix { $0 == ".." }.count
-    return upwards < path.pathParts.count && !parts.dropFirst(upwards).contains("..")
+    return upwards < path.rawPathParts.count && !parts.dropFirst(upwards).contains("..")
   }
 }
 
@@ -60,7 +60,7 @@ extension String {
   /// The parts between slashes, also empty ones.
   ///
   /// This splits bytes as the kernel does. Swift joins a slash and a following accent into one character.
-  package var pathParts: [String] {
+  package var rawPathParts: [String] {
     utf8.split(separator: UInt8(ascii: "/"), omittingEmptySubsequences: false)
       .map { String(decoding: $0, as: UTF8.self) }
   }
