@@ -631,6 +631,9 @@ public nonisolated struct Reeve_Api_V1_Policy: Sendable {
   /// Clears the value of `maxReservations`. Subsequent reads from it will return its default value.
   public mutating func clearMaxReservations() {self._maxReservations = nil}
 
+  /// If true, the rank has no terms, so that not even priorities count. `terms` must then be empty.
+  public var equalRanks: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1072,6 +1075,22 @@ public nonisolated struct Reeve_Api_V1_Framework: @unchecked Sendable {
     get {_storage._waitMessage}
     set {_uniqueStorage()._waitMessage = newValue}
   }
+
+  /// The custom resources that its tasks hold, by name.
+  public var usedCustomResources: Dictionary<String,Double> {
+    get {_storage._usedCustomResources}
+    set {_uniqueStorage()._usedCustomResources = newValue}
+  }
+
+  /// When it first subscribed. Absent for the built-in queue.
+  public var createTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._createTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._createTime = newValue}
+  }
+  /// Returns true if `createTime` has been explicitly set.
+  public var hasCreateTime: Bool {_storage._createTime != nil}
+  /// Clears the value of `createTime`. Subsequent reads from it will return its default value.
+  public mutating func clearCreateTime() {_uniqueStorage()._createTime = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1633,7 +1652,7 @@ nonisolated extension Reeve_Api_V1_ReasonCount: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_Api_V1_Policy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Policy"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}order\0\u{1}backfill\0\u{1}preempt\0\u{1}placement\0\u{1}terms\0\u{3}user_shares\0\u{3}max_reservations\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}order\0\u{1}backfill\0\u{1}preempt\0\u{1}placement\0\u{1}terms\0\u{3}user_shares\0\u{3}max_reservations\0\u{3}equal_ranks\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1648,6 +1667,7 @@ nonisolated extension Reeve_Api_V1_Policy: SwiftProtobuf.Message, SwiftProtobuf.
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.terms) }()
       case 6: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &self.userShares) }()
       case 7: try { try decoder.decodeSingularInt32Field(value: &self._maxReservations) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.equalRanks) }()
       default: break
       }
     }
@@ -1679,6 +1699,9 @@ nonisolated extension Reeve_Api_V1_Policy: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._maxReservations {
       try visitor.visitSingularInt32Field(value: v, fieldNumber: 7)
     } }()
+    if self.equalRanks != false {
+      try visitor.visitSingularBoolField(value: self.equalRanks, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1690,6 +1713,7 @@ nonisolated extension Reeve_Api_V1_Policy: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.terms != rhs.terms {return false}
     if lhs.userShares != rhs.userShares {return false}
     if lhs._maxReservations != rhs._maxReservations {return false}
+    if lhs.equalRanks != rhs.equalRanks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2094,7 +2118,7 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Framework"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{1}user\0\u{1}connected\0\u{3}failover_timeout\0\u{3}remaining_failover\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{3}task_counts\0\u{1}demands\0\u{3}wait_reason\0\u{3}wait_message\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{1}user\0\u{1}connected\0\u{3}failover_timeout\0\u{3}remaining_failover\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{3}task_counts\0\u{1}demands\0\u{3}wait_reason\0\u{3}wait_message\0\u{3}used_custom_resources\0\u{3}create_time\0")
 
   fileprivate class _StorageClass {
     var _frameworkID: String = String()
@@ -2111,6 +2135,8 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
     var _demands: [Reeve_Api_V1_DemandStatus] = []
     var _waitReason: Reeve_Api_V1_FrameworkWaitReason = .unspecified
     var _waitMessage: String = String()
+    var _usedCustomResources: Dictionary<String,Double> = [:]
+    var _createTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2135,6 +2161,8 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
       _demands = source._demands
       _waitReason = source._waitReason
       _waitMessage = source._waitMessage
+      _usedCustomResources = source._usedCustomResources
+      _createTime = source._createTime
     }
   }
 
@@ -2167,6 +2195,8 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
         case 12: try { try decoder.decodeRepeatedMessageField(value: &_storage._demands) }()
         case 13: try { try decoder.decodeSingularEnumField(value: &_storage._waitReason) }()
         case 14: try { try decoder.decodeSingularStringField(value: &_storage._waitMessage) }()
+        case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &_storage._usedCustomResources) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._createTime) }()
         default: break
         }
       }
@@ -2221,6 +2251,12 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
       if !_storage._waitMessage.isEmpty {
         try visitor.visitSingularStringField(value: _storage._waitMessage, fieldNumber: 14)
       }
+      if !_storage._usedCustomResources.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: _storage._usedCustomResources, fieldNumber: 15)
+      }
+      try { if let v = _storage._createTime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2244,6 +2280,8 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
         if _storage._demands != rhs_storage._demands {return false}
         if _storage._waitReason != rhs_storage._waitReason {return false}
         if _storage._waitMessage != rhs_storage._waitMessage {return false}
+        if _storage._usedCustomResources != rhs_storage._usedCustomResources {return false}
+        if _storage._createTime != rhs_storage._createTime {return false}
         return true
       }
       if !storagesAreEqual {return false}

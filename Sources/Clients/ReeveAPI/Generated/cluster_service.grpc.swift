@@ -46,6 +46,19 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "CreateLoginLink" metadata.
+        public enum CreateLoginLink: Sendable {
+            /// Request type for "CreateLoginLink".
+            public typealias Input = Reeve_Api_V1_CreateLoginLinkRequest
+            /// Response type for "CreateLoginLink".
+            public typealias Output = Reeve_Api_V1_LoginLink
+            /// Descriptor for "CreateLoginLink".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
+                method: "CreateLoginLink",
+                type: .unary
+            )
+        }
         /// Namespace for "GetOverview" metadata.
         public enum GetOverview: Sendable {
             /// Request type for "GetOverview".
@@ -59,16 +72,29 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
                 type: .unary
             )
         }
-        /// Namespace for "WatchOverview" metadata.
-        public enum WatchOverview: Sendable {
-            /// Request type for "WatchOverview".
-            public typealias Input = Reeve_Api_V1_WatchOverviewRequest
-            /// Response type for "WatchOverview".
-            public typealias Output = Reeve_Api_V1_WatchOverviewResponse
-            /// Descriptor for "WatchOverview".
+        /// Namespace for "GetUsageHistory" metadata.
+        public enum GetUsageHistory: Sendable {
+            /// Request type for "GetUsageHistory".
+            public typealias Input = Reeve_Api_V1_GetUsageHistoryRequest
+            /// Response type for "GetUsageHistory".
+            public typealias Output = Reeve_Api_V1_UsageHistory
+            /// Descriptor for "GetUsageHistory".
             public static let descriptor = GRPCCore.MethodDescriptor(
                 service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
-                method: "WatchOverview",
+                method: "GetUsageHistory",
+                type: .unary
+            )
+        }
+        /// Namespace for "WatchTopics" metadata.
+        public enum WatchTopics: Sendable {
+            /// Request type for "WatchTopics".
+            public typealias Input = Reeve_Api_V1_WatchTopicsRequest
+            /// Response type for "WatchTopics".
+            public typealias Output = Reeve_Api_V1_WatchTopicsResponse
+            /// Descriptor for "WatchTopics".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
+                method: "WatchTopics",
                 type: .serverStreaming
             )
         }
@@ -349,8 +375,10 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
         public static let descriptors: [GRPCCore.MethodDescriptor] = [
             GetVersion.descriptor,
             GetCaller.descriptor,
+            CreateLoginLink.descriptor,
             GetOverview.descriptor,
-            WatchOverview.descriptor,
+            GetUsageHistory.descriptor,
+            WatchTopics.descriptor,
             GetQueue.descriptor,
             GetPolicy.descriptor,
             SetPolicy.descriptor,
@@ -444,6 +472,29 @@ extension Reeve_Api_V1_ClusterService {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Caller>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
+        /// Call the "CreateLoginLink" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Creates a link that logs a browser in to the web page as you. It needs a token of any access level.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_CreateLoginLinkRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_CreateLoginLinkRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_LoginLink` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func createLoginLink<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_CreateLoginLinkRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_CreateLoginLinkRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_LoginLink>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_LoginLink>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
         /// Call the "GetOverview" method.
         ///
         /// > Source IDL Documentation:
@@ -467,30 +518,54 @@ extension Reeve_Api_V1_ClusterService {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Overview>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
-        /// Call the "WatchOverview" method.
+        /// Call the "GetUsageHistory" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Sends the overview at once, and again when it changes, at most five times per second.
-        /// > 
-        /// > A slow reader skips outdated messages. The stream lasts until you cancel it. If it ends with
-        /// > UNAVAILABLE, the leader has changed: call again.
+        /// > Returns the load of the cluster in the last hour.
         ///
         /// - Parameters:
-        ///   - request: A request containing a single `Reeve_Api_V1_WatchOverviewRequest` message.
-        ///   - serializer: A serializer for `Reeve_Api_V1_WatchOverviewRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_Api_V1_WatchOverviewResponse` messages.
+        ///   - request: A request containing a single `Reeve_Api_V1_GetUsageHistoryRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetUsageHistoryRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_UsageHistory` messages.
         ///   - options: Options to apply to this RPC.
         ///   - handleResponse: A closure which handles the response and returns its result to
         ///       the caller. Returning from the closure will cancel the RPC if it hasn't
         ///       already finished.
         /// - Returns: The result of `handleResponse`.
-        func watchOverview<Result>(
-            request: GRPCCore.ClientRequest<Reeve_Api_V1_WatchOverviewRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_WatchOverviewRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_WatchOverviewResponse>,
+        func getUsageHistory<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetUsageHistoryRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetUsageHistoryRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_UsageHistory>,
             options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_WatchOverviewResponse>) async throws -> Result
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_UsageHistory>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "WatchTopics" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Follows the overview, jobs and tasks on one stream. Each is sent at once, and again when it changes, at most
+        /// > five times per second.
+        /// > 
+        /// > A slow reader skips outdated messages. The stream lasts until you cancel it. If it ends with
+        /// > UNAVAILABLE, the leader has changed: call again.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_WatchTopicsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_WatchTopicsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_WatchTopicsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func watchTopics<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_WatchTopicsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_WatchTopicsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_WatchTopicsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_WatchTopicsResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "GetQueue" method.
@@ -1088,6 +1163,40 @@ extension Reeve_Api_V1_ClusterService {
             )
         }
 
+        /// Call the "CreateLoginLink" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Creates a link that logs a browser in to the web page as you. It needs a token of any access level.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_CreateLoginLinkRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_CreateLoginLinkRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_LoginLink` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func createLoginLink<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_CreateLoginLinkRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_CreateLoginLinkRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_LoginLink>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_LoginLink>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_ClusterService.Method.CreateLoginLink.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "GetOverview" method.
         ///
         /// > Source IDL Documentation:
@@ -1122,34 +1231,69 @@ extension Reeve_Api_V1_ClusterService {
             )
         }
 
-        /// Call the "WatchOverview" method.
+        /// Call the "GetUsageHistory" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Sends the overview at once, and again when it changes, at most five times per second.
-        /// > 
-        /// > A slow reader skips outdated messages. The stream lasts until you cancel it. If it ends with
-        /// > UNAVAILABLE, the leader has changed: call again.
+        /// > Returns the load of the cluster in the last hour.
         ///
         /// - Parameters:
-        ///   - request: A request containing a single `Reeve_Api_V1_WatchOverviewRequest` message.
-        ///   - serializer: A serializer for `Reeve_Api_V1_WatchOverviewRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_Api_V1_WatchOverviewResponse` messages.
+        ///   - request: A request containing a single `Reeve_Api_V1_GetUsageHistoryRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetUsageHistoryRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_UsageHistory` messages.
         ///   - options: Options to apply to this RPC.
         ///   - handleResponse: A closure which handles the response and returns its result to
         ///       the caller. Returning from the closure will cancel the RPC if it hasn't
         ///       already finished.
         /// - Returns: The result of `handleResponse`.
-        public func watchOverview<Result>(
-            request: GRPCCore.ClientRequest<Reeve_Api_V1_WatchOverviewRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_WatchOverviewRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_WatchOverviewResponse>,
+        public func getUsageHistory<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetUsageHistoryRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetUsageHistoryRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_UsageHistory>,
             options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_WatchOverviewResponse>) async throws -> Result
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_UsageHistory>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_ClusterService.Method.GetUsageHistory.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "WatchTopics" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Follows the overview, jobs and tasks on one stream. Each is sent at once, and again when it changes, at most
+        /// > five times per second.
+        /// > 
+        /// > A slow reader skips outdated messages. The stream lasts until you cancel it. If it ends with
+        /// > UNAVAILABLE, the leader has changed: call again.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_WatchTopicsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_WatchTopicsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_WatchTopicsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func watchTopics<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_WatchTopicsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_WatchTopicsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_WatchTopicsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_WatchTopicsResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable {
             try await self.client.serverStreaming(
                 request: request,
-                descriptor: Reeve_Api_V1_ClusterService.Method.WatchOverview.descriptor,
+                descriptor: Reeve_Api_V1_ClusterService.Method.WatchTopics.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -1954,6 +2098,35 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
         )
     }
 
+    /// Call the "CreateLoginLink" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Creates a link that logs a browser in to the web page as you. It needs a token of any access level.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_CreateLoginLinkRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func createLoginLink<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_CreateLoginLinkRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_LoginLink>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.createLoginLink(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_CreateLoginLinkRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_LoginLink>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "GetOverview" method.
     ///
     /// > Source IDL Documentation:
@@ -1983,31 +2156,61 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
         )
     }
 
-    /// Call the "WatchOverview" method.
+    /// Call the "GetUsageHistory" method.
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Sends the overview at once, and again when it changes, at most five times per second.
-    /// > 
-    /// > A slow reader skips outdated messages. The stream lasts until you cancel it. If it ends with
-    /// > UNAVAILABLE, the leader has changed: call again.
+    /// > Returns the load of the cluster in the last hour.
     ///
     /// - Parameters:
-    ///   - request: A request containing a single `Reeve_Api_V1_WatchOverviewRequest` message.
+    ///   - request: A request containing a single `Reeve_Api_V1_GetUsageHistoryRequest` message.
     ///   - options: Options to apply to this RPC.
     ///   - handleResponse: A closure which handles the response and returns its result to
     ///       the caller. Returning from the closure will cancel the RPC if it hasn't
     ///       already finished.
     /// - Returns: The result of `handleResponse`.
-    public func watchOverview<Result>(
-        request: GRPCCore.ClientRequest<Reeve_Api_V1_WatchOverviewRequest>,
+    public func getUsageHistory<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_GetUsageHistoryRequest>,
         options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_WatchOverviewResponse>) async throws -> Result
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_UsageHistory>) async throws -> Result = { response in
+            try response.message
+        }
     ) async throws -> Result where Result: Sendable {
-        try await self.watchOverview(
+        try await self.getUsageHistory(
             request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_WatchOverviewRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_WatchOverviewResponse>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_GetUsageHistoryRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_UsageHistory>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "WatchTopics" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Follows the overview, jobs and tasks on one stream. Each is sent at once, and again when it changes, at most
+    /// > five times per second.
+    /// > 
+    /// > A slow reader skips outdated messages. The stream lasts until you cancel it. If it ends with
+    /// > UNAVAILABLE, the leader has changed: call again.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_WatchTopicsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func watchTopics<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_WatchTopicsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_WatchTopicsResponse>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.watchTopics(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_WatchTopicsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_WatchTopicsResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -2712,6 +2915,39 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
         )
     }
 
+    /// Call the "CreateLoginLink" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Creates a link that logs a browser in to the web page as you. It needs a token of any access level.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func createLoginLink<Result>(
+        _ message: Reeve_Api_V1_CreateLoginLinkRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_LoginLink>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_CreateLoginLinkRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.createLoginLink(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "GetOverview" method.
     ///
     /// > Source IDL Documentation:
@@ -2745,11 +2981,45 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
         )
     }
 
-    /// Call the "WatchOverview" method.
+    /// Call the "GetUsageHistory" method.
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Sends the overview at once, and again when it changes, at most five times per second.
+    /// > Returns the load of the cluster in the last hour.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getUsageHistory<Result>(
+        _ message: Reeve_Api_V1_GetUsageHistoryRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_UsageHistory>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_GetUsageHistoryRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getUsageHistory(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "WatchTopics" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Follows the overview, jobs and tasks on one stream. Each is sent at once, and again when it changes, at most
+    /// > five times per second.
     /// > 
     /// > A slow reader skips outdated messages. The stream lasts until you cancel it. If it ends with
     /// > UNAVAILABLE, the leader has changed: call again.
@@ -2762,17 +3032,17 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     ///       the caller. Returning from the closure will cancel the RPC if it hasn't
     ///       already finished.
     /// - Returns: The result of `handleResponse`.
-    public func watchOverview<Result>(
-        _ message: Reeve_Api_V1_WatchOverviewRequest,
+    public func watchTopics<Result>(
+        _ message: Reeve_Api_V1_WatchTopicsRequest,
         metadata: GRPCCore.Metadata = [:],
         options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_WatchOverviewResponse>) async throws -> Result
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_WatchTopicsResponse>) async throws -> Result
     ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_Api_V1_WatchOverviewRequest>(
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_WatchTopicsRequest>(
             message: message,
             metadata: metadata
         )
-        return try await self.watchOverview(
+        return try await self.watchTopics(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -53,8 +53,8 @@ public nonisolated struct Reeve_Api_V1_GetOverviewRequest: Sendable {
   public init() {}
 }
 
-/// The request of `WatchOverview`.
-public nonisolated struct Reeve_Api_V1_WatchOverviewRequest: Sendable {
+/// The request of `CreateLoginLink`.
+public nonisolated struct Reeve_Api_V1_CreateLoginLinkRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -64,27 +64,24 @@ public nonisolated struct Reeve_Api_V1_WatchOverviewRequest: Sendable {
   public init() {}
 }
 
-/// One message of `WatchOverview`.
-public nonisolated struct Reeve_Api_V1_WatchOverviewResponse: Sendable {
+/// A link that logs in one browser: "http://ADDRESS/login?code=CODE". Keep it like a password.
+public nonisolated struct Reeve_Api_V1_LoginLink: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// The whole overview, not only its changes.
-  public var overview: Reeve_Api_V1_Overview {
-    get {_overview ?? Reeve_Api_V1_Overview()}
-    set {_overview = newValue}
-  }
-  /// Returns true if `overview` has been explicitly set.
-  public var hasOverview: Bool {self._overview != nil}
-  /// Clears the value of `overview`. Subsequent reads from it will return its default value.
-  public mutating func clearOverview() {self._overview = nil}
+  /// The address on which the web page listens, as "host:port".
+  public var address: String = String()
+
+  /// If true, the link starts with "https".
+  public var https: Bool = false
+
+  /// The secret. You can use it once, within ten minutes.
+  public var code: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
-
-  fileprivate var _overview: Reeve_Api_V1_Overview? = nil
 }
 
 /// The request of `GetQueue`.
@@ -95,6 +92,9 @@ public nonisolated struct Reeve_Api_V1_GetQueueRequest: Sendable {
 
   /// The most tasks to return, at most 10,000. Default: 100.
   public var limit: Int32 = 0
+
+  /// See `ListTasksRequest.include_settings`.
+  public var includeSettings: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -659,8 +659,8 @@ nonisolated extension Reeve_Api_V1_GetOverviewRequest: SwiftProtobuf.Message, Sw
   }
 }
 
-nonisolated extension Reeve_Api_V1_WatchOverviewRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  public static let protoMessageName: String = _protobuf_package + ".WatchOverviewRequest"
+nonisolated extension Reeve_Api_V1_CreateLoginLinkRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".CreateLoginLinkRequest"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
@@ -672,15 +672,15 @@ nonisolated extension Reeve_Api_V1_WatchOverviewRequest: SwiftProtobuf.Message, 
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Reeve_Api_V1_WatchOverviewRequest, rhs: Reeve_Api_V1_WatchOverviewRequest) -> Bool {
+  public static func ==(lhs: Reeve_Api_V1_CreateLoginLinkRequest, rhs: Reeve_Api_V1_CreateLoginLinkRequest) -> Bool {
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension Reeve_Api_V1_WatchOverviewResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  public static let protoMessageName: String = _protobuf_package + ".WatchOverviewResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}overview\0")
+nonisolated extension Reeve_Api_V1_LoginLink: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".LoginLink"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}address\0\u{1}https\0\u{1}code\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -688,25 +688,31 @@ nonisolated extension Reeve_Api_V1_WatchOverviewResponse: SwiftProtobuf.Message,
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._overview) }()
+      case 1: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.https) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.code) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._overview {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
+    if !self.address.isEmpty {
+      try visitor.visitSingularStringField(value: self.address, fieldNumber: 1)
+    }
+    if self.https != false {
+      try visitor.visitSingularBoolField(value: self.https, fieldNumber: 2)
+    }
+    if !self.code.isEmpty {
+      try visitor.visitSingularStringField(value: self.code, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Reeve_Api_V1_WatchOverviewResponse, rhs: Reeve_Api_V1_WatchOverviewResponse) -> Bool {
-    if lhs._overview != rhs._overview {return false}
+  public static func ==(lhs: Reeve_Api_V1_LoginLink, rhs: Reeve_Api_V1_LoginLink) -> Bool {
+    if lhs.address != rhs.address {return false}
+    if lhs.https != rhs.https {return false}
+    if lhs.code != rhs.code {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -714,7 +720,7 @@ nonisolated extension Reeve_Api_V1_WatchOverviewResponse: SwiftProtobuf.Message,
 
 nonisolated extension Reeve_Api_V1_GetQueueRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".GetQueueRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}limit\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}limit\0\u{3}include_settings\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -723,6 +729,7 @@ nonisolated extension Reeve_Api_V1_GetQueueRequest: SwiftProtobuf.Message, Swift
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularInt32Field(value: &self.limit) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.includeSettings) }()
       default: break
       }
     }
@@ -732,11 +739,15 @@ nonisolated extension Reeve_Api_V1_GetQueueRequest: SwiftProtobuf.Message, Swift
     if self.limit != 0 {
       try visitor.visitSingularInt32Field(value: self.limit, fieldNumber: 1)
     }
+    if self.includeSettings != false {
+      try visitor.visitSingularBoolField(value: self.includeSettings, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_GetQueueRequest, rhs: Reeve_Api_V1_GetQueueRequest) -> Bool {
     if lhs.limit != rhs.limit {return false}
+    if lhs.includeSettings != rhs.includeSettings {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -197,6 +197,15 @@ public nonisolated struct Reeve_Api_V1_OpenSessionRequest: Sendable {
     set {request = .heartbeat(newValue)}
   }
 
+  /// Several requests in one message. Leave `serial` at 0: each of them has its own.
+  public var batch: Reeve_Api_V1_RequestBatch {
+    get {
+      if case .batch(let v)? = request {return v}
+      return Reeve_Api_V1_RequestBatch()
+    }
+    set {request = .batch(newValue)}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// Required. The content of the request.
@@ -221,8 +230,26 @@ public nonisolated struct Reeve_Api_V1_OpenSessionRequest: Sendable {
     case tearDown(Reeve_Api_V1_TearDown)
     /// Shows that the framework is alive.
     case heartbeat(Reeve_Api_V1_Heartbeat)
+    /// Several requests in one message. Leave `serial` at 0: each of them has its own.
+    case batch(Reeve_Api_V1_RequestBatch)
 
   }
+
+  public init() {}
+}
+
+/// Requests that the master handles as if you had sent them one by one. If one fails, the others still apply.
+///
+/// Batches are optional. Use them if you send thousands of requests per second.
+public nonisolated struct Reeve_Api_V1_RequestBatch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The requests in order. They can't be `subscribe` or `batch`.
+  public var requests: [Reeve_Api_V1_OpenSessionRequest] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 }
@@ -290,6 +317,15 @@ public nonisolated struct Reeve_Api_V1_OpenSessionResponse: Sendable {
     set {event = .heartbeat(newValue)}
   }
 
+  /// Several messages in one. You get it only if you have subscribed with `batches`.
+  public var batch: Reeve_Api_V1_ResponseBatch {
+    get {
+      if case .batch(let v)? = event {return v}
+      return Reeve_Api_V1_ResponseBatch()
+    }
+    set {event = .batch(newValue)}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// The content of the message. Ignore messages in which you know no field: later versions can add some.
@@ -306,8 +342,24 @@ public nonisolated struct Reeve_Api_V1_OpenSessionResponse: Sendable {
     case reply(Reeve_Api_V1_SessionReply)
     /// Sent after at most 1.5 seconds without another message.
     case heartbeat(Reeve_Api_V1_Heartbeat)
+    /// Several messages in one. You get it only if you have subscribed with `batches`.
+    case batch(Reeve_Api_V1_ResponseBatch)
 
   }
+
+  public init() {}
+}
+
+/// Messages that were ready at the same time. Handle them as if they had arrived one by one.
+public nonisolated struct Reeve_Api_V1_ResponseBatch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The messages in order. None of them is a `batch`.
+  public var responses: [Reeve_Api_V1_OpenSessionResponse] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 }
@@ -338,6 +390,9 @@ public nonisolated struct Reeve_Api_V1_Subscribe: Sendable {
   public var hasFailoverTimeout: Bool {self._failoverTimeout != nil}
   /// Clears the value of `failoverTimeout`. Subsequent reads from it will return its default value.
   public mutating func clearFailoverTimeout() {self._failoverTimeout = nil}
+
+  /// If true, the master may combine its messages into a `batch`, which costs both sides less CPU time.
+  public var batches: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -740,7 +795,7 @@ nonisolated extension Reeve_Api_V1_RescindReason: SwiftProtobuf._ProtoNameProvid
 
 nonisolated extension Reeve_Api_V1_OpenSessionRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".OpenSessionRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}serial\0\u{1}subscribe\0\u{3}set_demand\0\u{1}accept\0\u{1}decline\0\u{1}acknowledge\0\u{1}kill\0\u{1}reconcile\0\u{3}send_message\0\u{3}tear_down\0\u{1}heartbeat\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}serial\0\u{1}subscribe\0\u{3}set_demand\0\u{1}accept\0\u{1}decline\0\u{1}acknowledge\0\u{1}kill\0\u{1}reconcile\0\u{3}send_message\0\u{3}tear_down\0\u{1}heartbeat\0\u{1}batch\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -879,6 +934,19 @@ nonisolated extension Reeve_Api_V1_OpenSessionRequest: SwiftProtobuf.Message, Sw
           self.request = .heartbeat(v)
         }
       }()
+      case 12: try {
+        var v: Reeve_Api_V1_RequestBatch?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .batch(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .batch(v)
+        }
+      }()
       default: break
       }
     }
@@ -933,6 +1001,10 @@ nonisolated extension Reeve_Api_V1_OpenSessionRequest: SwiftProtobuf.Message, Sw
       guard case .heartbeat(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
     }()
+    case .batch?: try {
+      guard case .batch(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -946,9 +1018,39 @@ nonisolated extension Reeve_Api_V1_OpenSessionRequest: SwiftProtobuf.Message, Sw
   }
 }
 
+nonisolated extension Reeve_Api_V1_RequestBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RequestBatch"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}requests\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.requests) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.requests.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.requests, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_RequestBatch, rhs: Reeve_Api_V1_RequestBatch) -> Bool {
+    if lhs.requests != rhs.requests {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Reeve_Api_V1_OpenSessionResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".OpenSessionResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subscribed\0\u{1}offers\0\u{1}rescinded\0\u{1}updates\0\u{1}reply\0\u{1}heartbeat\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subscribed\0\u{1}offers\0\u{1}rescinded\0\u{1}updates\0\u{1}reply\0\u{1}heartbeat\0\u{1}batch\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1034,6 +1136,19 @@ nonisolated extension Reeve_Api_V1_OpenSessionResponse: SwiftProtobuf.Message, S
           self.event = .heartbeat(v)
         }
       }()
+      case 7: try {
+        var v: Reeve_Api_V1_ResponseBatch?
+        var hadOneofValue = false
+        if let current = self.event {
+          hadOneofValue = true
+          if case .batch(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.event = .batch(v)
+        }
+      }()
       default: break
       }
     }
@@ -1069,6 +1184,10 @@ nonisolated extension Reeve_Api_V1_OpenSessionResponse: SwiftProtobuf.Message, S
       guard case .heartbeat(let v)? = self.event else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     }()
+    case .batch?: try {
+      guard case .batch(let v)? = self.event else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -1081,9 +1200,39 @@ nonisolated extension Reeve_Api_V1_OpenSessionResponse: SwiftProtobuf.Message, S
   }
 }
 
+nonisolated extension Reeve_Api_V1_ResponseBatch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ResponseBatch"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}responses\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.responses) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.responses.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.responses, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ResponseBatch, rhs: Reeve_Api_V1_ResponseBatch) -> Bool {
+    if lhs.responses != rhs.responses {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Subscribe"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{3}failover_timeout\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{3}failover_timeout\0\u{1}batches\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1095,6 +1244,7 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
       case 2: try { try decoder.decodeSingularStringField(value: &self.displayName) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.role) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._failoverTimeout) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.batches) }()
       default: break
       }
     }
@@ -1117,6 +1267,9 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._failoverTimeout {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if self.batches != false {
+      try visitor.visitSingularBoolField(value: self.batches, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1125,6 +1278,7 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
     if lhs.displayName != rhs.displayName {return false}
     if lhs.role != rhs.role {return false}
     if lhs._failoverTimeout != rhs._failoverTimeout {return false}
+    if lhs.batches != rhs.batches {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -504,6 +504,17 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
   /// Clears the value of `stdin`. Subsequent reads from it will return its default value.
   public mutating func clearStdin() {_uniqueStorage()._stdin = nil}
 
+  /// If true, the command reads the input that you send with FileService.WriteStdin. It can't be combined with `stdin`
+  /// in the same message. Default: false.
+  public var streamStdin: Bool {
+    get {_storage._streamStdin ?? false}
+    set {_uniqueStorage()._streamStdin = newValue}
+  }
+  /// Returns true if `streamStdin` has been explicitly set.
+  public var hasStreamStdin: Bool {_storage._streamStdin != nil}
+  /// Clears the value of `streamStdin`. Subsequent reads from it will return its default value.
+  public mutating func clearStreamStdin() {_uniqueStorage()._streamStdin = nil}
+
   /// A file on the node for standard output, such as "logs/%{index}.txt". Default: Reeve keeps the output.
   /// TaskService.StreamLogs reads it in both cases.
   public var stdoutPath: String {
@@ -540,6 +551,13 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
   public var inputs: [String] {
     get {_storage._inputs}
     set {_uniqueStorage()._inputs = newValue}
+  }
+
+  /// The `sha256` of archives from FileService.WriteUpload, which are unpacked into the sandbox. If the cluster lacks
+  /// one, the task fails with FAILURE_REASON_DATA_MISSING. At most 1,000. They add to those of the defaults.
+  public var uploads: [String] {
+    get {_storage._uploads}
+    set {_uniqueStorage()._uploads = newValue}
   }
 
   /// Files that the task leaves in its sandbox for other tasks. `*`, `?` and `[...]` match several files. At most
@@ -905,6 +923,44 @@ public nonisolated struct Reeve_Api_V1_Job: @unchecked Sendable {
   /// Clears the value of `locality`. Subsequent reads from it will return its default value.
   public mutating func clearLocality() {_uniqueStorage()._locality = nil}
 
+  /// Why the only task of an ended job didn't complete. Unspecified for other jobs.
+  public var reason: Reeve_Api_V1_FailureReason {
+    get {_storage._reason}
+    set {_uniqueStorage()._reason = newValue}
+  }
+
+  /// The exit code of that task, like `Task.exit_code`.
+  public var exitCode: Int32 {
+    get {_storage._exitCode ?? 0}
+    set {_uniqueStorage()._exitCode = newValue}
+  }
+  /// Returns true if `exitCode` has been explicitly set.
+  public var hasExitCode: Bool {_storage._exitCode != nil}
+  /// Clears the value of `exitCode`. Subsequent reads from it will return its default value.
+  public mutating func clearExitCode() {_uniqueStorage()._exitCode = nil}
+
+  /// The signal that killed that task, like `Task.signal`.
+  public var signal: Int32 {
+    get {_storage._signal ?? 0}
+    set {_uniqueStorage()._signal = newValue}
+  }
+  /// Returns true if `signal` has been explicitly set.
+  public var hasSignal: Bool {_storage._signal != nil}
+  /// Clears the value of `signal`. Subsequent reads from it will return its default value.
+  public mutating func clearSignal() {_uniqueStorage()._signal = nil}
+
+  /// True if the whole job was stopped while it was open.
+  public var stopped: Bool {
+    get {_storage._stopped}
+    set {_uniqueStorage()._stopped = newValue}
+  }
+
+  /// The number of tasks with `power_cut`.
+  public var powerCutTaskCount: Int32 {
+    get {_storage._powerCutTaskCount}
+    set {_uniqueStorage()._powerCutTaskCount = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -967,6 +1023,9 @@ public nonisolated struct Reeve_Api_V1_TaskCounts: Sendable {
 
   /// The cancelled tasks that weren't needed, because they waited for a failure that didn't happen.
   public var notNeeded: Int32 = 0
+
+  /// The pending tasks that neither wait for dependencies nor are assigned to a rack.
+  public var queued: Int32 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1064,7 +1123,7 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{1}umask\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{1}umask\0\u{3}stream_stdin\0\u{1}uploads\0")
 
   fileprivate class _StorageClass {
     var _taskID: String = String()
@@ -1090,10 +1149,12 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
     var _umask: Int32? = nil
     var _directory: String? = nil
     var _stdin: Data? = nil
+    var _streamStdin: Bool? = nil
     var _stdoutPath: String? = nil
     var _stderrPath: String? = nil
     var _appendOutput: Bool? = nil
     var _inputs: [String] = []
+    var _uploads: [String] = []
     var _outputs: [String] = []
     var _checkpoint: Reeve_Api_V1_CheckpointPolicy? = nil
     var _labels: Dictionary<String,String> = [:]
@@ -1141,10 +1202,12 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       _umask = source._umask
       _directory = source._directory
       _stdin = source._stdin
+      _streamStdin = source._streamStdin
       _stdoutPath = source._stdoutPath
       _stderrPath = source._stderrPath
       _appendOutput = source._appendOutput
       _inputs = source._inputs
+      _uploads = source._uploads
       _outputs = source._outputs
       _checkpoint = source._checkpoint
       _labels = source._labels
@@ -1218,6 +1281,8 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         case 39: try { try decoder.decodeSingularEnumField(value: &_storage._pull) }()
         case 40: try { try decoder.decodeSingularDoubleField(value: &_storage._gpus) }()
         case 41: try { try decoder.decodeSingularInt32Field(value: &_storage._umask) }()
+        case 42: try { try decoder.decodeSingularBoolField(value: &_storage._streamStdin) }()
+        case 43: try { try decoder.decodeRepeatedStringField(value: &_storage._uploads) }()
         default: break
         }
       }
@@ -1353,6 +1418,12 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._umask {
         try visitor.visitSingularInt32Field(value: v, fieldNumber: 41)
       } }()
+      try { if let v = _storage._streamStdin {
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 42)
+      } }()
+      if !_storage._uploads.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._uploads, fieldNumber: 43)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1385,10 +1456,12 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._umask != rhs_storage._umask {return false}
         if _storage._directory != rhs_storage._directory {return false}
         if _storage._stdin != rhs_storage._stdin {return false}
+        if _storage._streamStdin != rhs_storage._streamStdin {return false}
         if _storage._stdoutPath != rhs_storage._stdoutPath {return false}
         if _storage._stderrPath != rhs_storage._stderrPath {return false}
         if _storage._appendOutput != rhs_storage._appendOutput {return false}
         if _storage._inputs != rhs_storage._inputs {return false}
+        if _storage._uploads != rhs_storage._uploads {return false}
         if _storage._outputs != rhs_storage._outputs {return false}
         if _storage._checkpoint != rhs_storage._checkpoint {return false}
         if _storage._labels != rhs_storage._labels {return false}
@@ -1636,7 +1709,7 @@ nonisolated extension Reeve_Api_V1_CheckpointPolicy: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Job"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -1651,6 +1724,11 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _filesExpireTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _cancellingUsers: [String] = []
     var _locality: Reeve_Api_V1_JobLocality? = nil
+    var _reason: Reeve_Api_V1_FailureReason = .unspecified
+    var _exitCode: Int32? = nil
+    var _signal: Int32? = nil
+    var _stopped: Bool = false
+    var _powerCutTaskCount: Int32 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1673,6 +1751,11 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       _filesExpireTime = source._filesExpireTime
       _cancellingUsers = source._cancellingUsers
       _locality = source._locality
+      _reason = source._reason
+      _exitCode = source._exitCode
+      _signal = source._signal
+      _stopped = source._stopped
+      _powerCutTaskCount = source._powerCutTaskCount
     }
   }
 
@@ -1703,6 +1786,11 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 10: try { try decoder.decodeSingularMessageField(value: &_storage._filesExpireTime) }()
         case 11: try { try decoder.decodeRepeatedStringField(value: &_storage._cancellingUsers) }()
         case 12: try { try decoder.decodeSingularMessageField(value: &_storage._locality) }()
+        case 13: try { try decoder.decodeSingularEnumField(value: &_storage._reason) }()
+        case 14: try { try decoder.decodeSingularInt32Field(value: &_storage._exitCode) }()
+        case 15: try { try decoder.decodeSingularInt32Field(value: &_storage._signal) }()
+        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._stopped) }()
+        case 17: try { try decoder.decodeSingularInt32Field(value: &_storage._powerCutTaskCount) }()
         default: break
         }
       }
@@ -1751,6 +1839,21 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._locality {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
       } }()
+      if _storage._reason != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._reason, fieldNumber: 13)
+      }
+      try { if let v = _storage._exitCode {
+        try visitor.visitSingularInt32Field(value: v, fieldNumber: 14)
+      } }()
+      try { if let v = _storage._signal {
+        try visitor.visitSingularInt32Field(value: v, fieldNumber: 15)
+      } }()
+      if _storage._stopped != false {
+        try visitor.visitSingularBoolField(value: _storage._stopped, fieldNumber: 16)
+      }
+      if _storage._powerCutTaskCount != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._powerCutTaskCount, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1772,6 +1875,11 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._filesExpireTime != rhs_storage._filesExpireTime {return false}
         if _storage._cancellingUsers != rhs_storage._cancellingUsers {return false}
         if _storage._locality != rhs_storage._locality {return false}
+        if _storage._reason != rhs_storage._reason {return false}
+        if _storage._exitCode != rhs_storage._exitCode {return false}
+        if _storage._signal != rhs_storage._signal {return false}
+        if _storage._stopped != rhs_storage._stopped {return false}
+        if _storage._powerCutTaskCount != rhs_storage._powerCutTaskCount {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1828,7 +1936,7 @@ nonisolated extension Reeve_Api_V1_JobLocality: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_Api_V1_TaskCounts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskCounts"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}total\0\u{1}pending\0\u{1}running\0\u{1}completed\0\u{1}failed\0\u{1}cancelled\0\u{1}blocked\0\u{3}dependency_failed\0\u{3}not_needed\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}total\0\u{1}pending\0\u{1}running\0\u{1}completed\0\u{1}failed\0\u{1}cancelled\0\u{1}blocked\0\u{3}dependency_failed\0\u{3}not_needed\0\u{1}queued\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1845,6 +1953,7 @@ nonisolated extension Reeve_Api_V1_TaskCounts: SwiftProtobuf.Message, SwiftProto
       case 7: try { try decoder.decodeSingularInt32Field(value: &self.blocked) }()
       case 8: try { try decoder.decodeSingularInt32Field(value: &self.dependencyFailed) }()
       case 9: try { try decoder.decodeSingularInt32Field(value: &self.notNeeded) }()
+      case 10: try { try decoder.decodeSingularInt32Field(value: &self.queued) }()
       default: break
       }
     }
@@ -1878,6 +1987,9 @@ nonisolated extension Reeve_Api_V1_TaskCounts: SwiftProtobuf.Message, SwiftProto
     if self.notNeeded != 0 {
       try visitor.visitSingularInt32Field(value: self.notNeeded, fieldNumber: 9)
     }
+    if self.queued != 0 {
+      try visitor.visitSingularInt32Field(value: self.queued, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1891,6 +2003,7 @@ nonisolated extension Reeve_Api_V1_TaskCounts: SwiftProtobuf.Message, SwiftProto
     if lhs.blocked != rhs.blocked {return false}
     if lhs.dependencyFailed != rhs.dependencyFailed {return false}
     if lhs.notNeeded != rhs.notNeeded {return false}
+    if lhs.queued != rhs.queued {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

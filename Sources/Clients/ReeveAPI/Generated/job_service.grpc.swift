@@ -72,6 +72,45 @@ public enum Reeve_Api_V1_JobService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "BatchGetJobs" metadata.
+        public enum BatchGetJobs: Sendable {
+            /// Request type for "BatchGetJobs".
+            public typealias Input = Reeve_Api_V1_BatchJobsRequest
+            /// Response type for "BatchGetJobs".
+            public typealias Output = Reeve_Api_V1_BatchGetJobsResponse
+            /// Descriptor for "BatchGetJobs".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "BatchGetJobs",
+                type: .unary
+            )
+        }
+        /// Namespace for "GetJobGraph" metadata.
+        public enum GetJobGraph: Sendable {
+            /// Request type for "GetJobGraph".
+            public typealias Input = Reeve_Api_V1_GetJobGraphRequest
+            /// Response type for "GetJobGraph".
+            public typealias Output = Reeve_Api_V1_JobGraph
+            /// Descriptor for "GetJobGraph".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "GetJobGraph",
+                type: .unary
+            )
+        }
+        /// Namespace for "GetJobStateMap" metadata.
+        public enum GetJobStateMap: Sendable {
+            /// Request type for "GetJobStateMap".
+            public typealias Input = Reeve_Api_V1_GetJobStateMapRequest
+            /// Response type for "GetJobStateMap".
+            public typealias Output = Reeve_Api_V1_JobStateMap
+            /// Descriptor for "GetJobStateMap".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "GetJobStateMap",
+                type: .unary
+            )
+        }
         /// Namespace for "ListJobs" metadata.
         public enum ListJobs: Sendable {
             /// Request type for "ListJobs".
@@ -95,6 +134,19 @@ public enum Reeve_Api_V1_JobService: Sendable {
             public static let descriptor = GRPCCore.MethodDescriptor(
                 service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
                 method: "WatchJob",
+                type: .serverStreaming
+            )
+        }
+        /// Namespace for "WatchJobs" metadata.
+        public enum WatchJobs: Sendable {
+            /// Request type for "WatchJobs".
+            public typealias Input = Reeve_Api_V1_BatchJobsRequest
+            /// Response type for "WatchJobs".
+            public typealias Output = Reeve_Api_V1_Job
+            /// Descriptor for "WatchJobs".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "WatchJobs",
                 type: .serverStreaming
             )
         }
@@ -189,21 +241,53 @@ public enum Reeve_Api_V1_JobService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "BatchCloseJobs" metadata.
+        public enum BatchCloseJobs: Sendable {
+            /// Request type for "BatchCloseJobs".
+            public typealias Input = Reeve_Api_V1_BatchJobsRequest
+            /// Response type for "BatchCloseJobs".
+            public typealias Output = Reeve_Api_V1_ChangeJobsResponse
+            /// Descriptor for "BatchCloseJobs".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "BatchCloseJobs",
+                type: .unary
+            )
+        }
+        /// Namespace for "BatchDeleteJobs" metadata.
+        public enum BatchDeleteJobs: Sendable {
+            /// Request type for "BatchDeleteJobs".
+            public typealias Input = Reeve_Api_V1_BatchJobsRequest
+            /// Response type for "BatchDeleteJobs".
+            public typealias Output = Reeve_Api_V1_ChangeJobsResponse
+            /// Descriptor for "BatchDeleteJobs".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "BatchDeleteJobs",
+                type: .unary
+            )
+        }
         /// Descriptors for all methods in the "reeve.api.v1.JobService" service.
         public static let descriptors: [GRPCCore.MethodDescriptor] = [
             CreateJob.descriptor,
             CreateJobFromStream.descriptor,
             AddTasks.descriptor,
             GetJob.descriptor,
+            BatchGetJobs.descriptor,
+            GetJobGraph.descriptor,
+            GetJobStateMap.descriptor,
             ListJobs.descriptor,
             WatchJob.descriptor,
+            WatchJobs.descriptor,
             CancelJob.descriptor,
             RetryJob.descriptor,
             HoldJob.descriptor,
             ReleaseJob.descriptor,
             UpdateJob.descriptor,
             CloseJob.descriptor,
-            DeleteJob.descriptor
+            DeleteJob.descriptor,
+            BatchCloseJobs.descriptor,
+            BatchDeleteJobs.descriptor
         ]
     }
 }
@@ -340,6 +424,75 @@ extension Reeve_Api_V1_JobService {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Job>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
+        /// Call the "BatchGetJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns up to 1,000 jobs. If you poll many jobs, this costs much less than a call for each.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_BatchJobsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_BatchGetJobsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func batchGetJobs<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_BatchJobsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_BatchGetJobsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_BatchGetJobsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetJobGraph" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the dependencies between the tasks and arrays of a job.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetJobGraphRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetJobGraphRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_JobGraph` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getJobGraph<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobGraphRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetJobGraphRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_JobGraph>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobGraph>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetJobStateMap" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the states of up to a million tasks of a job, with one letter per task.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetJobStateMapRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetJobStateMapRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_JobStateMap` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getJobStateMap<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobStateMapRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetJobStateMapRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_JobStateMap>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobStateMap>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
         /// Call the "ListJobs" method.
         ///
         /// > Source IDL Documentation:
@@ -382,6 +535,29 @@ extension Reeve_Api_V1_JobService {
         func watchJob<Result>(
             request: GRPCCore.ClientRequest<Reeve_Api_V1_WatchJobRequest>,
             serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_WatchJobRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Job>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_Job>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "WatchJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Like WatchJob for several jobs. The stream ends when all of them have ended.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_BatchJobsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Job` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func watchJobs<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_BatchJobsRequest>,
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Job>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_Job>) async throws -> Result
@@ -548,6 +724,52 @@ extension Reeve_Api_V1_JobService {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Job>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Job>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "BatchCloseJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Like CloseJob for several jobs. If one can't be closed, none is.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_BatchJobsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ChangeJobsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func batchCloseJobs<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_BatchJobsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ChangeJobsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "BatchDeleteJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Like DeleteJob for several jobs. If one still needs its files, nothing is deleted.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_BatchJobsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ChangeJobsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func batchDeleteJobs<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_BatchJobsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ChangeJobsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
     }
 
@@ -728,6 +950,108 @@ extension Reeve_Api_V1_JobService {
             )
         }
 
+        /// Call the "BatchGetJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns up to 1,000 jobs. If you poll many jobs, this costs much less than a call for each.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_BatchJobsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_BatchGetJobsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func batchGetJobs<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_BatchJobsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_BatchGetJobsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_BatchGetJobsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.BatchGetJobs.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetJobGraph" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the dependencies between the tasks and arrays of a job.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetJobGraphRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetJobGraphRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_JobGraph` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func getJobGraph<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobGraphRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetJobGraphRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_JobGraph>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobGraph>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.GetJobGraph.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetJobStateMap" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the states of up to a million tasks of a job, with one letter per task.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetJobStateMapRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetJobStateMapRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_JobStateMap` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func getJobStateMap<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobStateMapRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetJobStateMapRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_JobStateMap>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobStateMap>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.GetJobStateMap.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "ListJobs" method.
         ///
         /// > Source IDL Documentation:
@@ -788,6 +1112,38 @@ extension Reeve_Api_V1_JobService {
             try await self.client.serverStreaming(
                 request: request,
                 descriptor: Reeve_Api_V1_JobService.Method.WatchJob.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "WatchJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Like WatchJob for several jobs. The stream ends when all of them have ended.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_BatchJobsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Job` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func watchJobs<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_BatchJobsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Job>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_Job>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.WatchJobs.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -1034,6 +1390,74 @@ extension Reeve_Api_V1_JobService {
                 onResponse: handleResponse
             )
         }
+
+        /// Call the "BatchCloseJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Like CloseJob for several jobs. If one can't be closed, none is.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_BatchJobsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ChangeJobsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func batchCloseJobs<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_BatchJobsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ChangeJobsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.BatchCloseJobs.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "BatchDeleteJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Like DeleteJob for several jobs. If one still needs its files, nothing is deleted.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_BatchJobsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ChangeJobsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func batchDeleteJobs<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_BatchJobsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ChangeJobsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.BatchDeleteJobs.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
     }
 }
 
@@ -1163,6 +1587,93 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
         )
     }
 
+    /// Call the "BatchGetJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns up to 1,000 jobs. If you poll many jobs, this costs much less than a call for each.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func batchGetJobs<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_BatchGetJobsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.batchGetJobs(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_BatchJobsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_BatchGetJobsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetJobGraph" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the dependencies between the tasks and arrays of a job.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_GetJobGraphRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getJobGraph<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobGraphRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobGraph>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getJobGraph(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_GetJobGraphRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_JobGraph>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetJobStateMap" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the states of up to a million tasks of a job, with one letter per task.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_GetJobStateMapRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getJobStateMap<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobStateMapRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobStateMap>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getJobStateMap(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_GetJobStateMapRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_JobStateMap>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "ListJobs" method.
     ///
     /// > Source IDL Documentation:
@@ -1214,6 +1725,33 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
         try await self.watchJob(
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_WatchJobRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Job>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "WatchJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Like WatchJob for several jobs. The stream ends when all of them have ended.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func watchJobs<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_Job>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.watchJobs(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_BatchJobsRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Job>(),
             options: options,
             onResponse: handleResponse
@@ -1424,6 +1962,64 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
             onResponse: handleResponse
         )
     }
+
+    /// Call the "BatchCloseJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Like CloseJob for several jobs. If one can't be closed, none is.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func batchCloseJobs<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.batchCloseJobs(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_BatchJobsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ChangeJobsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "BatchDeleteJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Like DeleteJob for several jobs. If one still needs its files, nothing is deleted.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func batchDeleteJobs<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.batchDeleteJobs(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_BatchJobsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ChangeJobsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
 }
 
 // Helpers providing sugared APIs for 'ClientProtocol' methods.
@@ -1569,6 +2165,105 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
         )
     }
 
+    /// Call the "BatchGetJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns up to 1,000 jobs. If you poll many jobs, this costs much less than a call for each.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func batchGetJobs<Result>(
+        _ message: Reeve_Api_V1_BatchJobsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_BatchGetJobsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.batchGetJobs(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetJobGraph" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the dependencies between the tasks and arrays of a job.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getJobGraph<Result>(
+        _ message: Reeve_Api_V1_GetJobGraphRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobGraph>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_GetJobGraphRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getJobGraph(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetJobStateMap" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the states of up to a million tasks of a job, with one letter per task.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getJobStateMap<Result>(
+        _ message: Reeve_Api_V1_GetJobStateMapRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobStateMap>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_GetJobStateMapRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getJobStateMap(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "ListJobs" method.
     ///
     /// > Source IDL Documentation:
@@ -1628,6 +2323,37 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
             metadata: metadata
         )
         return try await self.watchJob(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "WatchJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Like WatchJob for several jobs. The stream ends when all of them have ended.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func watchJobs<Result>(
+        _ message: Reeve_Api_V1_BatchJobsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_Job>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.watchJobs(
             request: request,
             options: options,
             onResponse: handleResponse
@@ -1861,6 +2587,72 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
             metadata: metadata
         )
         return try await self.deleteJob(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "BatchCloseJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Like CloseJob for several jobs. If one can't be closed, none is.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func batchCloseJobs<Result>(
+        _ message: Reeve_Api_V1_BatchJobsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.batchCloseJobs(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "BatchDeleteJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Like DeleteJob for several jobs. If one still needs its files, nothing is deleted.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func batchDeleteJobs<Result>(
+        _ message: Reeve_Api_V1_BatchJobsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.batchDeleteJobs(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -90,6 +90,9 @@ public nonisolated struct Reeve_Api_V1_Submitter: Sendable {
   /// Clears the value of `umask`. Subsequent reads from it will return its default value.
   public mutating func clearUmask() {self._umask = nil}
 
+  /// Archives for all tasks, like TaskSpec.uploads. Tasks then start in their sandbox by default. Default: none.
+  public var uploads: [String] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -214,6 +217,98 @@ public nonisolated struct Reeve_Api_V1_GetJobRequest: Sendable {
   public init() {}
 }
 
+/// The request of JobService.GetJobGraph.
+public nonisolated struct Reeve_Api_V1_GetJobGraphRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The ID of the job.
+  public var jobID: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The dependencies within a job.
+public nonisolated struct Reeve_Api_V1_JobGraph: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The first 10,000 tasks and arrays, in the order of the job.
+  public var entries: [Reeve_Api_V1_JobGraphEntry] = []
+
+  /// The number of further entries. Dependencies on them are left out.
+  public var omittedCount: Int32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// A task or a whole array in a JobGraph.
+public nonisolated struct Reeve_Api_V1_JobGraphEntry: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The ID of the task or array.
+  public var taskID: String = String()
+
+  /// The position of its first task in the job, counted from 0.
+  public var startPosition: Int32 = 0
+
+  /// The number of its tasks.
+  public var taskCount: Int32 = 0
+
+  /// The entries that it depends on, as indices into `JobGraph.entries`.
+  public var dependencies: [Int32] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The request of JobService.GetJobStateMap.
+public nonisolated struct Reeve_Api_V1_GetJobStateMapRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The ID of the job.
+  public var jobID: String = String()
+
+  /// The position of the first task in the job, counted from 0. Beyond the last task, the map is empty. Default: 0.
+  public var startPosition: Int32 = 0
+
+  /// The most tasks to return, at most 1,000,000. Default: 1,000,000.
+  public var limit: Int32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The states of the tasks of a job.
+public nonisolated struct Reeve_Api_V1_JobStateMap: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// One letter per task, in the order of the job: "b" blocked, "q" queued, "a" assigned, "r" running, "s" completed,
+  /// "f" failed, "c" cancelled, or "k" skipped, because a dependency failed or the task wasn't needed.
+  public var states: String = String()
+
+  /// The number of all tasks of the job.
+  public var taskCount: Int32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 /// The request of JobService.ListJobs. A job must match all filters that are set.
 public nonisolated struct Reeve_Api_V1_ListJobsRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -262,6 +357,9 @@ public nonisolated struct Reeve_Api_V1_ListJobsRequest: Sendable {
   public var hasUntil: Bool {self._until != nil}
   /// Clears the value of `until`. Subsequent reads from it will return its default value.
   public mutating func clearUntil() {self._until = nil}
+
+  /// If true, jobs that ended more than an hour ago are left out.
+  public var recent: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -419,6 +517,48 @@ public nonisolated struct Reeve_Api_V1_DeleteJobRequest: Sendable {
   public init() {}
 }
 
+/// The request of the methods for several jobs.
+public nonisolated struct Reeve_Api_V1_BatchJobsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The IDs of the jobs. At most 100,000, unless the method names a lower limit.
+  public var jobIds: [String] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The response of JobService.BatchGetJobs.
+public nonisolated struct Reeve_Api_V1_BatchGetJobsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The jobs, in the order of the request.
+  public var jobs: [Reeve_Api_V1_Job] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The response of JobService.BatchCloseJobs and BatchDeleteJobs.
+public nonisolated struct Reeve_Api_V1_ChangeJobsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The number of tasks in these jobs.
+  public var taskCount: Int64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
@@ -479,7 +619,7 @@ nonisolated extension Reeve_Api_V1_CreateJobRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_Submitter: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Submitter"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}directory\0\u{1}env\0\u{1}umask\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}directory\0\u{1}env\0\u{1}umask\0\u{1}uploads\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -490,6 +630,7 @@ nonisolated extension Reeve_Api_V1_Submitter: SwiftProtobuf.Message, SwiftProtob
       case 1: try { try decoder.decodeSingularStringField(value: &self.directory) }()
       case 2: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.env) }()
       case 3: try { try decoder.decodeSingularInt32Field(value: &self._umask) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.uploads) }()
       default: break
       }
     }
@@ -509,6 +650,9 @@ nonisolated extension Reeve_Api_V1_Submitter: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._umask {
       try visitor.visitSingularInt32Field(value: v, fieldNumber: 3)
     } }()
+    if !self.uploads.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.uploads, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -516,6 +660,7 @@ nonisolated extension Reeve_Api_V1_Submitter: SwiftProtobuf.Message, SwiftProtob
     if lhs.directory != rhs.directory {return false}
     if lhs.env != rhs.env {return false}
     if lhs._umask != rhs._umask {return false}
+    if lhs.uploads != rhs.uploads {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -708,9 +853,194 @@ nonisolated extension Reeve_Api_V1_GetJobRequest: SwiftProtobuf.Message, SwiftPr
   }
 }
 
+nonisolated extension Reeve_Api_V1_GetJobGraphRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".GetJobGraphRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.jobID.isEmpty {
+      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_GetJobGraphRequest, rhs: Reeve_Api_V1_GetJobGraphRequest) -> Bool {
+    if lhs.jobID != rhs.jobID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_JobGraph: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".JobGraph"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}entries\0\u{3}omitted_count\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.entries) }()
+      case 2: try { try decoder.decodeSingularInt32Field(value: &self.omittedCount) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.entries.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.entries, fieldNumber: 1)
+    }
+    if self.omittedCount != 0 {
+      try visitor.visitSingularInt32Field(value: self.omittedCount, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_JobGraph, rhs: Reeve_Api_V1_JobGraph) -> Bool {
+    if lhs.entries != rhs.entries {return false}
+    if lhs.omittedCount != rhs.omittedCount {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_JobGraphEntry: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".JobGraphEntry"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}start_position\0\u{3}task_count\0\u{1}dependencies\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 2: try { try decoder.decodeSingularInt32Field(value: &self.startPosition) }()
+      case 3: try { try decoder.decodeSingularInt32Field(value: &self.taskCount) }()
+      case 4: try { try decoder.decodeRepeatedInt32Field(value: &self.dependencies) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 1)
+    }
+    if self.startPosition != 0 {
+      try visitor.visitSingularInt32Field(value: self.startPosition, fieldNumber: 2)
+    }
+    if self.taskCount != 0 {
+      try visitor.visitSingularInt32Field(value: self.taskCount, fieldNumber: 3)
+    }
+    if !self.dependencies.isEmpty {
+      try visitor.visitPackedInt32Field(value: self.dependencies, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_JobGraphEntry, rhs: Reeve_Api_V1_JobGraphEntry) -> Bool {
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs.startPosition != rhs.startPosition {return false}
+    if lhs.taskCount != rhs.taskCount {return false}
+    if lhs.dependencies != rhs.dependencies {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_GetJobStateMapRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".GetJobStateMapRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}start_position\0\u{1}limit\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 2: try { try decoder.decodeSingularInt32Field(value: &self.startPosition) }()
+      case 3: try { try decoder.decodeSingularInt32Field(value: &self.limit) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.jobID.isEmpty {
+      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 1)
+    }
+    if self.startPosition != 0 {
+      try visitor.visitSingularInt32Field(value: self.startPosition, fieldNumber: 2)
+    }
+    if self.limit != 0 {
+      try visitor.visitSingularInt32Field(value: self.limit, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_GetJobStateMapRequest, rhs: Reeve_Api_V1_GetJobStateMapRequest) -> Bool {
+    if lhs.jobID != rhs.jobID {return false}
+    if lhs.startPosition != rhs.startPosition {return false}
+    if lhs.limit != rhs.limit {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_JobStateMap: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".JobStateMap"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}states\0\u{3}task_count\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.states) }()
+      case 2: try { try decoder.decodeSingularInt32Field(value: &self.taskCount) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.states.isEmpty {
+      try visitor.visitSingularStringField(value: self.states, fieldNumber: 1)
+    }
+    if self.taskCount != 0 {
+      try visitor.visitSingularInt32Field(value: self.taskCount, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_JobStateMap, rhs: Reeve_Api_V1_JobStateMap) -> Bool {
+    if lhs.states != rhs.states {return false}
+    if lhs.taskCount != rhs.taskCount {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Reeve_Api_V1_ListJobsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ListJobsRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0\u{3}order_by\0\u{1}states\0\u{1}user\0\u{1}label\0\u{1}text\0\u{1}since\0\u{1}until\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0\u{3}order_by\0\u{1}states\0\u{1}user\0\u{1}label\0\u{1}text\0\u{1}since\0\u{1}until\0\u{1}recent\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -727,6 +1057,7 @@ nonisolated extension Reeve_Api_V1_ListJobsRequest: SwiftProtobuf.Message, Swift
       case 7: try { try decoder.decodeSingularStringField(value: &self.text) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._since) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._until) }()
+      case 10: try { try decoder.decodeSingularBoolField(value: &self.recent) }()
       default: break
       }
     }
@@ -764,6 +1095,9 @@ nonisolated extension Reeve_Api_V1_ListJobsRequest: SwiftProtobuf.Message, Swift
     try { if let v = self._until {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
     } }()
+    if self.recent != false {
+      try visitor.visitSingularBoolField(value: self.recent, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -777,6 +1111,7 @@ nonisolated extension Reeve_Api_V1_ListJobsRequest: SwiftProtobuf.Message, Swift
     if lhs.text != rhs.text {return false}
     if lhs._since != rhs._since {return false}
     if lhs._until != rhs._until {return false}
+    if lhs.recent != rhs.recent {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1071,6 +1406,96 @@ nonisolated extension Reeve_Api_V1_DeleteJobRequest: SwiftProtobuf.Message, Swif
 
   public static func ==(lhs: Reeve_Api_V1_DeleteJobRequest, rhs: Reeve_Api_V1_DeleteJobRequest) -> Bool {
     if lhs.jobID != rhs.jobID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_BatchJobsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".BatchJobsRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_ids\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.jobIds) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.jobIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.jobIds, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_BatchJobsRequest, rhs: Reeve_Api_V1_BatchJobsRequest) -> Bool {
+    if lhs.jobIds != rhs.jobIds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_BatchGetJobsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".BatchGetJobsResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.jobs) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.jobs.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.jobs, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_BatchGetJobsResponse, rhs: Reeve_Api_V1_BatchGetJobsResponse) -> Bool {
+    if lhs.jobs != rhs.jobs {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ChangeJobsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ChangeJobsResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_count\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.taskCount) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.taskCount != 0 {
+      try visitor.visitSingularInt64Field(value: self.taskCount, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ChangeJobsResponse, rhs: Reeve_Api_V1_ChangeJobsResponse) -> Bool {
+    if lhs.taskCount != rhs.taskCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

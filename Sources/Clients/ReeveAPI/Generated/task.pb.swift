@@ -404,7 +404,7 @@ public nonisolated struct Reeve_Api_V1_Task: @unchecked Sendable {
     set {_uniqueStorage()._reason = newValue}
   }
 
-  /// The exit code, 0 to 255. Only set if the task has ended and its command exited by itself.
+  /// The exit code, 0 to 255. Only set if the task has ended and its command exited. Only a completed task has 0.
   public var exitCode: Int32 {
     get {_storage._exitCode ?? 0}
     set {_uniqueStorage()._exitCode = newValue}
@@ -527,6 +527,18 @@ public nonisolated struct Reeve_Api_V1_Task: @unchecked Sendable {
     set {_uniqueStorage()._powerCut = newValue}
   }
 
+  /// True if the node is lost, and the task waits for its return because of `on_node_loss`.
+  public var awaitsNode: Bool {
+    get {_storage._awaitsNode}
+    set {_uniqueStorage()._awaitsNode = newValue}
+  }
+
+  /// The value in the task's array, shortened to 60 characters. Empty: none, or the job belongs to another user.
+  public var arrayValuePreview: String {
+    get {_storage._arrayValuePreview}
+    set {_uniqueStorage()._arrayValuePreview = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -564,6 +576,66 @@ public nonisolated struct Reeve_Api_V1_TaskUsage: Sendable {
   public init() {}
 
   fileprivate var _cpuTime: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+/// The recent usage of a running attempt. The node takes a sample every two seconds, and keeps those of a minute.
+public nonisolated struct Reeve_Api_V1_LiveUsage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The busy CPUs of each sample, the oldest first.
+  public var cpus: [Double] = []
+
+  /// The memory of each sample in bytes, the oldest first.
+  public var memoryBytes: [Int64] = []
+
+  /// The number of processes now.
+  public var processCount: Int32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The checkpoints of a running attempt.
+public nonisolated struct Reeve_Api_V1_CheckpointStatus: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// When the last checkpoint was saved. Not set: never.
+  public var saveTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_saveTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_saveTime = newValue}
+  }
+  /// Returns true if `saveTime` has been explicitly set.
+  public var hasSaveTime: Bool {self._saveTime != nil}
+  /// Clears the value of `saveTime`. Subsequent reads from it will return its default value.
+  public mutating func clearSaveTime() {self._saveTime = nil}
+
+  /// The size of its files in bytes.
+  public var sizeBytes: Int64 = 0
+
+  /// When the checkpoint from which the attempt resumed was saved. Not set: it started from the beginning.
+  public var resumedSaveTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_resumedSaveTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_resumedSaveTime = newValue}
+  }
+  /// Returns true if `resumedSaveTime` has been explicitly set.
+  public var hasResumedSaveTime: Bool {self._resumedSaveTime != nil}
+  /// Clears the value of `resumedSaveTime`. Subsequent reads from it will return its default value.
+  public mutating func clearResumedSaveTime() {self._resumedSaveTime = nil}
+
+  /// Private. Why the last save or the resumption failed. Empty: it succeeded.
+  public var problem: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _saveTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _resumedSaveTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// The details of a task. Only the owner of the job and operators get the fields that are marked as private.
@@ -720,6 +792,32 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
     set {_uniqueStorage()._stderrPath = newValue}
   }
 
+  /// The recent usage. Only set while the task runs, and if its node answers.
+  public var liveUsage: Reeve_Api_V1_LiveUsage {
+    get {_storage._liveUsage ?? Reeve_Api_V1_LiveUsage()}
+    set {_uniqueStorage()._liveUsage = newValue}
+  }
+  /// Returns true if `liveUsage` has been explicitly set.
+  public var hasLiveUsage: Bool {_storage._liveUsage != nil}
+  /// Clears the value of `liveUsage`. Subsequent reads from it will return its default value.
+  public mutating func clearLiveUsage() {_uniqueStorage()._liveUsage = nil}
+
+  /// Only set together with `live_usage`, and if the task saves checkpoints.
+  public var checkpoint: Reeve_Api_V1_CheckpointStatus {
+    get {_storage._checkpoint ?? Reeve_Api_V1_CheckpointStatus()}
+    set {_uniqueStorage()._checkpoint = newValue}
+  }
+  /// Returns true if `checkpoint` has been explicitly set.
+  public var hasCheckpoint: Bool {_storage._checkpoint != nil}
+  /// Clears the value of `checkpoint`. Subsequent reads from it will return its default value.
+  public mutating func clearCheckpoint() {_uniqueStorage()._checkpoint = nil}
+
+  /// Says to people which files may be lost. Only set together with `Task.power_cut`. The wording can change.
+  public var powerCutMessage: String {
+    get {_storage._powerCutMessage}
+    set {_uniqueStorage()._powerCutMessage = newValue}
+  }
+
   /// Private. The image of the task's container. Empty: none.
   public var image: String {
     get {_storage._image}
@@ -756,6 +854,80 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
     set {_uniqueStorage()._gpus = newValue}
   }
 
+  /// True if only the fields of `ListTasksRequest.include_settings` are set.
+  public var settingsOnly: Bool {
+    get {_storage._settingsOnly}
+    set {_uniqueStorage()._settingsOnly = newValue}
+  }
+
+  /// The task's own rule for choosing its node. Unspecified: the rule of the cluster.
+  public var placement: Reeve_Api_V1_PlacementRule {
+    get {_storage._placement}
+    set {_uniqueStorage()._placement = newValue}
+  }
+
+  /// True if the node runs no other task at the same time.
+  public var exclusive: Bool {
+    get {_storage._exclusive}
+    set {_uniqueStorage()._exclusive = newValue}
+  }
+
+  /// Tasks with the same name here are kept apart. Empty: none.
+  public var apart: String {
+    get {_storage._apart}
+    set {_uniqueStorage()._apart = newValue}
+  }
+
+  /// The level at which they are kept apart. Unspecified without `apart`.
+  public var apartBy: Reeve_Api_V1_FailureDomain {
+    get {_storage._apartBy}
+    set {_uniqueStorage()._apartBy = newValue}
+  }
+
+  /// Private. True if the task appends to `stdout_path` and `stderr_path`.
+  public var appendOutput: Bool {
+    get {_storage._appendOutput}
+    set {_uniqueStorage()._appendOutput = newValue}
+  }
+
+  /// The dependent task from which this one inherits a higher priority, as "JOB/TASK". Empty: none.
+  public var prioritySource: String {
+    get {_storage._prioritySource}
+    set {_uniqueStorage()._prioritySource = newValue}
+  }
+
+  /// The priority of `priority_source`.
+  public var inheritedPriority: Int32 {
+    get {_storage._inheritedPriority}
+    set {_uniqueStorage()._inheritedPriority = newValue}
+  }
+
+  /// When the job was on the master's disk. Not set: too long ago to be known.
+  public var commitTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._commitTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._commitTime = newValue}
+  }
+  /// Returns true if `commitTime` has been explicitly set.
+  public var hasCommitTime: Bool {_storage._commitTime != nil}
+  /// Clears the value of `commitTime`. Subsequent reads from it will return its default value.
+  public mutating func clearCommitTime() {_uniqueStorage()._commitTime = nil}
+
+  /// When the task last entered the queue. Not set: never, or too long ago to be known.
+  public var queueTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._queueTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._queueTime = newValue}
+  }
+  /// Returns true if `queueTime` has been explicitly set.
+  public var hasQueueTime: Bool {_storage._queueTime != nil}
+  /// Clears the value of `queueTime`. Subsequent reads from it will return its default value.
+  public mutating func clearQueueTime() {_uniqueStorage()._queueTime = nil}
+
+  /// The next step after the failure, for people. Empty: none is known. The wording can change.
+  public var failureHint: String {
+    get {_storage._failureHint}
+    set {_uniqueStorage()._failureHint = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -764,80 +936,137 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
 }
 
 /// One start of a task.
-public nonisolated struct Reeve_Api_V1_Attempt: Sendable {
+public nonisolated struct Reeve_Api_V1_Attempt: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// The ID, such as "1.17". It is unique in the cluster.
-  public var attemptID: String = String()
+  public var attemptID: String {
+    get {_storage._attemptID}
+    set {_uniqueStorage()._attemptID = newValue}
+  }
 
   /// The node. Empty: the attempt hasn't started.
-  public var node: String = String()
+  public var node: String {
+    get {_storage._node}
+    set {_uniqueStorage()._node = newValue}
+  }
 
   /// The rack.
-  public var rack: String = String()
+  public var rack: String {
+    get {_storage._rack}
+    set {_uniqueStorage()._rack = newValue}
+  }
 
   /// True if the attempt has ended.
-  public var ended: Bool = false
+  public var ended: Bool {
+    get {_storage._ended}
+    set {_uniqueStorage()._ended = newValue}
+  }
 
   /// The reason why the attempt failed. Unspecified: it runs or has completed.
-  public var reason: Reeve_Api_V1_FailureReason = .unspecified
+  public var reason: Reeve_Api_V1_FailureReason {
+    get {_storage._reason}
+    set {_uniqueStorage()._reason = newValue}
+  }
 
-  /// The exit code, 0 to 255. Only set if the command exited by itself.
+  /// The exit code, 0 to 255. Only set if the command exited. Only a completed attempt has 0.
   public var exitCode: Int32 {
-    get {_exitCode ?? 0}
-    set {_exitCode = newValue}
+    get {_storage._exitCode ?? 0}
+    set {_uniqueStorage()._exitCode = newValue}
   }
   /// Returns true if `exitCode` has been explicitly set.
-  public var hasExitCode: Bool {self._exitCode != nil}
+  public var hasExitCode: Bool {_storage._exitCode != nil}
   /// Clears the value of `exitCode`. Subsequent reads from it will return its default value.
-  public mutating func clearExitCode() {self._exitCode = nil}
+  public mutating func clearExitCode() {_uniqueStorage()._exitCode = nil}
 
   /// The number of the signal that killed the command. Otherwise not set.
   public var signal: Int32 {
-    get {_signal ?? 0}
-    set {_signal = newValue}
+    get {_storage._signal ?? 0}
+    set {_uniqueStorage()._signal = newValue}
   }
   /// Returns true if `signal` has been explicitly set.
-  public var hasSignal: Bool {self._signal != nil}
+  public var hasSignal: Bool {_storage._signal != nil}
   /// Clears the value of `signal`. Subsequent reads from it will return its default value.
-  public mutating func clearSignal() {self._signal = nil}
+  public mutating func clearSignal() {_uniqueStorage()._signal = nil}
 
   /// The start. Not set before that.
   public var startTime: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_startTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_startTime = newValue}
+    get {_storage._startTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._startTime = newValue}
   }
   /// Returns true if `startTime` has been explicitly set.
-  public var hasStartTime: Bool {self._startTime != nil}
+  public var hasStartTime: Bool {_storage._startTime != nil}
   /// Clears the value of `startTime`. Subsequent reads from it will return its default value.
-  public mutating func clearStartTime() {self._startTime = nil}
+  public mutating func clearStartTime() {_uniqueStorage()._startTime = nil}
 
   /// The end. Not set while the attempt runs, or if its node was lost.
   public var endTime: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_endTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_endTime = newValue}
+    get {_storage._endTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._endTime = newValue}
   }
   /// Returns true if `endTime` has been explicitly set.
-  public var hasEndTime: Bool {self._endTime != nil}
+  public var hasEndTime: Bool {_storage._endTime != nil}
   /// Clears the value of `endTime`. Subsequent reads from it will return its default value.
-  public mutating func clearEndTime() {self._endTime = nil}
+  public mutating func clearEndTime() {_uniqueStorage()._endTime = nil}
 
   /// The driver that ran the attempt, such as "docker". Empty: none, or the node was lost.
-  public var driver: String = String()
+  public var driver: String {
+    get {_storage._driver}
+    set {_uniqueStorage()._driver = newValue}
+  }
 
   /// The digest of the image that the attempt got. Empty: none, or the node was lost.
-  public var imageDigest: String = String()
+  public var imageDigest: String {
+    get {_storage._imageDigest}
+    set {_uniqueStorage()._imageDigest = newValue}
+  }
+
+  /// Says to people why the node was chosen. Empty: unknown. The wording can change.
+  public var placementMessage: String {
+    get {_storage._placementMessage}
+    set {_uniqueStorage()._placementMessage = newValue}
+  }
+
+  /// The same reason for programs: "best-fit", "least-loaded", "near-data", "beside", "ahead", "gathered" or "pinned".
+  /// Later versions can add more. Empty: unknown.
+  public var placementCause: String {
+    get {_storage._placementCause}
+    set {_uniqueStorage()._placementCause = newValue}
+  }
+
+  /// The number of the rack's nodes on which the task fitted, counted up to 100. 0: not counted.
+  public var fittingNodeCount: Int32 {
+    get {_storage._fittingNodeCount}
+    set {_uniqueStorage()._fittingNodeCount = newValue}
+  }
+
+  /// When the attempt was assigned to its rack. Not set: too long ago to be known.
+  public var assignTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._assignTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._assignTime = newValue}
+  }
+  /// Returns true if `assignTime` has been explicitly set.
+  public var hasAssignTime: Bool {_storage._assignTime != nil}
+  /// Clears the value of `assignTime`. Subsequent reads from it will return its default value.
+  public mutating func clearAssignTime() {_uniqueStorage()._assignTime = nil}
+
+  /// When the rack sent it to the node. Not set: unknown.
+  public var sendTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._sendTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._sendTime = newValue}
+  }
+  /// Returns true if `sendTime` has been explicitly set.
+  public var hasSendTime: Bool {_storage._sendTime != nil}
+  /// Clears the value of `sendTime`. Subsequent reads from it will return its default value.
+  public mutating func clearSendTime() {_uniqueStorage()._sendTime = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _exitCode: Int32? = nil
-  fileprivate var _signal: Int32? = nil
-  fileprivate var _startTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
-  fileprivate var _endTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The reason why a task is in its state.
@@ -846,7 +1075,7 @@ public nonisolated struct Reeve_Api_V1_Explanation: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// The task, without details.
+  /// The task, with its settings as in `ListTasksRequest.include_settings`.
   public var task: Reeve_Api_V1_Task {
     get {_task ?? Reeve_Api_V1_Task()}
     set {_task = newValue}
@@ -865,8 +1094,8 @@ public nonisolated struct Reeve_Api_V1_Explanation: Sendable {
   /// The number of tasks before this one in the queue. 0 if the task isn't queued.
   public var queuePosition: Int32 = 0
 
-  /// The first few dependencies that aren't met, as "JOB/TASK", or as "JOB" for an open job.
-  public var unmetDependencies: [String] = []
+  /// The first few dependencies that aren't met.
+  public var unmetDependencies: [Reeve_Api_V1_UnmetDependency] = []
 
   /// The number of all dependencies that aren't met.
   public var unmetDependencyCount: Int32 = 0
@@ -877,11 +1106,34 @@ public nonisolated struct Reeve_Api_V1_Explanation: Sendable {
   /// The terms of the task's rank in the queue. The rank is the sum of value times weight.
   public var rankTerms: [Reeve_Api_V1_RankTerm] = []
 
+  /// See `TaskDetails.priority_source`.
+  public var prioritySource: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _task: Reeve_Api_V1_Task? = nil
+}
+
+/// A task or an open job that another task waits for.
+public nonisolated struct Reeve_Api_V1_UnmetDependency: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The ID of the job.
+  public var jobID: String = String()
+
+  /// The ID of the task. Empty: all tasks of the job have ended, but it is still open.
+  public var taskID: String = String()
+
+  /// The state of the task. An open job counts as pending.
+  public var state: Reeve_Api_V1_TaskState = .unspecified
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 /// The number of a rack's nodes that pass each check for a task.
@@ -972,7 +1224,7 @@ nonisolated extension Reeve_Api_V1_ExplanationCode: SwiftProtobuf._ProtoNameProv
 
 nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Task"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0\u{3}awaits_node\0\u{3}array_value_preview\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -997,6 +1249,8 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
     var _usage: Reeve_Api_V1_TaskUsage? = nil
     var _details: Reeve_Api_V1_TaskDetails? = nil
     var _powerCut: Bool = false
+    var _awaitsNode: Bool = false
+    var _arrayValuePreview: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1029,6 +1283,8 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       _usage = source._usage
       _details = source._details
       _powerCut = source._powerCut
+      _awaitsNode = source._awaitsNode
+      _arrayValuePreview = source._arrayValuePreview
     }
   }
 
@@ -1069,6 +1325,8 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._usage) }()
         case 21: try { try decoder.decodeSingularMessageField(value: &_storage._details) }()
         case 22: try { try decoder.decodeSingularBoolField(value: &_storage._powerCut) }()
+        case 23: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsNode) }()
+        case 24: try { try decoder.decodeSingularStringField(value: &_storage._arrayValuePreview) }()
         default: break
         }
       }
@@ -1147,6 +1405,12 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._powerCut != false {
         try visitor.visitSingularBoolField(value: _storage._powerCut, fieldNumber: 22)
       }
+      if _storage._awaitsNode != false {
+        try visitor.visitSingularBoolField(value: _storage._awaitsNode, fieldNumber: 23)
+      }
+      if !_storage._arrayValuePreview.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._arrayValuePreview, fieldNumber: 24)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1178,6 +1442,8 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._usage != rhs_storage._usage {return false}
         if _storage._details != rhs_storage._details {return false}
         if _storage._powerCut != rhs_storage._powerCut {return false}
+        if _storage._awaitsNode != rhs_storage._awaitsNode {return false}
+        if _storage._arrayValuePreview != rhs_storage._arrayValuePreview {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1236,9 +1502,98 @@ nonisolated extension Reeve_Api_V1_TaskUsage: SwiftProtobuf.Message, SwiftProtob
   }
 }
 
+nonisolated extension Reeve_Api_V1_LiveUsage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".LiveUsage"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}process_count\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedDoubleField(value: &self.cpus) }()
+      case 2: try { try decoder.decodeRepeatedInt64Field(value: &self.memoryBytes) }()
+      case 3: try { try decoder.decodeSingularInt32Field(value: &self.processCount) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.cpus.isEmpty {
+      try visitor.visitPackedDoubleField(value: self.cpus, fieldNumber: 1)
+    }
+    if !self.memoryBytes.isEmpty {
+      try visitor.visitPackedInt64Field(value: self.memoryBytes, fieldNumber: 2)
+    }
+    if self.processCount != 0 {
+      try visitor.visitSingularInt32Field(value: self.processCount, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_LiveUsage, rhs: Reeve_Api_V1_LiveUsage) -> Bool {
+    if lhs.cpus != rhs.cpus {return false}
+    if lhs.memoryBytes != rhs.memoryBytes {return false}
+    if lhs.processCount != rhs.processCount {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_CheckpointStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".CheckpointStatus"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}save_time\0\u{3}size_bytes\0\u{3}resumed_save_time\0\u{1}problem\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._saveTime) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.sizeBytes) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._resumedSaveTime) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._saveTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.sizeBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.sizeBytes, fieldNumber: 2)
+    }
+    try { if let v = self._resumedSaveTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if !self.problem.isEmpty {
+      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_CheckpointStatus, rhs: Reeve_Api_V1_CheckpointStatus) -> Bool {
+    if lhs._saveTime != rhs._saveTime {return false}
+    if lhs.sizeBytes != rhs.sizeBytes {return false}
+    if lhs._resumedSaveTime != rhs._resumedSaveTime {return false}
+    if lhs.problem != rhs.problem {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{2}&image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{2}#image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0")
 
   fileprivate class _StorageClass {
     var _redacted: Bool = false
@@ -1263,12 +1618,26 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
     var _outputs: [String] = []
     var _stdoutPath: String = String()
     var _stderrPath: String = String()
+    var _liveUsage: Reeve_Api_V1_LiveUsage? = nil
+    var _checkpoint: Reeve_Api_V1_CheckpointStatus? = nil
+    var _powerCutMessage: String = String()
     var _image: String = String()
     var _driver: String = String()
     var _mounts: [Reeve_Api_V1_Mount] = []
     var _network: Reeve_Api_V1_NetworkMode = .unspecified
     var _pull: Reeve_Api_V1_PullPolicy = .unspecified
     var _gpus: Double = 0
+    var _settingsOnly: Bool = false
+    var _placement: Reeve_Api_V1_PlacementRule = .unspecified
+    var _exclusive: Bool = false
+    var _apart: String = String()
+    var _apartBy: Reeve_Api_V1_FailureDomain = .unspecified
+    var _appendOutput: Bool = false
+    var _prioritySource: String = String()
+    var _inheritedPriority: Int32 = 0
+    var _commitTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _queueTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _failureHint: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1301,12 +1670,26 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       _outputs = source._outputs
       _stdoutPath = source._stdoutPath
       _stderrPath = source._stderrPath
+      _liveUsage = source._liveUsage
+      _checkpoint = source._checkpoint
+      _powerCutMessage = source._powerCutMessage
       _image = source._image
       _driver = source._driver
       _mounts = source._mounts
       _network = source._network
       _pull = source._pull
       _gpus = source._gpus
+      _settingsOnly = source._settingsOnly
+      _placement = source._placement
+      _exclusive = source._exclusive
+      _apart = source._apart
+      _apartBy = source._apartBy
+      _appendOutput = source._appendOutput
+      _prioritySource = source._prioritySource
+      _inheritedPriority = source._inheritedPriority
+      _commitTime = source._commitTime
+      _queueTime = source._queueTime
+      _failureHint = source._failureHint
     }
   }
 
@@ -1347,12 +1730,26 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         case 20: try { try decoder.decodeRepeatedStringField(value: &_storage._outputs) }()
         case 21: try { try decoder.decodeSingularStringField(value: &_storage._stdoutPath) }()
         case 22: try { try decoder.decodeSingularStringField(value: &_storage._stderrPath) }()
+        case 23: try { try decoder.decodeSingularMessageField(value: &_storage._liveUsage) }()
+        case 24: try { try decoder.decodeSingularMessageField(value: &_storage._checkpoint) }()
+        case 25: try { try decoder.decodeSingularStringField(value: &_storage._powerCutMessage) }()
         case 60: try { try decoder.decodeSingularStringField(value: &_storage._image) }()
         case 61: try { try decoder.decodeSingularStringField(value: &_storage._driver) }()
         case 62: try { try decoder.decodeRepeatedMessageField(value: &_storage._mounts) }()
         case 63: try { try decoder.decodeSingularEnumField(value: &_storage._network) }()
         case 64: try { try decoder.decodeSingularEnumField(value: &_storage._pull) }()
         case 65: try { try decoder.decodeSingularDoubleField(value: &_storage._gpus) }()
+        case 66: try { try decoder.decodeSingularBoolField(value: &_storage._settingsOnly) }()
+        case 67: try { try decoder.decodeSingularEnumField(value: &_storage._placement) }()
+        case 68: try { try decoder.decodeSingularBoolField(value: &_storage._exclusive) }()
+        case 69: try { try decoder.decodeSingularStringField(value: &_storage._apart) }()
+        case 70: try { try decoder.decodeSingularEnumField(value: &_storage._apartBy) }()
+        case 71: try { try decoder.decodeSingularBoolField(value: &_storage._appendOutput) }()
+        case 72: try { try decoder.decodeSingularStringField(value: &_storage._prioritySource) }()
+        case 73: try { try decoder.decodeSingularInt32Field(value: &_storage._inheritedPriority) }()
+        case 74: try { try decoder.decodeSingularMessageField(value: &_storage._commitTime) }()
+        case 75: try { try decoder.decodeSingularMessageField(value: &_storage._queueTime) }()
+        case 76: try { try decoder.decodeSingularStringField(value: &_storage._failureHint) }()
         default: break
         }
       }
@@ -1431,6 +1828,15 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       if !_storage._stderrPath.isEmpty {
         try visitor.visitSingularStringField(value: _storage._stderrPath, fieldNumber: 22)
       }
+      try { if let v = _storage._liveUsage {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 23)
+      } }()
+      try { if let v = _storage._checkpoint {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 24)
+      } }()
+      if !_storage._powerCutMessage.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._powerCutMessage, fieldNumber: 25)
+      }
       if !_storage._image.isEmpty {
         try visitor.visitSingularStringField(value: _storage._image, fieldNumber: 60)
       }
@@ -1448,6 +1854,39 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       }
       if _storage._gpus.bitPattern != 0 {
         try visitor.visitSingularDoubleField(value: _storage._gpus, fieldNumber: 65)
+      }
+      if _storage._settingsOnly != false {
+        try visitor.visitSingularBoolField(value: _storage._settingsOnly, fieldNumber: 66)
+      }
+      if _storage._placement != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._placement, fieldNumber: 67)
+      }
+      if _storage._exclusive != false {
+        try visitor.visitSingularBoolField(value: _storage._exclusive, fieldNumber: 68)
+      }
+      if !_storage._apart.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._apart, fieldNumber: 69)
+      }
+      if _storage._apartBy != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._apartBy, fieldNumber: 70)
+      }
+      if _storage._appendOutput != false {
+        try visitor.visitSingularBoolField(value: _storage._appendOutput, fieldNumber: 71)
+      }
+      if !_storage._prioritySource.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._prioritySource, fieldNumber: 72)
+      }
+      if _storage._inheritedPriority != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._inheritedPriority, fieldNumber: 73)
+      }
+      try { if let v = _storage._commitTime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 74)
+      } }()
+      try { if let v = _storage._queueTime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 75)
+      } }()
+      if !_storage._failureHint.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._failureHint, fieldNumber: 76)
       }
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -1480,12 +1919,26 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         if _storage._outputs != rhs_storage._outputs {return false}
         if _storage._stdoutPath != rhs_storage._stdoutPath {return false}
         if _storage._stderrPath != rhs_storage._stderrPath {return false}
+        if _storage._liveUsage != rhs_storage._liveUsage {return false}
+        if _storage._checkpoint != rhs_storage._checkpoint {return false}
+        if _storage._powerCutMessage != rhs_storage._powerCutMessage {return false}
         if _storage._image != rhs_storage._image {return false}
         if _storage._driver != rhs_storage._driver {return false}
         if _storage._mounts != rhs_storage._mounts {return false}
         if _storage._network != rhs_storage._network {return false}
         if _storage._pull != rhs_storage._pull {return false}
         if _storage._gpus != rhs_storage._gpus {return false}
+        if _storage._settingsOnly != rhs_storage._settingsOnly {return false}
+        if _storage._placement != rhs_storage._placement {return false}
+        if _storage._exclusive != rhs_storage._exclusive {return false}
+        if _storage._apart != rhs_storage._apart {return false}
+        if _storage._apartBy != rhs_storage._apartBy {return false}
+        if _storage._appendOutput != rhs_storage._appendOutput {return false}
+        if _storage._prioritySource != rhs_storage._prioritySource {return false}
+        if _storage._inheritedPriority != rhs_storage._inheritedPriority {return false}
+        if _storage._commitTime != rhs_storage._commitTime {return false}
+        if _storage._queueTime != rhs_storage._queueTime {return false}
+        if _storage._failureHint != rhs_storage._failureHint {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1497,83 +1950,174 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_Api_V1_Attempt: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Attempt"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}attempt_id\0\u{1}node\0\u{1}rack\0\u{1}ended\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{3}start_time\0\u{3}end_time\0\u{1}driver\0\u{3}image_digest\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}attempt_id\0\u{1}node\0\u{1}rack\0\u{1}ended\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{3}start_time\0\u{3}end_time\0\u{1}driver\0\u{3}image_digest\0\u{3}placement_message\0\u{3}placement_cause\0\u{3}fitting_node_count\0\u{3}assign_time\0\u{3}send_time\0")
+
+  fileprivate class _StorageClass {
+    var _attemptID: String = String()
+    var _node: String = String()
+    var _rack: String = String()
+    var _ended: Bool = false
+    var _reason: Reeve_Api_V1_FailureReason = .unspecified
+    var _exitCode: Int32? = nil
+    var _signal: Int32? = nil
+    var _startTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _endTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _driver: String = String()
+    var _imageDigest: String = String()
+    var _placementMessage: String = String()
+    var _placementCause: String = String()
+    var _fittingNodeCount: Int32 = 0
+    var _assignTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _sendTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _attemptID = source._attemptID
+      _node = source._node
+      _rack = source._rack
+      _ended = source._ended
+      _reason = source._reason
+      _exitCode = source._exitCode
+      _signal = source._signal
+      _startTime = source._startTime
+      _endTime = source._endTime
+      _driver = source._driver
+      _imageDigest = source._imageDigest
+      _placementMessage = source._placementMessage
+      _placementCause = source._placementCause
+      _fittingNodeCount = source._fittingNodeCount
+      _assignTime = source._assignTime
+      _sendTime = source._sendTime
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.attemptID) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.node) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.rack) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.ended) }()
-      case 5: try { try decoder.decodeSingularEnumField(value: &self.reason) }()
-      case 6: try { try decoder.decodeSingularInt32Field(value: &self._exitCode) }()
-      case 7: try { try decoder.decodeSingularInt32Field(value: &self._signal) }()
-      case 8: try { try decoder.decodeSingularMessageField(value: &self._startTime) }()
-      case 9: try { try decoder.decodeSingularMessageField(value: &self._endTime) }()
-      case 10: try { try decoder.decodeSingularStringField(value: &self.driver) }()
-      case 11: try { try decoder.decodeSingularStringField(value: &self.imageDigest) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._attemptID) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._node) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._rack) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._ended) }()
+        case 5: try { try decoder.decodeSingularEnumField(value: &_storage._reason) }()
+        case 6: try { try decoder.decodeSingularInt32Field(value: &_storage._exitCode) }()
+        case 7: try { try decoder.decodeSingularInt32Field(value: &_storage._signal) }()
+        case 8: try { try decoder.decodeSingularMessageField(value: &_storage._startTime) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._endTime) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._driver) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._imageDigest) }()
+        case 12: try { try decoder.decodeSingularStringField(value: &_storage._placementMessage) }()
+        case 13: try { try decoder.decodeSingularStringField(value: &_storage._placementCause) }()
+        case 14: try { try decoder.decodeSingularInt32Field(value: &_storage._fittingNodeCount) }()
+        case 15: try { try decoder.decodeSingularMessageField(value: &_storage._assignTime) }()
+        case 16: try { try decoder.decodeSingularMessageField(value: &_storage._sendTime) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.attemptID.isEmpty {
-      try visitor.visitSingularStringField(value: self.attemptID, fieldNumber: 1)
-    }
-    if !self.node.isEmpty {
-      try visitor.visitSingularStringField(value: self.node, fieldNumber: 2)
-    }
-    if !self.rack.isEmpty {
-      try visitor.visitSingularStringField(value: self.rack, fieldNumber: 3)
-    }
-    if self.ended != false {
-      try visitor.visitSingularBoolField(value: self.ended, fieldNumber: 4)
-    }
-    if self.reason != .unspecified {
-      try visitor.visitSingularEnumField(value: self.reason, fieldNumber: 5)
-    }
-    try { if let v = self._exitCode {
-      try visitor.visitSingularInt32Field(value: v, fieldNumber: 6)
-    } }()
-    try { if let v = self._signal {
-      try visitor.visitSingularInt32Field(value: v, fieldNumber: 7)
-    } }()
-    try { if let v = self._startTime {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
-    } }()
-    try { if let v = self._endTime {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-    } }()
-    if !self.driver.isEmpty {
-      try visitor.visitSingularStringField(value: self.driver, fieldNumber: 10)
-    }
-    if !self.imageDigest.isEmpty {
-      try visitor.visitSingularStringField(value: self.imageDigest, fieldNumber: 11)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._attemptID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._attemptID, fieldNumber: 1)
+      }
+      if !_storage._node.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._node, fieldNumber: 2)
+      }
+      if !_storage._rack.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._rack, fieldNumber: 3)
+      }
+      if _storage._ended != false {
+        try visitor.visitSingularBoolField(value: _storage._ended, fieldNumber: 4)
+      }
+      if _storage._reason != .unspecified {
+        try visitor.visitSingularEnumField(value: _storage._reason, fieldNumber: 5)
+      }
+      try { if let v = _storage._exitCode {
+        try visitor.visitSingularInt32Field(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._signal {
+        try visitor.visitSingularInt32Field(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._startTime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+      } }()
+      try { if let v = _storage._endTime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      if !_storage._driver.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._driver, fieldNumber: 10)
+      }
+      if !_storage._imageDigest.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._imageDigest, fieldNumber: 11)
+      }
+      if !_storage._placementMessage.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._placementMessage, fieldNumber: 12)
+      }
+      if !_storage._placementCause.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._placementCause, fieldNumber: 13)
+      }
+      if _storage._fittingNodeCount != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._fittingNodeCount, fieldNumber: 14)
+      }
+      try { if let v = _storage._assignTime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      } }()
+      try { if let v = _storage._sendTime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_Attempt, rhs: Reeve_Api_V1_Attempt) -> Bool {
-    if lhs.attemptID != rhs.attemptID {return false}
-    if lhs.node != rhs.node {return false}
-    if lhs.rack != rhs.rack {return false}
-    if lhs.ended != rhs.ended {return false}
-    if lhs.reason != rhs.reason {return false}
-    if lhs._exitCode != rhs._exitCode {return false}
-    if lhs._signal != rhs._signal {return false}
-    if lhs._startTime != rhs._startTime {return false}
-    if lhs._endTime != rhs._endTime {return false}
-    if lhs.driver != rhs.driver {return false}
-    if lhs.imageDigest != rhs.imageDigest {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._attemptID != rhs_storage._attemptID {return false}
+        if _storage._node != rhs_storage._node {return false}
+        if _storage._rack != rhs_storage._rack {return false}
+        if _storage._ended != rhs_storage._ended {return false}
+        if _storage._reason != rhs_storage._reason {return false}
+        if _storage._exitCode != rhs_storage._exitCode {return false}
+        if _storage._signal != rhs_storage._signal {return false}
+        if _storage._startTime != rhs_storage._startTime {return false}
+        if _storage._endTime != rhs_storage._endTime {return false}
+        if _storage._driver != rhs_storage._driver {return false}
+        if _storage._imageDigest != rhs_storage._imageDigest {return false}
+        if _storage._placementMessage != rhs_storage._placementMessage {return false}
+        if _storage._placementCause != rhs_storage._placementCause {return false}
+        if _storage._fittingNodeCount != rhs_storage._fittingNodeCount {return false}
+        if _storage._assignTime != rhs_storage._assignTime {return false}
+        if _storage._sendTime != rhs_storage._sendTime {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1581,7 +2125,7 @@ nonisolated extension Reeve_Api_V1_Attempt: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Explanation"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}code\0\u{1}message\0\u{3}queue_position\0\u{3}unmet_dependencies\0\u{3}unmet_dependency_count\0\u{1}racks\0\u{3}rank_terms\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}code\0\u{1}message\0\u{3}queue_position\0\u{3}unmet_dependencies\0\u{3}unmet_dependency_count\0\u{1}racks\0\u{3}rank_terms\0\u{3}priority_source\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1593,10 +2137,11 @@ nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProt
       case 2: try { try decoder.decodeSingularEnumField(value: &self.code) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.message) }()
       case 4: try { try decoder.decodeSingularInt32Field(value: &self.queuePosition) }()
-      case 5: try { try decoder.decodeRepeatedStringField(value: &self.unmetDependencies) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.unmetDependencies) }()
       case 6: try { try decoder.decodeSingularInt32Field(value: &self.unmetDependencyCount) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.racks) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.rankTerms) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.prioritySource) }()
       default: break
       }
     }
@@ -1620,7 +2165,7 @@ nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProt
       try visitor.visitSingularInt32Field(value: self.queuePosition, fieldNumber: 4)
     }
     if !self.unmetDependencies.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.unmetDependencies, fieldNumber: 5)
+      try visitor.visitRepeatedMessageField(value: self.unmetDependencies, fieldNumber: 5)
     }
     if self.unmetDependencyCount != 0 {
       try visitor.visitSingularInt32Field(value: self.unmetDependencyCount, fieldNumber: 6)
@@ -1630,6 +2175,9 @@ nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProt
     }
     if !self.rankTerms.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.rankTerms, fieldNumber: 8)
+    }
+    if !self.prioritySource.isEmpty {
+      try visitor.visitSingularStringField(value: self.prioritySource, fieldNumber: 9)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1643,6 +2191,47 @@ nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProt
     if lhs.unmetDependencyCount != rhs.unmetDependencyCount {return false}
     if lhs.racks != rhs.racks {return false}
     if lhs.rankTerms != rhs.rankTerms {return false}
+    if lhs.prioritySource != rhs.prioritySource {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_UnmetDependency: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".UnmetDependency"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{1}state\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.state) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.jobID.isEmpty {
+      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 1)
+    }
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 2)
+    }
+    if self.state != .unspecified {
+      try visitor.visitSingularEnumField(value: self.state, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_UnmetDependency, rhs: Reeve_Api_V1_UnmetDependency) -> Bool {
+    if lhs.jobID != rhs.jobID {return false}
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs.state != rhs.state {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -315,6 +315,8 @@ extension Reeve_Api_V1_TaskService {
         /// > Source IDL Documentation:
         /// >
         /// > Sends the standard output and standard error of a task. Join the `data` of all responses to get the text.
+        /// > 
+        /// > Over HTTP, "Accept: text/plain" gives you only the text.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_StreamLogsRequest` message.
@@ -659,6 +661,8 @@ extension Reeve_Api_V1_TaskService {
         /// > Source IDL Documentation:
         /// >
         /// > Sends the standard output and standard error of a task. Join the `data` of all responses to get the text.
+        /// > 
+        /// > Over HTTP, "Accept: text/plain" gives you only the text.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_StreamLogsRequest` message.
@@ -1050,6 +1054,8 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
     /// > Source IDL Documentation:
     /// >
     /// > Sends the standard output and standard error of a task. Join the `data` of all responses to get the text.
+    /// > 
+    /// > Over HTTP, "Accept: text/plain" gives you only the text.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_StreamLogsRequest` message.
@@ -1416,6 +1422,8 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
     /// > Source IDL Documentation:
     /// >
     /// > Sends the standard output and standard error of a task. Join the `data` of all responses to get the text.
+    /// > 
+    /// > Over HTTP, "Accept: text/plain" gives you only the text.
     ///
     /// - Parameters:
     ///   - message: request message to send.

@@ -88,77 +88,126 @@ public nonisolated struct Reeve_Api_V1_GetTaskRequest: Sendable {
 }
 
 /// The request of TaskService.ListTasks and StreamTasks. A task must match all filters that are set.
-public nonisolated struct Reeve_Api_V1_ListTasksRequest: Sendable {
+public nonisolated struct Reeve_Api_V1_ListTasksRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Only tasks of this job. Default: all jobs.
-  public var jobID: String = String()
+  public var jobID: String {
+    get {_storage._jobID}
+    set {_uniqueStorage()._jobID = newValue}
+  }
 
   /// Only this task, this array ("tile"), or these tasks of an array ("tile.1-100,200"). It needs `job_id`.
-  public var taskID: String = String()
+  public var taskID: String {
+    get {_storage._taskID}
+    set {_uniqueStorage()._taskID = newValue}
+  }
 
   /// Only tasks in one of these states. Default: all states.
-  public var states: [Reeve_Api_V1_TaskState] = []
+  public var states: [Reeve_Api_V1_TaskState] {
+    get {_storage._states}
+    set {_uniqueStorage()._states = newValue}
+  }
 
   /// Only tasks with one of these reasons. Completed tasks have none. Default: all tasks.
-  public var reasons: [Reeve_Api_V1_FailureReason] = []
+  public var reasons: [Reeve_Api_V1_FailureReason] {
+    get {_storage._reasons}
+    set {_uniqueStorage()._reasons = newValue}
+  }
 
   /// Only tasks that are running or starting on this node.
-  public var node: String = String()
+  public var node: String {
+    get {_storage._node}
+    set {_uniqueStorage()._node = newValue}
+  }
 
   /// Only tasks of this user. Default: all users.
-  public var user: String = String()
+  public var user: String {
+    get {_storage._user}
+    set {_uniqueStorage()._user = newValue}
+  }
 
   /// Only tasks that have this label, or whose job has it. Write it as "key=value".
-  public var label: String = String()
+  public var label: String {
+    get {_storage._label}
+    set {_uniqueStorage()._label = newValue}
+  }
 
   /// Only tasks whose "JOB/TASK" or command contains this text. The case of ASCII letters is ignored.
   /// Private commands of other users aren't searched. This filter can't be combined with `task_id`.
-  public var text: String = String()
+  public var text: String {
+    get {_storage._text}
+    set {_uniqueStorage()._text = newValue}
+  }
 
   /// Only tasks that were submitted at this time or later.
   public var since: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_since = newValue}
+    get {_storage._since ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._since = newValue}
   }
   /// Returns true if `since` has been explicitly set.
-  public var hasSince: Bool {self._since != nil}
+  public var hasSince: Bool {_storage._since != nil}
   /// Clears the value of `since`. Subsequent reads from it will return its default value.
-  public mutating func clearSince() {self._since = nil}
+  public mutating func clearSince() {_uniqueStorage()._since = nil}
 
   /// Only tasks that were submitted before this time. It must be later than `since`.
   public var until: SwiftProtobuf.Google_Protobuf_Timestamp {
-    get {_until ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
-    set {_until = newValue}
+    get {_storage._until ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._until = newValue}
   }
   /// Returns true if `until` has been explicitly set.
-  public var hasUntil: Bool {self._until != nil}
+  public var hasUntil: Bool {_storage._until != nil}
   /// Clears the value of `until`. Subsequent reads from it will return its default value.
-  public mutating func clearUntil() {self._until = nil}
+  public mutating func clearUntil() {_uniqueStorage()._until = nil}
 
   /// If true, each task has its `details`, such as its command and results. A page then has at most 500 tasks.
-  public var includeDetails: Bool = false
+  public var includeDetails: Bool {
+    get {_storage._includeDetails}
+    set {_uniqueStorage()._includeDetails = newValue}
+  }
 
   /// "create_time", "start_time" or "end_time", optionally followed by " desc". Tasks without that time count as the
   /// latest. Other orders than the default read all tasks for each page, so the filters must leave at most 1,000,000.
   /// Default: "create_time".
-  public var orderBy: String = String()
+  public var orderBy: String {
+    get {_storage._orderBy}
+    set {_uniqueStorage()._orderBy = newValue}
+  }
 
   /// The maximum number of tasks per response. Larger values than 10,000 mean 10,000. Default: 1,000.
-  public var pageSize: Int32 = 0
+  public var pageSize: Int32 {
+    get {_storage._pageSize}
+    set {_uniqueStorage()._pageSize = newValue}
+  }
 
   /// The `next_page_token` of the previous response. It is valid for 24 hours, and only with the same filters and
   /// order. Default: the first page.
-  public var pageToken: String = String()
+  public var pageToken: String {
+    get {_storage._pageToken}
+    set {_uniqueStorage()._pageToken = newValue}
+  }
+
+  /// Start at the task with this position in its job, counted from 0 before other filters apply. It needs `job_id` and
+  /// the default order. Beyond the last task, the list is empty. Default: 0.
+  public var startPosition: Int32 {
+    get {_storage._startPosition}
+    set {_uniqueStorage()._startPosition = newValue}
+  }
+
+  /// If true, `details` has the settings for custom resources, maximum memory, placement and files, unless the task has
+  /// none of them. This is much faster than `include_details`, which includes them.
+  public var includeSettings: Bool {
+    get {_storage._includeSettings}
+    set {_uniqueStorage()._includeSettings = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
-  fileprivate var _until: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The response of TaskService.ListTasks and StreamTasks.
@@ -242,6 +291,10 @@ public nonisolated struct Reeve_Api_V1_StreamLogsRequest: Sendable {
   /// Read only this attempt, such as "1.17". Default: the latest one, and with `follow` all later ones.
   public var attemptID: String = String()
 
+  /// Start this many bytes before the end of each stream. It can't be combined with `tail_lines`. Default 0: from the
+  /// beginning.
+  public var tailBytes: Int64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -279,11 +332,25 @@ public nonisolated struct Reeve_Api_V1_StreamLogsResponse: Sendable {
   /// Only in the last message: a sentence that says why output is missing. Empty: the output is complete.
   public var warning: String = String()
 
+  /// The size of that stream in bytes when the data was read.
+  public var sizeBytes: Int64 = 0
+
+  /// Set together with `warning`: the same reason with its error code.
+  public var warningError: Reeve_Api_V1_ApiError {
+    get {_warningError ?? Reeve_Api_V1_ApiError()}
+    set {_warningError = newValue}
+  }
+  /// Returns true if `warningError` has been explicitly set.
+  public var hasWarningError: Bool {self._warningError != nil}
+  /// Clears the value of `warningError`. Subsequent reads from it will return its default value.
+  public mutating func clearWarningError() {self._warningError = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _task: Reeve_Api_V1_Task? = nil
+  fileprivate var _warningError: Reeve_Api_V1_ApiError? = nil
 }
 
 /// The request of TaskService.ExplainTask.
@@ -345,9 +412,36 @@ public nonisolated struct Reeve_Api_V1_ResizeTaskRequest: Sendable {
   /// Clears the value of `diskBytes`. Subsequent reads from it will return its default value.
   public mutating func clearDiskBytes() {self._diskBytes = nil}
 
-  /// If true, the amounts are added to the current ones, and can be negative. Don't repeat such a call after an error
-  /// without checking the task.
-  public var relative: Bool = false
+  /// CPUs to add, instead of `cpus`. Added amounts can be negative. Don't repeat such a call after an error without
+  /// checking the task.
+  public var addedCpus: Double {
+    get {_addedCpus ?? 0}
+    set {_addedCpus = newValue}
+  }
+  /// Returns true if `addedCpus` has been explicitly set.
+  public var hasAddedCpus: Bool {self._addedCpus != nil}
+  /// Clears the value of `addedCpus`. Subsequent reads from it will return its default value.
+  public mutating func clearAddedCpus() {self._addedCpus = nil}
+
+  /// Bytes of memory to add, instead of `memory_bytes`.
+  public var addedMemoryBytes: Int64 {
+    get {_addedMemoryBytes ?? 0}
+    set {_addedMemoryBytes = newValue}
+  }
+  /// Returns true if `addedMemoryBytes` has been explicitly set.
+  public var hasAddedMemoryBytes: Bool {self._addedMemoryBytes != nil}
+  /// Clears the value of `addedMemoryBytes`. Subsequent reads from it will return its default value.
+  public mutating func clearAddedMemoryBytes() {self._addedMemoryBytes = nil}
+
+  /// Bytes of disk space to add, instead of `disk_bytes`.
+  public var addedDiskBytes: Int64 {
+    get {_addedDiskBytes ?? 0}
+    set {_addedDiskBytes = newValue}
+  }
+  /// Returns true if `addedDiskBytes` has been explicitly set.
+  public var hasAddedDiskBytes: Bool {self._addedDiskBytes != nil}
+  /// Clears the value of `addedDiskBytes`. Subsequent reads from it will return its default value.
+  public mutating func clearAddedDiskBytes() {self._addedDiskBytes = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -356,6 +450,9 @@ public nonisolated struct Reeve_Api_V1_ResizeTaskRequest: Sendable {
   fileprivate var _cpus: Double? = nil
   fileprivate var _memoryBytes: Int64? = nil
   fileprivate var _diskBytes: Int64? = nil
+  fileprivate var _addedCpus: Double? = nil
+  fileprivate var _addedMemoryBytes: Int64? = nil
+  fileprivate var _addedDiskBytes: Int64? = nil
 }
 
 /// The response of TaskService.ResizeTask.
@@ -562,98 +659,174 @@ nonisolated extension Reeve_Api_V1_GetTaskRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Reeve_Api_V1_ListTasksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ListTasksRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{1}states\0\u{1}reasons\0\u{1}node\0\u{1}user\0\u{1}label\0\u{1}text\0\u{1}since\0\u{1}until\0\u{3}include_details\0\u{3}order_by\0\u{3}page_size\0\u{3}page_token\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{1}states\0\u{1}reasons\0\u{1}node\0\u{1}user\0\u{1}label\0\u{1}text\0\u{1}since\0\u{1}until\0\u{3}include_details\0\u{3}order_by\0\u{3}page_size\0\u{3}page_token\0\u{3}start_position\0\u{3}include_settings\0")
+
+  fileprivate class _StorageClass {
+    var _jobID: String = String()
+    var _taskID: String = String()
+    var _states: [Reeve_Api_V1_TaskState] = []
+    var _reasons: [Reeve_Api_V1_FailureReason] = []
+    var _node: String = String()
+    var _user: String = String()
+    var _label: String = String()
+    var _text: String = String()
+    var _since: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _until: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _includeDetails: Bool = false
+    var _orderBy: String = String()
+    var _pageSize: Int32 = 0
+    var _pageToken: String = String()
+    var _startPosition: Int32 = 0
+    var _includeSettings: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _jobID = source._jobID
+      _taskID = source._taskID
+      _states = source._states
+      _reasons = source._reasons
+      _node = source._node
+      _user = source._user
+      _label = source._label
+      _text = source._text
+      _since = source._since
+      _until = source._until
+      _includeDetails = source._includeDetails
+      _orderBy = source._orderBy
+      _pageSize = source._pageSize
+      _pageToken = source._pageToken
+      _startPosition = source._startPosition
+      _includeSettings = source._includeSettings
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
-      case 3: try { try decoder.decodeRepeatedEnumField(value: &self.states) }()
-      case 4: try { try decoder.decodeRepeatedEnumField(value: &self.reasons) }()
-      case 5: try { try decoder.decodeSingularStringField(value: &self.node) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.user) }()
-      case 7: try { try decoder.decodeSingularStringField(value: &self.label) }()
-      case 8: try { try decoder.decodeSingularStringField(value: &self.text) }()
-      case 9: try { try decoder.decodeSingularMessageField(value: &self._since) }()
-      case 10: try { try decoder.decodeSingularMessageField(value: &self._until) }()
-      case 11: try { try decoder.decodeSingularBoolField(value: &self.includeDetails) }()
-      case 12: try { try decoder.decodeSingularStringField(value: &self.orderBy) }()
-      case 13: try { try decoder.decodeSingularInt32Field(value: &self.pageSize) }()
-      case 14: try { try decoder.decodeSingularStringField(value: &self.pageToken) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._jobID) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._taskID) }()
+        case 3: try { try decoder.decodeRepeatedEnumField(value: &_storage._states) }()
+        case 4: try { try decoder.decodeRepeatedEnumField(value: &_storage._reasons) }()
+        case 5: try { try decoder.decodeSingularStringField(value: &_storage._node) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._user) }()
+        case 7: try { try decoder.decodeSingularStringField(value: &_storage._label) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._text) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._since) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._until) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._includeDetails) }()
+        case 12: try { try decoder.decodeSingularStringField(value: &_storage._orderBy) }()
+        case 13: try { try decoder.decodeSingularInt32Field(value: &_storage._pageSize) }()
+        case 14: try { try decoder.decodeSingularStringField(value: &_storage._pageToken) }()
+        case 15: try { try decoder.decodeSingularInt32Field(value: &_storage._startPosition) }()
+        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._includeSettings) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.jobID.isEmpty {
-      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 1)
-    }
-    if !self.taskID.isEmpty {
-      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 2)
-    }
-    if !self.states.isEmpty {
-      try visitor.visitPackedEnumField(value: self.states, fieldNumber: 3)
-    }
-    if !self.reasons.isEmpty {
-      try visitor.visitPackedEnumField(value: self.reasons, fieldNumber: 4)
-    }
-    if !self.node.isEmpty {
-      try visitor.visitSingularStringField(value: self.node, fieldNumber: 5)
-    }
-    if !self.user.isEmpty {
-      try visitor.visitSingularStringField(value: self.user, fieldNumber: 6)
-    }
-    if !self.label.isEmpty {
-      try visitor.visitSingularStringField(value: self.label, fieldNumber: 7)
-    }
-    if !self.text.isEmpty {
-      try visitor.visitSingularStringField(value: self.text, fieldNumber: 8)
-    }
-    try { if let v = self._since {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
-    } }()
-    try { if let v = self._until {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
-    } }()
-    if self.includeDetails != false {
-      try visitor.visitSingularBoolField(value: self.includeDetails, fieldNumber: 11)
-    }
-    if !self.orderBy.isEmpty {
-      try visitor.visitSingularStringField(value: self.orderBy, fieldNumber: 12)
-    }
-    if self.pageSize != 0 {
-      try visitor.visitSingularInt32Field(value: self.pageSize, fieldNumber: 13)
-    }
-    if !self.pageToken.isEmpty {
-      try visitor.visitSingularStringField(value: self.pageToken, fieldNumber: 14)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._jobID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._jobID, fieldNumber: 1)
+      }
+      if !_storage._taskID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._taskID, fieldNumber: 2)
+      }
+      if !_storage._states.isEmpty {
+        try visitor.visitPackedEnumField(value: _storage._states, fieldNumber: 3)
+      }
+      if !_storage._reasons.isEmpty {
+        try visitor.visitPackedEnumField(value: _storage._reasons, fieldNumber: 4)
+      }
+      if !_storage._node.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._node, fieldNumber: 5)
+      }
+      if !_storage._user.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._user, fieldNumber: 6)
+      }
+      if !_storage._label.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._label, fieldNumber: 7)
+      }
+      if !_storage._text.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._text, fieldNumber: 8)
+      }
+      try { if let v = _storage._since {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+      try { if let v = _storage._until {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      if _storage._includeDetails != false {
+        try visitor.visitSingularBoolField(value: _storage._includeDetails, fieldNumber: 11)
+      }
+      if !_storage._orderBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._orderBy, fieldNumber: 12)
+      }
+      if _storage._pageSize != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._pageSize, fieldNumber: 13)
+      }
+      if !_storage._pageToken.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._pageToken, fieldNumber: 14)
+      }
+      if _storage._startPosition != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._startPosition, fieldNumber: 15)
+      }
+      if _storage._includeSettings != false {
+        try visitor.visitSingularBoolField(value: _storage._includeSettings, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_ListTasksRequest, rhs: Reeve_Api_V1_ListTasksRequest) -> Bool {
-    if lhs.jobID != rhs.jobID {return false}
-    if lhs.taskID != rhs.taskID {return false}
-    if lhs.states != rhs.states {return false}
-    if lhs.reasons != rhs.reasons {return false}
-    if lhs.node != rhs.node {return false}
-    if lhs.user != rhs.user {return false}
-    if lhs.label != rhs.label {return false}
-    if lhs.text != rhs.text {return false}
-    if lhs._since != rhs._since {return false}
-    if lhs._until != rhs._until {return false}
-    if lhs.includeDetails != rhs.includeDetails {return false}
-    if lhs.orderBy != rhs.orderBy {return false}
-    if lhs.pageSize != rhs.pageSize {return false}
-    if lhs.pageToken != rhs.pageToken {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._jobID != rhs_storage._jobID {return false}
+        if _storage._taskID != rhs_storage._taskID {return false}
+        if _storage._states != rhs_storage._states {return false}
+        if _storage._reasons != rhs_storage._reasons {return false}
+        if _storage._node != rhs_storage._node {return false}
+        if _storage._user != rhs_storage._user {return false}
+        if _storage._label != rhs_storage._label {return false}
+        if _storage._text != rhs_storage._text {return false}
+        if _storage._since != rhs_storage._since {return false}
+        if _storage._until != rhs_storage._until {return false}
+        if _storage._includeDetails != rhs_storage._includeDetails {return false}
+        if _storage._orderBy != rhs_storage._orderBy {return false}
+        if _storage._pageSize != rhs_storage._pageSize {return false}
+        if _storage._pageToken != rhs_storage._pageToken {return false}
+        if _storage._startPosition != rhs_storage._startPosition {return false}
+        if _storage._includeSettings != rhs_storage._includeSettings {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -771,7 +944,7 @@ nonisolated extension Reeve_Api_V1_WatchTasksResponse: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_Api_V1_StreamLogsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StreamLogsRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{1}stream\0\u{1}follow\0\u{3}tail_lines\0\u{3}attempt_id\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{1}stream\0\u{1}follow\0\u{3}tail_lines\0\u{3}attempt_id\0\u{3}tail_bytes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -785,6 +958,7 @@ nonisolated extension Reeve_Api_V1_StreamLogsRequest: SwiftProtobuf.Message, Swi
       case 4: try { try decoder.decodeSingularBoolField(value: &self.follow) }()
       case 5: try { try decoder.decodeSingularInt32Field(value: &self.tailLines) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.attemptID) }()
+      case 7: try { try decoder.decodeSingularInt64Field(value: &self.tailBytes) }()
       default: break
       }
     }
@@ -809,6 +983,9 @@ nonisolated extension Reeve_Api_V1_StreamLogsRequest: SwiftProtobuf.Message, Swi
     if !self.attemptID.isEmpty {
       try visitor.visitSingularStringField(value: self.attemptID, fieldNumber: 6)
     }
+    if self.tailBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.tailBytes, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -819,6 +996,7 @@ nonisolated extension Reeve_Api_V1_StreamLogsRequest: SwiftProtobuf.Message, Swi
     if lhs.follow != rhs.follow {return false}
     if lhs.tailLines != rhs.tailLines {return false}
     if lhs.attemptID != rhs.attemptID {return false}
+    if lhs.tailBytes != rhs.tailBytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -826,7 +1004,7 @@ nonisolated extension Reeve_Api_V1_StreamLogsRequest: SwiftProtobuf.Message, Swi
 
 nonisolated extension Reeve_Api_V1_StreamLogsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StreamLogsResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}data\0\u{1}stream\0\u{3}attempt_id\0\u{1}offset\0\u{1}task\0\u{1}warning\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}data\0\u{1}stream\0\u{3}attempt_id\0\u{1}offset\0\u{1}task\0\u{1}warning\0\u{3}size_bytes\0\u{3}warning_error\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -840,6 +1018,8 @@ nonisolated extension Reeve_Api_V1_StreamLogsResponse: SwiftProtobuf.Message, Sw
       case 4: try { try decoder.decodeSingularInt64Field(value: &self.offset) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._task) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.warning) }()
+      case 7: try { try decoder.decodeSingularInt64Field(value: &self.sizeBytes) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._warningError) }()
       default: break
       }
     }
@@ -868,6 +1048,12 @@ nonisolated extension Reeve_Api_V1_StreamLogsResponse: SwiftProtobuf.Message, Sw
     if !self.warning.isEmpty {
       try visitor.visitSingularStringField(value: self.warning, fieldNumber: 6)
     }
+    if self.sizeBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.sizeBytes, fieldNumber: 7)
+    }
+    try { if let v = self._warningError {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -878,6 +1064,8 @@ nonisolated extension Reeve_Api_V1_StreamLogsResponse: SwiftProtobuf.Message, Sw
     if lhs.offset != rhs.offset {return false}
     if lhs._task != rhs._task {return false}
     if lhs.warning != rhs.warning {return false}
+    if lhs.sizeBytes != rhs.sizeBytes {return false}
+    if lhs._warningError != rhs._warningError {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -920,7 +1108,7 @@ nonisolated extension Reeve_Api_V1_ExplainTaskRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_Api_V1_ResizeTaskRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ResizeTaskRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}disk_bytes\0\u{1}relative\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}disk_bytes\0\u{3}added_cpus\0\u{3}added_memory_bytes\0\u{3}added_disk_bytes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -933,7 +1121,9 @@ nonisolated extension Reeve_Api_V1_ResizeTaskRequest: SwiftProtobuf.Message, Swi
       case 3: try { try decoder.decodeSingularDoubleField(value: &self._cpus) }()
       case 4: try { try decoder.decodeSingularInt64Field(value: &self._memoryBytes) }()
       case 5: try { try decoder.decodeSingularInt64Field(value: &self._diskBytes) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.relative) }()
+      case 6: try { try decoder.decodeSingularDoubleField(value: &self._addedCpus) }()
+      case 7: try { try decoder.decodeSingularInt64Field(value: &self._addedMemoryBytes) }()
+      case 8: try { try decoder.decodeSingularInt64Field(value: &self._addedDiskBytes) }()
       default: break
       }
     }
@@ -959,9 +1149,15 @@ nonisolated extension Reeve_Api_V1_ResizeTaskRequest: SwiftProtobuf.Message, Swi
     try { if let v = self._diskBytes {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 5)
     } }()
-    if self.relative != false {
-      try visitor.visitSingularBoolField(value: self.relative, fieldNumber: 6)
-    }
+    try { if let v = self._addedCpus {
+      try visitor.visitSingularDoubleField(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._addedMemoryBytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._addedDiskBytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -971,7 +1167,9 @@ nonisolated extension Reeve_Api_V1_ResizeTaskRequest: SwiftProtobuf.Message, Swi
     if lhs._cpus != rhs._cpus {return false}
     if lhs._memoryBytes != rhs._memoryBytes {return false}
     if lhs._diskBytes != rhs._diskBytes {return false}
-    if lhs.relative != rhs.relative {return false}
+    if lhs._addedCpus != rhs._addedCpus {return false}
+    if lhs._addedMemoryBytes != rhs._addedMemoryBytes {return false}
+    if lhs._addedDiskBytes != rhs._addedDiskBytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -20,58 +20,6 @@ package enum Reeve_V1_Access: Sendable {
     package static let descriptor = GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Access")
     /// Namespace for method metadata.
     package enum Method: Sendable {
-        /// Namespace for "CreateToken" metadata.
-        package enum CreateToken: Sendable {
-            /// Request type for "CreateToken".
-            package typealias Input = Reeve_V1_CreateTokenRequest
-            /// Response type for "CreateToken".
-            package typealias Output = Reeve_V1_CreateTokenReply
-            /// Descriptor for "CreateToken".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Access"),
-                method: "CreateToken",
-                type: .unary
-            )
-        }
-        /// Namespace for "Invite" metadata.
-        package enum Invite: Sendable {
-            /// Request type for "Invite".
-            package typealias Input = Reeve_V1_InviteRequest
-            /// Response type for "Invite".
-            package typealias Output = Reeve_V1_InviteReply
-            /// Descriptor for "Invite".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Access"),
-                method: "Invite",
-                type: .unary
-            )
-        }
-        /// Namespace for "ListTokens" metadata.
-        package enum ListTokens: Sendable {
-            /// Request type for "ListTokens".
-            package typealias Input = Reeve_V1_ListTokensRequest
-            /// Response type for "ListTokens".
-            package typealias Output = Reeve_V1_ListTokensReply
-            /// Descriptor for "ListTokens".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Access"),
-                method: "ListTokens",
-                type: .unary
-            )
-        }
-        /// Namespace for "RevokeToken" metadata.
-        package enum RevokeToken: Sendable {
-            /// Request type for "RevokeToken".
-            package typealias Input = Reeve_V1_RevokeTokenRequest
-            /// Response type for "RevokeToken".
-            package typealias Output = Reeve_V1_RevokeTokenReply
-            /// Descriptor for "RevokeToken".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Access"),
-                method: "RevokeToken",
-                type: .unary
-            )
-        }
         /// Namespace for "Join" metadata.
         package enum Join: Sendable {
             /// Request type for "Join".
@@ -100,10 +48,6 @@ package enum Reeve_V1_Access: Sendable {
         }
         /// Descriptors for all methods in the "reeve.internal.v1.Access" service.
         package static let descriptors: [GRPCCore.MethodDescriptor] = [
-            CreateToken.descriptor,
-            Invite.descriptor,
-            ListTokens.descriptor,
-            RevokeToken.descriptor,
             Join.descriptor,
             Renew.descriptor
         ]
@@ -134,68 +78,8 @@ extension Reeve_V1_Access {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Manages the tokens of users and the certificates of nodes. The master serves it.
+    /// > Issues the certificates of nodes. The master serves it.
     package protocol StreamingServiceProtocol: GRPCCore.RegistrableRPCService {
-        /// Handle the "CreateToken" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Only operators may call these four methods.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_CreateTokenRequest` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_CreateTokenReply` messages.
-        func createToken(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_CreateTokenRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_CreateTokenReply>
-
-        /// Handle the "Invite" method.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_InviteRequest` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_InviteReply` messages.
-        func invite(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_InviteRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_InviteReply>
-
-        /// Handle the "ListTokens" method.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_ListTokensRequest` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_ListTokensReply` messages.
-        func listTokens(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_ListTokensRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ListTokensReply>
-
-        /// Handle the "RevokeToken" method.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_RevokeTokenRequest` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_RevokeTokenReply` messages.
-        func revokeToken(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_RevokeTokenRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RevokeTokenReply>
-
         /// Handle the "Join" method.
         ///
         /// > Source IDL Documentation:
@@ -243,68 +127,8 @@ extension Reeve_V1_Access {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Manages the tokens of users and the certificates of nodes. The master serves it.
+    /// > Issues the certificates of nodes. The master serves it.
     package protocol ServiceProtocol: Reeve_V1_Access.StreamingServiceProtocol {
-        /// Handle the "CreateToken" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Only operators may call these four methods.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_CreateTokenRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A response containing a single `Reeve_V1_CreateTokenReply` message.
-        func createToken(
-            request: GRPCCore.ServerRequest<Reeve_V1_CreateTokenRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_CreateTokenReply>
-
-        /// Handle the "Invite" method.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_InviteRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A response containing a single `Reeve_V1_InviteReply` message.
-        func invite(
-            request: GRPCCore.ServerRequest<Reeve_V1_InviteRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_InviteReply>
-
-        /// Handle the "ListTokens" method.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_ListTokensRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A response containing a single `Reeve_V1_ListTokensReply` message.
-        func listTokens(
-            request: GRPCCore.ServerRequest<Reeve_V1_ListTokensRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ListTokensReply>
-
-        /// Handle the "RevokeToken" method.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_RevokeTokenRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A response containing a single `Reeve_V1_RevokeTokenReply` message.
-        func revokeToken(
-            request: GRPCCore.ServerRequest<Reeve_V1_RevokeTokenRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_RevokeTokenReply>
-
         /// Handle the "Join" method.
         ///
         /// > Source IDL Documentation:
@@ -350,68 +174,8 @@ extension Reeve_V1_Access {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Manages the tokens of users and the certificates of nodes. The master serves it.
+    /// > Issues the certificates of nodes. The master serves it.
     package protocol SimpleServiceProtocol: Reeve_V1_Access.ServiceProtocol {
-        /// Handle the "CreateToken" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Only operators may call these four methods.
-        ///
-        /// - Parameters:
-        ///   - request: A `Reeve_V1_CreateTokenRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A `Reeve_V1_CreateTokenReply` to respond with.
-        func createToken(
-            request: Reeve_V1_CreateTokenRequest,
-            context: GRPCCore.ServerContext
-        ) async throws -> Reeve_V1_CreateTokenReply
-
-        /// Handle the "Invite" method.
-        ///
-        /// - Parameters:
-        ///   - request: A `Reeve_V1_InviteRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A `Reeve_V1_InviteReply` to respond with.
-        func invite(
-            request: Reeve_V1_InviteRequest,
-            context: GRPCCore.ServerContext
-        ) async throws -> Reeve_V1_InviteReply
-
-        /// Handle the "ListTokens" method.
-        ///
-        /// - Parameters:
-        ///   - request: A `Reeve_V1_ListTokensRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A `Reeve_V1_ListTokensReply` to respond with.
-        func listTokens(
-            request: Reeve_V1_ListTokensRequest,
-            context: GRPCCore.ServerContext
-        ) async throws -> Reeve_V1_ListTokensReply
-
-        /// Handle the "RevokeToken" method.
-        ///
-        /// - Parameters:
-        ///   - request: A `Reeve_V1_RevokeTokenRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A `Reeve_V1_RevokeTokenReply` to respond with.
-        func revokeToken(
-            request: Reeve_V1_RevokeTokenRequest,
-            context: GRPCCore.ServerContext
-        ) async throws -> Reeve_V1_RevokeTokenReply
-
         /// Handle the "Join" method.
         ///
         /// > Source IDL Documentation:
@@ -455,50 +219,6 @@ extension Reeve_V1_Access {
 extension Reeve_V1_Access.StreamingServiceProtocol {
     package func registerMethods<Transport>(with router: inout GRPCCore.RPCRouter<Transport>) where Transport: GRPCCore.ServerTransport {
         router.registerHandler(
-            forMethod: Reeve_V1_Access.Method.CreateToken.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_CreateTokenRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_CreateTokenReply>(),
-            handler: { request, context in
-                try await self.createToken(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
-            forMethod: Reeve_V1_Access.Method.Invite.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_InviteRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_InviteReply>(),
-            handler: { request, context in
-                try await self.invite(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
-            forMethod: Reeve_V1_Access.Method.ListTokens.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ListTokensRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ListTokensReply>(),
-            handler: { request, context in
-                try await self.listTokens(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
-            forMethod: Reeve_V1_Access.Method.RevokeToken.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RevokeTokenRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RevokeTokenReply>(),
-            handler: { request, context in
-                try await self.revokeToken(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
             forMethod: Reeve_V1_Access.Method.Join.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_JoinRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_NodeCertificateReply>(),
@@ -526,50 +246,6 @@ extension Reeve_V1_Access.StreamingServiceProtocol {
 // Default implementation of streaming methods from 'StreamingServiceProtocol'.
 @available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
 extension Reeve_V1_Access.ServiceProtocol {
-    package func createToken(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_CreateTokenRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_CreateTokenReply> {
-        let response = try await self.createToken(
-            request: GRPCCore.ServerRequest(stream: request),
-            context: context
-        )
-        return GRPCCore.StreamingServerResponse(single: response)
-    }
-
-    package func invite(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_InviteRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_InviteReply> {
-        let response = try await self.invite(
-            request: GRPCCore.ServerRequest(stream: request),
-            context: context
-        )
-        return GRPCCore.StreamingServerResponse(single: response)
-    }
-
-    package func listTokens(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_ListTokensRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ListTokensReply> {
-        let response = try await self.listTokens(
-            request: GRPCCore.ServerRequest(stream: request),
-            context: context
-        )
-        return GRPCCore.StreamingServerResponse(single: response)
-    }
-
-    package func revokeToken(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_RevokeTokenRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RevokeTokenReply> {
-        let response = try await self.revokeToken(
-            request: GRPCCore.ServerRequest(stream: request),
-            context: context
-        )
-        return GRPCCore.StreamingServerResponse(single: response)
-    }
-
     package func join(
         request: GRPCCore.StreamingServerRequest<Reeve_V1_JoinRequest>,
         context: GRPCCore.ServerContext
@@ -596,58 +272,6 @@ extension Reeve_V1_Access.ServiceProtocol {
 // Default implementation of methods from 'ServiceProtocol'.
 @available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
 extension Reeve_V1_Access.SimpleServiceProtocol {
-    package func createToken(
-        request: GRPCCore.ServerRequest<Reeve_V1_CreateTokenRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_CreateTokenReply> {
-        return GRPCCore.ServerResponse<Reeve_V1_CreateTokenReply>(
-            message: try await self.createToken(
-                request: request.message,
-                context: context
-            ),
-            metadata: [:]
-        )
-    }
-
-    package func invite(
-        request: GRPCCore.ServerRequest<Reeve_V1_InviteRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_InviteReply> {
-        return GRPCCore.ServerResponse<Reeve_V1_InviteReply>(
-            message: try await self.invite(
-                request: request.message,
-                context: context
-            ),
-            metadata: [:]
-        )
-    }
-
-    package func listTokens(
-        request: GRPCCore.ServerRequest<Reeve_V1_ListTokensRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ListTokensReply> {
-        return GRPCCore.ServerResponse<Reeve_V1_ListTokensReply>(
-            message: try await self.listTokens(
-                request: request.message,
-                context: context
-            ),
-            metadata: [:]
-        )
-    }
-
-    package func revokeToken(
-        request: GRPCCore.ServerRequest<Reeve_V1_RevokeTokenRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_RevokeTokenReply> {
-        return GRPCCore.ServerResponse<Reeve_V1_RevokeTokenReply>(
-            message: try await self.revokeToken(
-                request: request.message,
-                context: context
-            ),
-            metadata: [:]
-        )
-    }
-
     package func join(
         request: GRPCCore.ServerRequest<Reeve_V1_JoinRequest>,
         context: GRPCCore.ServerContext
@@ -686,88 +310,8 @@ extension Reeve_V1_Access {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Manages the tokens of users and the certificates of nodes. The master serves it.
+    /// > Issues the certificates of nodes. The master serves it.
     package protocol ClientProtocol: Sendable {
-        /// Call the "CreateToken" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Only operators may call these four methods.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_CreateTokenRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_CreateTokenRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_CreateTokenReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func createToken<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_CreateTokenRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_CreateTokenRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_CreateTokenReply>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_CreateTokenReply>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
-        /// Call the "Invite" method.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_InviteRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_InviteRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_InviteReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func invite<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_InviteRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_InviteRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_InviteReply>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_InviteReply>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
-        /// Call the "ListTokens" method.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_ListTokensRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_ListTokensRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_ListTokensReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func listTokens<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_ListTokensRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ListTokensRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ListTokensReply>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ListTokensReply>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
-        /// Call the "RevokeToken" method.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_RevokeTokenRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_RevokeTokenRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_RevokeTokenReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func revokeToken<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_RevokeTokenRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_RevokeTokenRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RevokeTokenReply>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RevokeTokenReply>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
         /// Call the "Join" method.
         ///
         /// > Source IDL Documentation:
@@ -823,7 +367,7 @@ extension Reeve_V1_Access {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Manages the tokens of users and the certificates of nodes. The master serves it.
+    /// > Issues the certificates of nodes. The master serves it.
     package struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 
@@ -833,130 +377,6 @@ extension Reeve_V1_Access {
         ///   - client: A `GRPCCore.GRPCClient` providing a communication channel to the service.
         package init(wrapping client: GRPCCore.GRPCClient<Transport>) {
             self.client = client
-        }
-
-        /// Call the "CreateToken" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Only operators may call these four methods.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_CreateTokenRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_CreateTokenRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_CreateTokenReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func createToken<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_CreateTokenRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_CreateTokenRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_CreateTokenReply>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_CreateTokenReply>) async throws -> Result = { response in
-                try response.message
-            }
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.unary(
-                request: request,
-                descriptor: Reeve_V1_Access.Method.CreateToken.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "Invite" method.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_InviteRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_InviteRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_InviteReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func invite<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_InviteRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_InviteRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_InviteReply>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_InviteReply>) async throws -> Result = { response in
-                try response.message
-            }
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.unary(
-                request: request,
-                descriptor: Reeve_V1_Access.Method.Invite.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "ListTokens" method.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_ListTokensRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_ListTokensRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_ListTokensReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func listTokens<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_ListTokensRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ListTokensRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ListTokensReply>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ListTokensReply>) async throws -> Result = { response in
-                try response.message
-            }
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.unary(
-                request: request,
-                descriptor: Reeve_V1_Access.Method.ListTokens.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "RevokeToken" method.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_RevokeTokenRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_RevokeTokenRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_RevokeTokenReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func revokeToken<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_RevokeTokenRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_RevokeTokenRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RevokeTokenReply>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RevokeTokenReply>) async throws -> Result = { response in
-                try response.message
-            }
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.unary(
-                request: request,
-                descriptor: Reeve_V1_Access.Method.RevokeToken.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
         }
 
         /// Call the "Join" method.
@@ -1032,110 +452,6 @@ extension Reeve_V1_Access {
 // Helpers providing default arguments to 'ClientProtocol' methods.
 @available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
 extension Reeve_V1_Access.ClientProtocol {
-    /// Call the "CreateToken" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Only operators may call these four methods.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_CreateTokenRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func createToken<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_CreateTokenRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_CreateTokenReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        try await self.createToken(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_CreateTokenRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_CreateTokenReply>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Invite" method.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_InviteRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func invite<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_InviteRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_InviteReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        try await self.invite(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_InviteRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_InviteReply>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "ListTokens" method.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_ListTokensRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func listTokens<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_ListTokensRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ListTokensReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        try await self.listTokens(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ListTokensRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ListTokensReply>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "RevokeToken" method.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_RevokeTokenRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func revokeToken<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_RevokeTokenRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RevokeTokenReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        try await self.revokeToken(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RevokeTokenRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RevokeTokenReply>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
     /// Call the "Join" method.
     ///
     /// > Source IDL Documentation:
@@ -1198,126 +514,6 @@ extension Reeve_V1_Access.ClientProtocol {
 // Helpers providing sugared APIs for 'ClientProtocol' methods.
 @available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
 extension Reeve_V1_Access.ClientProtocol {
-    /// Call the "CreateToken" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Only operators may call these four methods.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func createToken<Result>(
-        _ message: Reeve_V1_CreateTokenRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_CreateTokenReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_CreateTokenRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.createToken(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Invite" method.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func invite<Result>(
-        _ message: Reeve_V1_InviteRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_InviteReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_InviteRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.invite(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "ListTokens" method.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func listTokens<Result>(
-        _ message: Reeve_V1_ListTokensRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ListTokensReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_ListTokensRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.listTokens(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "RevokeToken" method.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func revokeToken<Result>(
-        _ message: Reeve_V1_RevokeTokenRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RevokeTokenReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_RevokeTokenRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.revokeToken(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
     /// Call the "Join" method.
     ///
     /// > Source IDL Documentation:

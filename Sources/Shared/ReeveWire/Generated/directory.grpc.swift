@@ -59,6 +59,19 @@ package enum Reeve_V1_Directory: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "FindFileNeeds" metadata.
+        package enum FindFileNeeds: Sendable {
+            /// Request type for "FindFileNeeds".
+            package typealias Input = Reeve_V1_FindFileNeedsRequest
+            /// Response type for "FindFileNeeds".
+            package typealias Output = Reeve_V1_FileNeeds
+            /// Descriptor for "FindFileNeeds".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Directory"),
+                method: "FindFileNeeds",
+                type: .unary
+            )
+        }
         /// Namespace for "FindStored" metadata.
         package enum FindStored: Sendable {
             /// Request type for "FindStored".
@@ -90,6 +103,7 @@ package enum Reeve_V1_Directory: Sendable {
             Locate.descriptor,
             FindHolders.descriptor,
             LoginTask.descriptor,
+            FindFileNeeds.descriptor,
             FindStored.descriptor,
             ReadStored.descriptor
         ]
@@ -175,6 +189,24 @@ extension Reeve_V1_Directory {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_LoginTaskRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LoginTaskReply>
+
+        /// Handle the "FindFileNeeds" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says which jobs still need their files.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_FindFileNeedsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_FileNeeds` messages.
+        func findFileNeeds(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_FindFileNeedsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_FileNeeds>
 
         /// Handle the "FindStored" method.
         ///
@@ -279,6 +311,24 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_LoginTaskReply>
 
+        /// Handle the "FindFileNeeds" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says which jobs still need their files.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_FindFileNeedsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_FileNeeds` message.
+        func findFileNeeds(
+            request: GRPCCore.ServerRequest<Reeve_V1_FindFileNeedsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_FileNeeds>
+
         /// Handle the "FindStored" method.
         ///
         /// > Source IDL Documentation:
@@ -380,6 +430,24 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_LoginTaskReply
 
+        /// Handle the "FindFileNeeds" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says which jobs still need their files.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_FindFileNeedsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_FileNeeds` to respond with.
+        func findFileNeeds(
+            request: Reeve_V1_FindFileNeedsRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_FileNeeds
+
         /// Handle the "FindStored" method.
         ///
         /// > Source IDL Documentation:
@@ -457,6 +525,17 @@ extension Reeve_V1_Directory.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Reeve_V1_Directory.Method.FindFileNeeds.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_FindFileNeedsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FileNeeds>(),
+            handler: { request, context in
+                try await self.findFileNeeds(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Reeve_V1_Directory.Method.FindStored.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_FindStoredRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FindStoredReply>(),
@@ -511,6 +590,17 @@ extension Reeve_V1_Directory.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LoginTaskReply> {
         let response = try await self.loginTask(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func findFileNeeds(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_FindFileNeedsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_FileNeeds> {
+        let response = try await self.findFileNeeds(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -575,6 +665,19 @@ extension Reeve_V1_Directory.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Reeve_V1_LoginTaskReply> {
         return GRPCCore.ServerResponse<Reeve_V1_LoginTaskReply>(
             message: try await self.loginTask(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func findFileNeeds(
+        request: GRPCCore.ServerRequest<Reeve_V1_FindFileNeedsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_FileNeeds> {
+        return GRPCCore.ServerResponse<Reeve_V1_FileNeeds>(
+            message: try await self.findFileNeeds(
                 request: request.message,
                 context: context
             ),
@@ -693,6 +796,29 @@ extension Reeve_V1_Directory {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_LoginTaskReply>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_LoginTaskReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "FindFileNeeds" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says which jobs still need their files.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_FindFileNeedsRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_FindFileNeedsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_FileNeeds` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func findFileNeeds<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_FindFileNeedsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_FindFileNeedsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_FileNeeds>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FileNeeds>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "FindStored" method.
@@ -864,6 +990,40 @@ extension Reeve_V1_Directory {
             )
         }
 
+        /// Call the "FindFileNeeds" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Says which jobs still need their files.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_FindFileNeedsRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_FindFileNeedsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_FileNeeds` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func findFileNeeds<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_FindFileNeedsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_FindFileNeedsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_FileNeeds>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FileNeeds>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_Directory.Method.FindFileNeeds.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "FindStored" method.
         ///
         /// > Source IDL Documentation:
@@ -1022,6 +1182,35 @@ extension Reeve_V1_Directory.ClientProtocol {
         )
     }
 
+    /// Call the "FindFileNeeds" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Says which jobs still need their files.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_FindFileNeedsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func findFileNeeds<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_FindFileNeedsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FileNeeds>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.findFileNeeds(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FindFileNeedsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_FileNeeds>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "FindStored" method.
     ///
     /// > Source IDL Documentation:
@@ -1175,6 +1364,39 @@ extension Reeve_V1_Directory.ClientProtocol {
             metadata: metadata
         )
         return try await self.loginTask(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "FindFileNeeds" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Says which jobs still need their files.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func findFileNeeds<Result>(
+        _ message: Reeve_V1_FindFileNeedsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_FileNeeds>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_FindFileNeedsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.findFileNeeds(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -200,6 +200,48 @@ package nonisolated struct Reeve_V1_FindStoredReply: Sendable {
   fileprivate var _items: Reeve_V1_DataColumns? = nil
 }
 
+/// Asked by agents that want to remove files of jobs.
+package nonisolated struct Reeve_V1_FindFileNeedsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var jobs: [String] = []
+
+  /// whether their data is to be removed, too
+  package var inputs: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// Which of the jobs in the query still need their files. A job is in one list at most.
+package nonisolated struct Reeve_V1_FileNeeds: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// after the end of a job
+  package var keptForMicros: Int64 = 0
+
+  /// jobs that have not ended
+  package var unfinished: [String] = []
+
+  /// jobs that ended a shorter time ago than that
+  package var recent: [String] = []
+
+  /// ended jobs whose data is an input of unfinished tasks
+  package var inputs: [String] = []
+
+  /// jobs that the master does not know
+  package var unknown: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
@@ -551,6 +593,91 @@ nonisolated extension Reeve_V1_FindStoredReply: SwiftProtobuf.Message, SwiftProt
 
   package static func ==(lhs: Reeve_V1_FindStoredReply, rhs: Reeve_V1_FindStoredReply) -> Bool {
     if lhs._items != rhs._items {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_FindFileNeedsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FindFileNeedsRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{1}inputs\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.jobs) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.inputs) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.jobs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.jobs, fieldNumber: 1)
+    }
+    if self.inputs != false {
+      try visitor.visitSingularBoolField(value: self.inputs, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_FindFileNeedsRequest, rhs: Reeve_V1_FindFileNeedsRequest) -> Bool {
+    if lhs.jobs != rhs.jobs {return false}
+    if lhs.inputs != rhs.inputs {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_FileNeeds: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FileNeeds"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}kept_for_micros\0\u{1}unfinished\0\u{1}recent\0\u{1}inputs\0\u{1}unknown\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.keptForMicros) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.unfinished) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.recent) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.inputs) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.unknown) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.keptForMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.keptForMicros, fieldNumber: 1)
+    }
+    if !self.unfinished.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.unfinished, fieldNumber: 2)
+    }
+    if !self.recent.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.recent, fieldNumber: 3)
+    }
+    if !self.inputs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.inputs, fieldNumber: 4)
+    }
+    if !self.unknown.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.unknown, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_FileNeeds, rhs: Reeve_V1_FileNeeds) -> Bool {
+    if lhs.keptForMicros != rhs.keptForMicros {return false}
+    if lhs.unfinished != rhs.unfinished {return false}
+    if lhs.recent != rhs.recent {return false}
+    if lhs.inputs != rhs.inputs {return false}
+    if lhs.unknown != rhs.unknown {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -1004,108 +1004,66 @@ package nonisolated struct Reeve_V1_KeepDataReply: Sendable {
   package init() {}
 }
 
-package nonisolated struct Reeve_V1_ReadLogRequest: @unchecked Sendable {
+package nonisolated struct Reeve_V1_ReadLogRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var task: UInt64 {
-    get {_storage._task}
-    set {_uniqueStorage()._task = newValue}
-  }
+  package var task: UInt64 = 0
 
-  package var attempt: UInt64 {
-    get {_storage._attempt}
-    set {_uniqueStorage()._attempt = newValue}
-  }
+  package var attempt: UInt64 = 0
 
-  package var stderr: Bool {
-    get {_storage._stderr}
-    set {_uniqueStorage()._stderr = newValue}
-  }
+  package var stderr: Bool = false
 
   /// bytes
-  package var offset: UInt64 {
-    get {_storage._offset}
-    set {_uniqueStorage()._offset = newValue}
-  }
+  package var offset: UInt64 = 0
 
   /// until the attempt has ended
-  package var follow: Bool {
-    get {_storage._follow}
-    set {_uniqueStorage()._follow = newValue}
-  }
+  package var follow: Bool = false
 
   /// JOB/TASK: the name under which an ended attempt's files are kept
-  package var keptAs: String {
-    get {_storage._keptAs}
-    set {_uniqueStorage()._keptAs = newValue}
-  }
+  package var keptAs: String = String()
 
   /// not 0: start this many bytes before the end, but not before `offset`
-  package var last: UInt64 {
-    get {_storage._last}
-    set {_uniqueStorage()._last = newValue}
-  }
+  package var last: UInt64 = 0
 
   /// not 0: send exactly one chunk, of at most this many bytes
-  package var limit: UInt32 {
-    get {_storage._limit}
-    set {_uniqueStorage()._limit = newValue}
-  }
+  package var limit: UInt32 = 0
 
   /// not 0: start this many lines before the end, but not before `offset`
-  package var lastLines: UInt64 {
-    get {_storage._lastLines}
-    set {_uniqueStorage()._lastLines = newValue}
-  }
+  package var lastLines: UInt64 = 0
 
   /// where the stream goes; relative: to the attempt's sandbox; empty: its node keeps the output
-  package var file: String {
-    get {_storage._file}
-    set {_uniqueStorage()._file = newValue}
-  }
+  package var file: String = String()
 
   /// with `file`: the owner of the job. The agent opens the file with the rights of its tasks
-  package var user: String {
-    get {_storage._user}
-    set {_uniqueStorage()._user = newValue}
-  }
+  package var user: String = String()
 
   /// files of the sandbox, in place of the output
   package var files: Reeve_V1_FilesRequest {
-    get {_storage._files ?? Reeve_V1_FilesRequest()}
-    set {_uniqueStorage()._files = newValue}
+    get {_files ?? Reeve_V1_FilesRequest()}
+    set {_files = newValue}
   }
   /// Returns true if `files` has been explicitly set.
-  package var hasFiles: Bool {_storage._files != nil}
+  package var hasFiles: Bool {self._files != nil}
   /// Clears the value of `files`. Subsequent reads from it will return its default value.
-  package mutating func clearFiles() {_uniqueStorage()._files = nil}
+  package mutating func clearFiles() {self._files = nil}
 
   /// when the attempt ended; 0: it has not, or that is not known
-  package var endedMicros: Int64 {
-    get {_storage._endedMicros}
-    set {_uniqueStorage()._endedMicros = newValue}
-  }
+  package var endedMicros: Int64 = 0
 
   /// whether it has failed
-  package var failed: Bool {
-    get {_storage._failed}
-    set {_uniqueStorage()._failed = newValue}
-  }
+  package var failed: Bool = false
 
   /// The master can also read from an object storage. The agent answers NOT_FOUND if the attempt ended before the agent's
   /// start and has left nothing here, because an earlier machine may have had the node's name.
-  package var mayBeStored: Bool {
-    get {_storage._mayBeStored}
-    set {_uniqueStorage()._mayBeStored = newValue}
-  }
+  package var mayBeStored: Bool = false
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _files: Reeve_V1_FilesRequest? = nil
 }
 
 package nonisolated struct Reeve_V1_LogChunk: Sendable {
@@ -1135,6 +1093,196 @@ package nonisolated struct Reeve_V1_LogChunk: Sendable {
   package init() {}
 
   fileprivate var _files: Reeve_V1_FilesReply? = nil
+}
+
+package nonisolated struct Reeve_V1_WriteInputRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the attempt that the offset refers to
+  package var attempt: UInt64 = 0
+
+  package var offset: UInt64 = 0
+
+  /// may be empty, to ask for the received size
+  package var data: Data = Data()
+
+  /// nothing follows the data
+  package var ends: Bool = false
+
+  /// the data belong to this file, and not to a task
+  package var upload: Reeve_V1_Upload {
+    get {_upload ?? Reeve_V1_Upload()}
+    set {_upload = newValue}
+  }
+  /// Returns true if `upload` has been explicitly set.
+  package var hasUpload: Bool {self._upload != nil}
+  /// Clears the value of `upload`. Subsequent reads from it will return its default value.
+  package mutating func clearUpload() {self._upload = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _upload: Reeve_V1_Upload? = nil
+}
+
+/// An archive of files that tasks of later jobs get. The nodes that keep it follow from the checksum.
+package nonisolated struct Reeve_V1_Upload: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// SHA-256
+  package var checksum: Data = Data()
+
+  package var size: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_WriteInputReply: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var problem: Reeve_V1_Problem {
+    get {_problem ?? Reeve_V1_Problem()}
+    set {_problem = newValue}
+  }
+  /// Returns true if `problem` has been explicitly set.
+  package var hasProblem: Bool {self._problem != nil}
+  /// Clears the value of `problem`. Subsequent reads from it will return its default value.
+  package mutating func clearProblem() {self._problem = nil}
+
+  package var attempt: UInt64 = 0
+
+  /// bytes that it has got
+  package var taken: UInt64 = 0
+
+  /// it takes no more
+  package var closed: Bool = false
+
+  /// the upload is complete
+  package var stored: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _problem: Reeve_V1_Problem? = nil
+}
+
+/// Either the content of files, or a list.
+package nonisolated struct Reeve_V1_FilesRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// relative to the sandbox. For a list: files, directories or patterns; none: everything
+  package var paths: [String] = []
+
+  /// of each path, in their order; links are not followed
+  package var content: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_FilesReply: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// of a list: sorted, each directory before its files
+  package var files: [Reeve_V1_TaskFile] = []
+
+  /// A part of the content. The next path begins after `ends` or a problem.
+  package var data: Data = Data()
+
+  package var ends: Bool = false
+
+  /// why the file can't be read
+  package var problem: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_TaskFile: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// relative to the sandbox
+  package var path: String = String()
+
+  package var kind: Reeve_V1_TaskFile.Kind = .file
+
+  package var size: Int64 = 0
+
+  package var modifiedMicros: Int64 = 0
+
+  package var executable: Bool = false
+
+  /// of a link
+  package var target: String = String()
+
+  /// why it can't be read
+  package var problem: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum Kind: SwiftProtobuf.Enum, Swift.CaseIterable {
+    package typealias RawValue = Int
+    case file // = 0
+    case directory // = 1
+    case link // = 2
+
+    /// a pipe, a socket or a device
+    case other // = 3
+    case UNRECOGNIZED(Int)
+
+    package init() {
+      self = .file
+    }
+
+    package init?(rawValue: Int) {
+      switch rawValue {
+      case 0: self = .file
+      case 1: self = .directory
+      case 2: self = .link
+      case 3: self = .other
+      default: self = .UNRECOGNIZED(rawValue)
+      }
+    }
+
+    package var rawValue: Int {
+      switch self {
+      case .file: return 0
+      case .directory: return 1
+      case .link: return 2
+      case .other: return 3
+      case .UNRECOGNIZED(let i): return i
+      }
+    }
+
+    // The compiler won't synthesize support with the UNRECOGNIZED case.
+    package static let allCases: [Reeve_V1_TaskFile.Kind] = [
+      .file,
+      .directory,
+      .link,
+      .other,
+    ]
+
+  }
+
+  package init() {}
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -2779,165 +2927,101 @@ nonisolated extension Reeve_V1_ReadLogRequest: SwiftProtobuf.Message, SwiftProto
   package static let protoMessageName: String = _protobuf_package + ".ReadLogRequest"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}attempt\0\u{1}stderr\0\u{1}offset\0\u{1}follow\0\u{3}kept_as\0\u{1}last\0\u{1}limit\0\u{3}last_lines\0\u{1}file\0\u{1}user\0\u{2};files\0\u{4}\u{a}ended_micros\0\u{1}failed\0\u{3}may_be_stored\0")
 
-  fileprivate class _StorageClass {
-    var _task: UInt64 = 0
-    var _attempt: UInt64 = 0
-    var _stderr: Bool = false
-    var _offset: UInt64 = 0
-    var _follow: Bool = false
-    var _keptAs: String = String()
-    var _last: UInt64 = 0
-    var _limit: UInt32 = 0
-    var _lastLines: UInt64 = 0
-    var _file: String = String()
-    var _user: String = String()
-    var _files: Reeve_V1_FilesRequest? = nil
-    var _endedMicros: Int64 = 0
-    var _failed: Bool = false
-    var _mayBeStored: Bool = false
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _task = source._task
-      _attempt = source._attempt
-      _stderr = source._stderr
-      _offset = source._offset
-      _follow = source._follow
-      _keptAs = source._keptAs
-      _last = source._last
-      _limit = source._limit
-      _lastLines = source._lastLines
-      _file = source._file
-      _user = source._user
-      _files = source._files
-      _endedMicros = source._endedMicros
-      _failed = source._failed
-      _mayBeStored = source._mayBeStored
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._task) }()
-        case 2: try { try decoder.decodeSingularFixed64Field(value: &_storage._attempt) }()
-        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._stderr) }()
-        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._offset) }()
-        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._follow) }()
-        case 6: try { try decoder.decodeSingularStringField(value: &_storage._keptAs) }()
-        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._last) }()
-        case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._limit) }()
-        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastLines) }()
-        case 10: try { try decoder.decodeSingularStringField(value: &_storage._file) }()
-        case 11: try { try decoder.decodeSingularStringField(value: &_storage._user) }()
-        case 70: try { try decoder.decodeSingularMessageField(value: &_storage._files) }()
-        case 80: try { try decoder.decodeSingularInt64Field(value: &_storage._endedMicros) }()
-        case 81: try { try decoder.decodeSingularBoolField(value: &_storage._failed) }()
-        case 82: try { try decoder.decodeSingularBoolField(value: &_storage._mayBeStored) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.stderr) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.offset) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.follow) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.keptAs) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.last) }()
+      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.limit) }()
+      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.lastLines) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.file) }()
+      case 11: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 70: try { try decoder.decodeSingularMessageField(value: &self._files) }()
+      case 80: try { try decoder.decodeSingularInt64Field(value: &self.endedMicros) }()
+      case 81: try { try decoder.decodeSingularBoolField(value: &self.failed) }()
+      case 82: try { try decoder.decodeSingularBoolField(value: &self.mayBeStored) }()
+      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if _storage._task != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._task, fieldNumber: 1)
-      }
-      if _storage._attempt != 0 {
-        try visitor.visitSingularFixed64Field(value: _storage._attempt, fieldNumber: 2)
-      }
-      if _storage._stderr != false {
-        try visitor.visitSingularBoolField(value: _storage._stderr, fieldNumber: 3)
-      }
-      if _storage._offset != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._offset, fieldNumber: 4)
-      }
-      if _storage._follow != false {
-        try visitor.visitSingularBoolField(value: _storage._follow, fieldNumber: 5)
-      }
-      if !_storage._keptAs.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._keptAs, fieldNumber: 6)
-      }
-      if _storage._last != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._last, fieldNumber: 7)
-      }
-      if _storage._limit != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._limit, fieldNumber: 8)
-      }
-      if _storage._lastLines != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._lastLines, fieldNumber: 9)
-      }
-      if !_storage._file.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._file, fieldNumber: 10)
-      }
-      if !_storage._user.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._user, fieldNumber: 11)
-      }
-      try { if let v = _storage._files {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
-      } }()
-      if _storage._endedMicros != 0 {
-        try visitor.visitSingularInt64Field(value: _storage._endedMicros, fieldNumber: 80)
-      }
-      if _storage._failed != false {
-        try visitor.visitSingularBoolField(value: _storage._failed, fieldNumber: 81)
-      }
-      if _storage._mayBeStored != false {
-        try visitor.visitSingularBoolField(value: _storage._mayBeStored, fieldNumber: 82)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.task != 0 {
+      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
+    }
+    if self.attempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 2)
+    }
+    if self.stderr != false {
+      try visitor.visitSingularBoolField(value: self.stderr, fieldNumber: 3)
+    }
+    if self.offset != 0 {
+      try visitor.visitSingularUInt64Field(value: self.offset, fieldNumber: 4)
+    }
+    if self.follow != false {
+      try visitor.visitSingularBoolField(value: self.follow, fieldNumber: 5)
+    }
+    if !self.keptAs.isEmpty {
+      try visitor.visitSingularStringField(value: self.keptAs, fieldNumber: 6)
+    }
+    if self.last != 0 {
+      try visitor.visitSingularUInt64Field(value: self.last, fieldNumber: 7)
+    }
+    if self.limit != 0 {
+      try visitor.visitSingularUInt32Field(value: self.limit, fieldNumber: 8)
+    }
+    if self.lastLines != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastLines, fieldNumber: 9)
+    }
+    if !self.file.isEmpty {
+      try visitor.visitSingularStringField(value: self.file, fieldNumber: 10)
+    }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 11)
+    }
+    try { if let v = self._files {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+    } }()
+    if self.endedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.endedMicros, fieldNumber: 80)
+    }
+    if self.failed != false {
+      try visitor.visitSingularBoolField(value: self.failed, fieldNumber: 81)
+    }
+    if self.mayBeStored != false {
+      try visitor.visitSingularBoolField(value: self.mayBeStored, fieldNumber: 82)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_ReadLogRequest, rhs: Reeve_V1_ReadLogRequest) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._task != rhs_storage._task {return false}
-        if _storage._attempt != rhs_storage._attempt {return false}
-        if _storage._stderr != rhs_storage._stderr {return false}
-        if _storage._offset != rhs_storage._offset {return false}
-        if _storage._follow != rhs_storage._follow {return false}
-        if _storage._keptAs != rhs_storage._keptAs {return false}
-        if _storage._last != rhs_storage._last {return false}
-        if _storage._limit != rhs_storage._limit {return false}
-        if _storage._lastLines != rhs_storage._lastLines {return false}
-        if _storage._file != rhs_storage._file {return false}
-        if _storage._user != rhs_storage._user {return false}
-        if _storage._files != rhs_storage._files {return false}
-        if _storage._endedMicros != rhs_storage._endedMicros {return false}
-        if _storage._failed != rhs_storage._failed {return false}
-        if _storage._mayBeStored != rhs_storage._mayBeStored {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.task != rhs.task {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.stderr != rhs.stderr {return false}
+    if lhs.offset != rhs.offset {return false}
+    if lhs.follow != rhs.follow {return false}
+    if lhs.keptAs != rhs.keptAs {return false}
+    if lhs.last != rhs.last {return false}
+    if lhs.limit != rhs.limit {return false}
+    if lhs.lastLines != rhs.lastLines {return false}
+    if lhs.file != rhs.file {return false}
+    if lhs.user != rhs.user {return false}
+    if lhs._files != rhs._files {return false}
+    if lhs.endedMicros != rhs.endedMicros {return false}
+    if lhs.failed != rhs.failed {return false}
+    if lhs.mayBeStored != rhs.mayBeStored {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2990,4 +3074,291 @@ nonisolated extension Reeve_V1_LogChunk: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
+}
+
+nonisolated extension Reeve_V1_WriteInputRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".WriteInputRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{3}attempt\0\u{1}offset\0\u{1}data\0\u{1}ends\0\u{2}@\u{1}upload\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.offset) }()
+      case 5: try { try decoder.decodeSingularBytesField(value: &self.data) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.ends) }()
+      case 70: try { try decoder.decodeSingularMessageField(value: &self._upload) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.attempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 3)
+    }
+    if self.offset != 0 {
+      try visitor.visitSingularUInt64Field(value: self.offset, fieldNumber: 4)
+    }
+    if !self.data.isEmpty {
+      try visitor.visitSingularBytesField(value: self.data, fieldNumber: 5)
+    }
+    if self.ends != false {
+      try visitor.visitSingularBoolField(value: self.ends, fieldNumber: 6)
+    }
+    try { if let v = self._upload {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_WriteInputRequest, rhs: Reeve_V1_WriteInputRequest) -> Bool {
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.offset != rhs.offset {return false}
+    if lhs.data != rhs.data {return false}
+    if lhs.ends != rhs.ends {return false}
+    if lhs._upload != rhs._upload {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_Upload: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Upload"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}checksum\0\u{1}size\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.checksum) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.size) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.checksum.isEmpty {
+      try visitor.visitSingularBytesField(value: self.checksum, fieldNumber: 1)
+    }
+    if self.size != 0 {
+      try visitor.visitSingularInt64Field(value: self.size, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_Upload, rhs: Reeve_V1_Upload) -> Bool {
+    if lhs.checksum != rhs.checksum {return false}
+    if lhs.size != rhs.size {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_WriteInputReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".WriteInputReply"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0\u{1}attempt\0\u{1}taken\0\u{1}closed\0\u{2}B\u{1}stored\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._problem) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.taken) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.closed) }()
+      case 70: try { try decoder.decodeSingularBoolField(value: &self.stored) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._problem {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.attempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 2)
+    }
+    if self.taken != 0 {
+      try visitor.visitSingularUInt64Field(value: self.taken, fieldNumber: 3)
+    }
+    if self.closed != false {
+      try visitor.visitSingularBoolField(value: self.closed, fieldNumber: 4)
+    }
+    if self.stored != false {
+      try visitor.visitSingularBoolField(value: self.stored, fieldNumber: 70)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_WriteInputReply, rhs: Reeve_V1_WriteInputReply) -> Bool {
+    if lhs._problem != rhs._problem {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.taken != rhs.taken {return false}
+    if lhs.closed != rhs.closed {return false}
+    if lhs.stored != rhs.stored {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_FilesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FilesRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{2}paths\0\u{1}content\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.paths) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.content) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.paths.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.paths, fieldNumber: 2)
+    }
+    if self.content != false {
+      try visitor.visitSingularBoolField(value: self.content, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_FilesRequest, rhs: Reeve_V1_FilesRequest) -> Bool {
+    if lhs.paths != rhs.paths {return false}
+    if lhs.content != rhs.content {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_FilesReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FilesReply"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{1}data\0\u{1}ends\0\u{1}problem\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.files) }()
+      case 2: try { try decoder.decodeSingularBytesField(value: &self.data) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.ends) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.files.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.files, fieldNumber: 1)
+    }
+    if !self.data.isEmpty {
+      try visitor.visitSingularBytesField(value: self.data, fieldNumber: 2)
+    }
+    if self.ends != false {
+      try visitor.visitSingularBoolField(value: self.ends, fieldNumber: 3)
+    }
+    if !self.problem.isEmpty {
+      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_FilesReply, rhs: Reeve_V1_FilesReply) -> Bool {
+    if lhs.files != rhs.files {return false}
+    if lhs.data != rhs.data {return false}
+    if lhs.ends != rhs.ends {return false}
+    if lhs.problem != rhs.problem {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_TaskFile: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TaskFile"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}kind\0\u{1}size\0\u{3}modified_micros\0\u{1}executable\0\u{1}target\0\u{1}problem\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      case 2: try { try decoder.decodeSingularEnumField(value: &self.kind) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.size) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.modifiedMicros) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.executable) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.target) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 1)
+    }
+    if self.kind != .file {
+      try visitor.visitSingularEnumField(value: self.kind, fieldNumber: 2)
+    }
+    if self.size != 0 {
+      try visitor.visitSingularInt64Field(value: self.size, fieldNumber: 3)
+    }
+    if self.modifiedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.modifiedMicros, fieldNumber: 4)
+    }
+    if self.executable != false {
+      try visitor.visitSingularBoolField(value: self.executable, fieldNumber: 5)
+    }
+    if !self.target.isEmpty {
+      try visitor.visitSingularStringField(value: self.target, fieldNumber: 6)
+    }
+    if !self.problem.isEmpty {
+      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_TaskFile, rhs: Reeve_V1_TaskFile) -> Bool {
+    if lhs.path != rhs.path {return false}
+    if lhs.kind != rhs.kind {return false}
+    if lhs.size != rhs.size {return false}
+    if lhs.modifiedMicros != rhs.modifiedMicros {return false}
+    if lhs.executable != rhs.executable {return false}
+    if lhs.target != rhs.target {return false}
+    if lhs.problem != rhs.problem {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_TaskFile.Kind: SwiftProtobuf._ProtoNameProviding {
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FILE\0\u{1}DIRECTORY\0\u{1}LINK\0\u{1}OTHER\0")
 }

@@ -46,110 +46,6 @@ package enum Reeve_V1_Scheduler: Sendable {
                 type: .clientStreaming
             )
         }
-        /// Namespace for "Order" metadata.
-        package enum Order: Sendable {
-            /// Request type for "Order".
-            package typealias Input = Reeve_V1_OrderRequest
-            /// Response type for "Order".
-            package typealias Output = Reeve_V1_OrderReply
-            /// Descriptor for "Order".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Scheduler"),
-                method: "Order",
-                type: .unary
-            )
-        }
-        /// Namespace for "Resize" metadata.
-        package enum Resize: Sendable {
-            /// Request type for "Resize".
-            package typealias Input = Reeve_V1_ResizeRequest
-            /// Response type for "Resize".
-            package typealias Output = Reeve_V1_ResizeReply
-            /// Descriptor for "Resize".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Scheduler"),
-                method: "Resize",
-                type: .unary
-            )
-        }
-        /// Namespace for "ForgetNode" metadata.
-        package enum ForgetNode: Sendable {
-            /// Request type for "ForgetNode".
-            package typealias Input = Reeve_V1_ForgetNodeRequest
-            /// Response type for "ForgetNode".
-            package typealias Output = Reeve_V1_ForgetNodeReply
-            /// Descriptor for "ForgetNode".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Scheduler"),
-                method: "ForgetNode",
-                type: .unary
-            )
-        }
-        /// Namespace for "Ask" metadata.
-        package enum Ask: Sendable {
-            /// Request type for "Ask".
-            package typealias Input = Reeve_V1_Query
-            /// Response type for "Ask".
-            package typealias Output = Reeve_V1_Answer
-            /// Descriptor for "Ask".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Scheduler"),
-                method: "Ask",
-                type: .unary
-            )
-        }
-        /// Namespace for "Watch" metadata.
-        package enum Watch: Sendable {
-            /// Request type for "Watch".
-            package typealias Input = Reeve_V1_WatchRequest
-            /// Response type for "Watch".
-            package typealias Output = Reeve_V1_JobProgress
-            /// Descriptor for "Watch".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Scheduler"),
-                method: "Watch",
-                type: .serverStreaming
-            )
-        }
-        /// Namespace for "Events" metadata.
-        package enum Events: Sendable {
-            /// Request type for "Events".
-            package typealias Input = Reeve_V1_EventsRequest
-            /// Response type for "Events".
-            package typealias Output = Reeve_V1_Event
-            /// Descriptor for "Events".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Scheduler"),
-                method: "Events",
-                type: .serverStreaming
-            )
-        }
-        /// Namespace for "Logs" metadata.
-        package enum Logs: Sendable {
-            /// Request type for "Logs".
-            package typealias Input = Reeve_V1_LogsRequest
-            /// Response type for "Logs".
-            package typealias Output = Reeve_V1_LogsReply
-            /// Descriptor for "Logs".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Scheduler"),
-                method: "Logs",
-                type: .serverStreaming
-            )
-        }
-        /// Namespace for "WriteInput" metadata.
-        package enum WriteInput: Sendable {
-            /// Request type for "WriteInput".
-            package typealias Input = Reeve_V1_WriteInputRequest
-            /// Response type for "WriteInput".
-            package typealias Output = Reeve_V1_WriteInputReply
-            /// Descriptor for "WriteInput".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Scheduler"),
-                method: "WriteInput",
-                type: .unary
-            )
-        }
         /// Namespace for "Submissions" metadata.
         package enum Submissions: Sendable {
             /// Request type for "Submissions".
@@ -163,33 +59,11 @@ package enum Reeve_V1_Scheduler: Sendable {
                 type: .bidirectionalStreaming
             )
         }
-        /// Namespace for "Queries" metadata.
-        package enum Queries: Sendable {
-            /// Request type for "Queries".
-            package typealias Input = Reeve_V1_Query
-            /// Response type for "Queries".
-            package typealias Output = Reeve_V1_Answer
-            /// Descriptor for "Queries".
-            package static let descriptor = GRPCCore.MethodDescriptor(
-                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Scheduler"),
-                method: "Queries",
-                type: .bidirectionalStreaming
-            )
-        }
         /// Descriptors for all methods in the "reeve.internal.v1.Scheduler" service.
         package static let descriptors: [GRPCCore.MethodDescriptor] = [
             Submit.descriptor,
             SubmitLarge.descriptor,
-            Order.descriptor,
-            Resize.descriptor,
-            ForgetNode.descriptor,
-            Ask.descriptor,
-            Watch.descriptor,
-            Events.descriptor,
-            Logs.descriptor,
-            WriteInput.descriptor,
-            Submissions.descriptor,
-            Queries.descriptor
+            Submissions.descriptor
         ]
     }
 }
@@ -218,7 +92,7 @@ extension Reeve_V1_Scheduler {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The service for the command line. Other programs use reeve.api.v1.
+    /// > Takes jobs as columns from the command line. All other calls of users go to reeve.api.v1.
     package protocol StreamingServiceProtocol: GRPCCore.RegistrableRPCService {
         /// Handle the "Submit" method.
         ///
@@ -256,151 +130,11 @@ extension Reeve_V1_Scheduler {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_SubmitReply>
 
-        /// Handle the "Order" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Runs a user's command. It is journaled before the reply.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_OrderRequest` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_OrderReply` messages.
-        func order(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_OrderRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_OrderReply>
-
-        /// Handle the "Resize" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Changes the resources of a running attempt, if its node has room.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_ResizeRequest` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_ResizeReply` messages.
-        func resize(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_ResizeRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ResizeReply>
-
-        /// Handle the "ForgetNode" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Removes a lost node, so that tasks stop waiting for it.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_ForgetNodeRequest` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_ForgetNodeReply` messages.
-        func forgetNode(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_ForgetNodeRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ForgetNodeReply>
-
-        /// Handle the "Ask" method.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_Query` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_Answer` messages.
-        func ask(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_Query>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_Answer>
-
-        /// Handle the "Watch" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Progress of jobs until all have ended.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_WatchRequest` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_JobProgress` messages.
-        func watch(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_WatchRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_JobProgress>
-
-        /// Handle the "Events" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_EventsRequest` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_Event` messages.
-        func events(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_EventsRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_Event>
-
-        /// Handle the "Logs" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Output of one task; waits for it to start, and with `follow` for it to end.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_LogsRequest` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_LogsReply` messages.
-        func logs(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_LogsRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LogsReply>
-
-        /// Handle the "WriteInput" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_WriteInputRequest` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_WriteInputReply` messages.
-        func writeInput(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_WriteInputRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_WriteInputReply>
-
         /// Handle the "Submissions" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
+        /// > Submits many jobs on one stream. At most 64 may be unanswered, and answers come in order.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_SubmitRequest` messages.
@@ -413,20 +147,6 @@ extension Reeve_V1_Scheduler {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_SubmitRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_SubmitReply>
-
-        /// Handle the "Queries" method.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_Query` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_Answer` messages.
-        func queries(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_Query>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_Answer>
     }
 
     /// Service protocol for the "reeve.internal.v1.Scheduler" service.
@@ -439,7 +159,7 @@ extension Reeve_V1_Scheduler {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The service for the command line. Other programs use reeve.api.v1.
+    /// > Takes jobs as columns from the command line. All other calls of users go to reeve.api.v1.
     package protocol ServiceProtocol: Reeve_V1_Scheduler.StreamingServiceProtocol {
         /// Handle the "Submit" method.
         ///
@@ -477,151 +197,11 @@ extension Reeve_V1_Scheduler {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_SubmitReply>
 
-        /// Handle the "Order" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Runs a user's command. It is journaled before the reply.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_OrderRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A response containing a single `Reeve_V1_OrderReply` message.
-        func order(
-            request: GRPCCore.ServerRequest<Reeve_V1_OrderRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_OrderReply>
-
-        /// Handle the "Resize" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Changes the resources of a running attempt, if its node has room.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_ResizeRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A response containing a single `Reeve_V1_ResizeReply` message.
-        func resize(
-            request: GRPCCore.ServerRequest<Reeve_V1_ResizeRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ResizeReply>
-
-        /// Handle the "ForgetNode" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Removes a lost node, so that tasks stop waiting for it.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_ForgetNodeRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A response containing a single `Reeve_V1_ForgetNodeReply` message.
-        func forgetNode(
-            request: GRPCCore.ServerRequest<Reeve_V1_ForgetNodeRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ForgetNodeReply>
-
-        /// Handle the "Ask" method.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_Query` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A response containing a single `Reeve_V1_Answer` message.
-        func ask(
-            request: GRPCCore.ServerRequest<Reeve_V1_Query>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_Answer>
-
-        /// Handle the "Watch" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Progress of jobs until all have ended.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_WatchRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_JobProgress` messages.
-        func watch(
-            request: GRPCCore.ServerRequest<Reeve_V1_WatchRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_JobProgress>
-
-        /// Handle the "Events" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_EventsRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_Event` messages.
-        func events(
-            request: GRPCCore.ServerRequest<Reeve_V1_EventsRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_Event>
-
-        /// Handle the "Logs" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Output of one task; waits for it to start, and with `follow` for it to end.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_LogsRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_LogsReply` messages.
-        func logs(
-            request: GRPCCore.ServerRequest<Reeve_V1_LogsRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LogsReply>
-
-        /// Handle the "WriteInput" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_WriteInputRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A response containing a single `Reeve_V1_WriteInputReply` message.
-        func writeInput(
-            request: GRPCCore.ServerRequest<Reeve_V1_WriteInputRequest>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_WriteInputReply>
-
         /// Handle the "Submissions" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
+        /// > Submits many jobs on one stream. At most 64 may be unanswered, and answers come in order.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_SubmitRequest` messages.
@@ -634,20 +214,6 @@ extension Reeve_V1_Scheduler {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_SubmitRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_SubmitReply>
-
-        /// Handle the "Queries" method.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request of `Reeve_V1_Query` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A streaming response of `Reeve_V1_Answer` messages.
-        func queries(
-            request: GRPCCore.StreamingServerRequest<Reeve_V1_Query>,
-            context: GRPCCore.ServerContext
-        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_Answer>
     }
 
     /// Simple service protocol for the "reeve.internal.v1.Scheduler" service.
@@ -658,7 +224,7 @@ extension Reeve_V1_Scheduler {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The service for the command line. Other programs use reeve.api.v1.
+    /// > Takes jobs as columns from the command line. All other calls of users go to reeve.api.v1.
     package protocol SimpleServiceProtocol: Reeve_V1_Scheduler.ServiceProtocol {
         /// Handle the "Submit" method.
         ///
@@ -696,154 +262,11 @@ extension Reeve_V1_Scheduler {
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_SubmitReply
 
-        /// Handle the "Order" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Runs a user's command. It is journaled before the reply.
-        ///
-        /// - Parameters:
-        ///   - request: A `Reeve_V1_OrderRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A `Reeve_V1_OrderReply` to respond with.
-        func order(
-            request: Reeve_V1_OrderRequest,
-            context: GRPCCore.ServerContext
-        ) async throws -> Reeve_V1_OrderReply
-
-        /// Handle the "Resize" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Changes the resources of a running attempt, if its node has room.
-        ///
-        /// - Parameters:
-        ///   - request: A `Reeve_V1_ResizeRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A `Reeve_V1_ResizeReply` to respond with.
-        func resize(
-            request: Reeve_V1_ResizeRequest,
-            context: GRPCCore.ServerContext
-        ) async throws -> Reeve_V1_ResizeReply
-
-        /// Handle the "ForgetNode" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Removes a lost node, so that tasks stop waiting for it.
-        ///
-        /// - Parameters:
-        ///   - request: A `Reeve_V1_ForgetNodeRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A `Reeve_V1_ForgetNodeReply` to respond with.
-        func forgetNode(
-            request: Reeve_V1_ForgetNodeRequest,
-            context: GRPCCore.ServerContext
-        ) async throws -> Reeve_V1_ForgetNodeReply
-
-        /// Handle the "Ask" method.
-        ///
-        /// - Parameters:
-        ///   - request: A `Reeve_V1_Query` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A `Reeve_V1_Answer` to respond with.
-        func ask(
-            request: Reeve_V1_Query,
-            context: GRPCCore.ServerContext
-        ) async throws -> Reeve_V1_Answer
-
-        /// Handle the "Watch" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Progress of jobs until all have ended.
-        ///
-        /// - Parameters:
-        ///   - request: A `Reeve_V1_WatchRequest` message.
-        ///   - response: A response stream of `Reeve_V1_JobProgress` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        func watch(
-            request: Reeve_V1_WatchRequest,
-            response: GRPCCore.RPCWriter<Reeve_V1_JobProgress>,
-            context: GRPCCore.ServerContext
-        ) async throws
-
-        /// Handle the "Events" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
-        ///
-        /// - Parameters:
-        ///   - request: A `Reeve_V1_EventsRequest` message.
-        ///   - response: A response stream of `Reeve_V1_Event` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        func events(
-            request: Reeve_V1_EventsRequest,
-            response: GRPCCore.RPCWriter<Reeve_V1_Event>,
-            context: GRPCCore.ServerContext
-        ) async throws
-
-        /// Handle the "Logs" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Output of one task; waits for it to start, and with `follow` for it to end.
-        ///
-        /// - Parameters:
-        ///   - request: A `Reeve_V1_LogsRequest` message.
-        ///   - response: A response stream of `Reeve_V1_LogsReply` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        func logs(
-            request: Reeve_V1_LogsRequest,
-            response: GRPCCore.RPCWriter<Reeve_V1_LogsReply>,
-            context: GRPCCore.ServerContext
-        ) async throws
-
-        /// Handle the "WriteInput" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
-        ///
-        /// - Parameters:
-        ///   - request: A `Reeve_V1_WriteInputRequest` message.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        /// - Returns: A `Reeve_V1_WriteInputReply` to respond with.
-        func writeInput(
-            request: Reeve_V1_WriteInputRequest,
-            context: GRPCCore.ServerContext
-        ) async throws -> Reeve_V1_WriteInputReply
-
         /// Handle the "Submissions" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
+        /// > Submits many jobs on one stream. At most 64 may be unanswered, and answers come in order.
         ///
         /// - Parameters:
         ///   - request: A stream of `Reeve_V1_SubmitRequest` messages.
@@ -855,21 +278,6 @@ extension Reeve_V1_Scheduler {
         func submissions(
             request: GRPCCore.RPCAsyncSequence<Reeve_V1_SubmitRequest, any Swift.Error>,
             response: GRPCCore.RPCWriter<Reeve_V1_SubmitReply>,
-            context: GRPCCore.ServerContext
-        ) async throws
-
-        /// Handle the "Queries" method.
-        ///
-        /// - Parameters:
-        ///   - request: A stream of `Reeve_V1_Query` messages.
-        ///   - response: A response stream of `Reeve_V1_Answer` messages.
-        ///   - context: Context providing information about the RPC.
-        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
-        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
-        ///     to an internal error.
-        func queries(
-            request: GRPCCore.RPCAsyncSequence<Reeve_V1_Query, any Swift.Error>,
-            response: GRPCCore.RPCWriter<Reeve_V1_Answer>,
             context: GRPCCore.ServerContext
         ) async throws
     }
@@ -902,110 +310,11 @@ extension Reeve_V1_Scheduler.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
-            forMethod: Reeve_V1_Scheduler.Method.Order.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_OrderRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_OrderReply>(),
-            handler: { request, context in
-                try await self.order(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
-            forMethod: Reeve_V1_Scheduler.Method.Resize.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ResizeRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ResizeReply>(),
-            handler: { request, context in
-                try await self.resize(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
-            forMethod: Reeve_V1_Scheduler.Method.ForgetNode.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ForgetNodeRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ForgetNodeReply>(),
-            handler: { request, context in
-                try await self.forgetNode(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
-            forMethod: Reeve_V1_Scheduler.Method.Ask.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_Query>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_Answer>(),
-            handler: { request, context in
-                try await self.ask(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
-            forMethod: Reeve_V1_Scheduler.Method.Watch.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_WatchRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_JobProgress>(),
-            handler: { request, context in
-                try await self.watch(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
-            forMethod: Reeve_V1_Scheduler.Method.Events.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_EventsRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_Event>(),
-            handler: { request, context in
-                try await self.events(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
-            forMethod: Reeve_V1_Scheduler.Method.Logs.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_LogsRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_LogsReply>(),
-            handler: { request, context in
-                try await self.logs(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
-            forMethod: Reeve_V1_Scheduler.Method.WriteInput.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_WriteInputRequest>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_WriteInputReply>(),
-            handler: { request, context in
-                try await self.writeInput(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
             forMethod: Reeve_V1_Scheduler.Method.Submissions.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_SubmitRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_SubmitReply>(),
             handler: { request, context in
                 try await self.submissions(
-                    request: request,
-                    context: context
-                )
-            }
-        )
-        router.registerHandler(
-            forMethod: Reeve_V1_Scheduler.Method.Queries.descriptor,
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_Query>(),
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_Answer>(),
-            handler: { request, context in
-                try await self.queries(
                     request: request,
                     context: context
                 )
@@ -1034,94 +343,6 @@ extension Reeve_V1_Scheduler.ServiceProtocol {
     ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_SubmitReply> {
         let response = try await self.submitLarge(
             request: request,
-            context: context
-        )
-        return GRPCCore.StreamingServerResponse(single: response)
-    }
-
-    package func order(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_OrderRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_OrderReply> {
-        let response = try await self.order(
-            request: GRPCCore.ServerRequest(stream: request),
-            context: context
-        )
-        return GRPCCore.StreamingServerResponse(single: response)
-    }
-
-    package func resize(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_ResizeRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ResizeReply> {
-        let response = try await self.resize(
-            request: GRPCCore.ServerRequest(stream: request),
-            context: context
-        )
-        return GRPCCore.StreamingServerResponse(single: response)
-    }
-
-    package func forgetNode(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_ForgetNodeRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ForgetNodeReply> {
-        let response = try await self.forgetNode(
-            request: GRPCCore.ServerRequest(stream: request),
-            context: context
-        )
-        return GRPCCore.StreamingServerResponse(single: response)
-    }
-
-    package func ask(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_Query>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_Answer> {
-        let response = try await self.ask(
-            request: GRPCCore.ServerRequest(stream: request),
-            context: context
-        )
-        return GRPCCore.StreamingServerResponse(single: response)
-    }
-
-    package func watch(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_WatchRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_JobProgress> {
-        let response = try await self.watch(
-            request: GRPCCore.ServerRequest(stream: request),
-            context: context
-        )
-        return response
-    }
-
-    package func events(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_EventsRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_Event> {
-        let response = try await self.events(
-            request: GRPCCore.ServerRequest(stream: request),
-            context: context
-        )
-        return response
-    }
-
-    package func logs(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_LogsRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LogsReply> {
-        let response = try await self.logs(
-            request: GRPCCore.ServerRequest(stream: request),
-            context: context
-        )
-        return response
-    }
-
-    package func writeInput(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_WriteInputRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_WriteInputReply> {
-        let response = try await self.writeInput(
-            request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
         return GRPCCore.StreamingServerResponse(single: response)
@@ -1157,122 +378,6 @@ extension Reeve_V1_Scheduler.SimpleServiceProtocol {
         )
     }
 
-    package func order(
-        request: GRPCCore.ServerRequest<Reeve_V1_OrderRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_OrderReply> {
-        return GRPCCore.ServerResponse<Reeve_V1_OrderReply>(
-            message: try await self.order(
-                request: request.message,
-                context: context
-            ),
-            metadata: [:]
-        )
-    }
-
-    package func resize(
-        request: GRPCCore.ServerRequest<Reeve_V1_ResizeRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ResizeReply> {
-        return GRPCCore.ServerResponse<Reeve_V1_ResizeReply>(
-            message: try await self.resize(
-                request: request.message,
-                context: context
-            ),
-            metadata: [:]
-        )
-    }
-
-    package func forgetNode(
-        request: GRPCCore.ServerRequest<Reeve_V1_ForgetNodeRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ForgetNodeReply> {
-        return GRPCCore.ServerResponse<Reeve_V1_ForgetNodeReply>(
-            message: try await self.forgetNode(
-                request: request.message,
-                context: context
-            ),
-            metadata: [:]
-        )
-    }
-
-    package func ask(
-        request: GRPCCore.ServerRequest<Reeve_V1_Query>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_Answer> {
-        return GRPCCore.ServerResponse<Reeve_V1_Answer>(
-            message: try await self.ask(
-                request: request.message,
-                context: context
-            ),
-            metadata: [:]
-        )
-    }
-
-    package func watch(
-        request: GRPCCore.ServerRequest<Reeve_V1_WatchRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_JobProgress> {
-        return GRPCCore.StreamingServerResponse<Reeve_V1_JobProgress>(
-            metadata: [:],
-            producer: { writer in
-                try await self.watch(
-                    request: request.message,
-                    response: writer,
-                    context: context
-                )
-                return [:]
-            }
-        )
-    }
-
-    package func events(
-        request: GRPCCore.ServerRequest<Reeve_V1_EventsRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_Event> {
-        return GRPCCore.StreamingServerResponse<Reeve_V1_Event>(
-            metadata: [:],
-            producer: { writer in
-                try await self.events(
-                    request: request.message,
-                    response: writer,
-                    context: context
-                )
-                return [:]
-            }
-        )
-    }
-
-    package func logs(
-        request: GRPCCore.ServerRequest<Reeve_V1_LogsRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LogsReply> {
-        return GRPCCore.StreamingServerResponse<Reeve_V1_LogsReply>(
-            metadata: [:],
-            producer: { writer in
-                try await self.logs(
-                    request: request.message,
-                    response: writer,
-                    context: context
-                )
-                return [:]
-            }
-        )
-    }
-
-    package func writeInput(
-        request: GRPCCore.ServerRequest<Reeve_V1_WriteInputRequest>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_WriteInputReply> {
-        return GRPCCore.ServerResponse<Reeve_V1_WriteInputReply>(
-            message: try await self.writeInput(
-                request: request.message,
-                context: context
-            ),
-            metadata: [:]
-        )
-    }
-
     package func submissions(
         request: GRPCCore.StreamingServerRequest<Reeve_V1_SubmitRequest>,
         context: GRPCCore.ServerContext
@@ -1281,23 +386,6 @@ extension Reeve_V1_Scheduler.SimpleServiceProtocol {
             metadata: [:],
             producer: { writer in
                 try await self.submissions(
-                    request: request.messages,
-                    response: writer,
-                    context: context
-                )
-                return [:]
-            }
-        )
-    }
-
-    package func queries(
-        request: GRPCCore.StreamingServerRequest<Reeve_V1_Query>,
-        context: GRPCCore.ServerContext
-    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_Answer> {
-        return GRPCCore.StreamingServerResponse<Reeve_V1_Answer>(
-            metadata: [:],
-            producer: { writer in
-                try await self.queries(
                     request: request.messages,
                     response: writer,
                     context: context
@@ -1319,7 +407,7 @@ extension Reeve_V1_Scheduler {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The service for the command line. Other programs use reeve.api.v1.
+    /// > Takes jobs as columns from the command line. All other calls of users go to reeve.api.v1.
     package protocol ClientProtocol: Sendable {
         /// Call the "Submit" method.
         ///
@@ -1367,191 +455,11 @@ extension Reeve_V1_Scheduler {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_SubmitReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
-        /// Call the "Order" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Runs a user's command. It is journaled before the reply.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_OrderRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_OrderRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_OrderReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func order<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_OrderRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_OrderRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_OrderReply>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_OrderReply>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
-        /// Call the "Resize" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Changes the resources of a running attempt, if its node has room.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_ResizeRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_ResizeRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_ResizeReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func resize<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_ResizeRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ResizeRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ResizeReply>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ResizeReply>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
-        /// Call the "ForgetNode" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Removes a lost node, so that tasks stop waiting for it.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_ForgetNodeRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_ForgetNodeRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_ForgetNodeReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func forgetNode<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_ForgetNodeRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ForgetNodeRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ForgetNodeReply>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ForgetNodeReply>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
-        /// Call the "Ask" method.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_Query` message.
-        ///   - serializer: A serializer for `Reeve_V1_Query` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_Answer` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func ask<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_Query>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_Query>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_Answer>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_Answer>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
-        /// Call the "Watch" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Progress of jobs until all have ended.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_WatchRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_WatchRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_JobProgress` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func watch<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_WatchRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_WatchRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_JobProgress>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_JobProgress>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
-        /// Call the "Events" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_EventsRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_EventsRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_Event` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func events<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_EventsRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_EventsRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_Event>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_Event>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
-        /// Call the "Logs" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Output of one task; waits for it to start, and with `follow` for it to end.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_LogsRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_LogsRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_LogsReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func logs<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_LogsRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_LogsRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_LogsReply>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_LogsReply>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
-        /// Call the "WriteInput" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_WriteInputRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_WriteInputRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_WriteInputReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func writeInput<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_WriteInputRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_WriteInputRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_WriteInputReply>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WriteInputReply>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
-
         /// Call the "Submissions" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
+        /// > Submits many jobs on one stream. At most 64 may be unanswered, and answers come in order.
         ///
         /// - Parameters:
         ///   - request: A streaming request producing `Reeve_V1_SubmitRequest` messages.
@@ -1569,25 +477,6 @@ extension Reeve_V1_Scheduler {
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_SubmitReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
-
-        /// Call the "Queries" method.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request producing `Reeve_V1_Query` messages.
-        ///   - serializer: A serializer for `Reeve_V1_Query` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_Answer` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        func queries<Result>(
-            request: GRPCCore.StreamingClientRequest<Reeve_V1_Query>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_Query>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_Answer>,
-            options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_Answer>) async throws -> Result
-        ) async throws -> Result where Result: Sendable
     }
 
     /// Generated client for the "reeve.internal.v1.Scheduler" service.
@@ -1598,7 +487,7 @@ extension Reeve_V1_Scheduler {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > The service for the command line. Other programs use reeve.api.v1.
+    /// > Takes jobs as columns from the command line. All other calls of users go to reeve.api.v1.
     package struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 
@@ -1678,273 +567,11 @@ extension Reeve_V1_Scheduler {
             )
         }
 
-        /// Call the "Order" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Runs a user's command. It is journaled before the reply.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_OrderRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_OrderRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_OrderReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func order<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_OrderRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_OrderRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_OrderReply>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_OrderReply>) async throws -> Result = { response in
-                try response.message
-            }
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.unary(
-                request: request,
-                descriptor: Reeve_V1_Scheduler.Method.Order.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "Resize" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Changes the resources of a running attempt, if its node has room.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_ResizeRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_ResizeRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_ResizeReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func resize<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_ResizeRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ResizeRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ResizeReply>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ResizeReply>) async throws -> Result = { response in
-                try response.message
-            }
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.unary(
-                request: request,
-                descriptor: Reeve_V1_Scheduler.Method.Resize.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "ForgetNode" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Removes a lost node, so that tasks stop waiting for it.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_ForgetNodeRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_ForgetNodeRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_ForgetNodeReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func forgetNode<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_ForgetNodeRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ForgetNodeRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ForgetNodeReply>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ForgetNodeReply>) async throws -> Result = { response in
-                try response.message
-            }
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.unary(
-                request: request,
-                descriptor: Reeve_V1_Scheduler.Method.ForgetNode.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "Ask" method.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_Query` message.
-        ///   - serializer: A serializer for `Reeve_V1_Query` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_Answer` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func ask<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_Query>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_Query>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_Answer>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_Answer>) async throws -> Result = { response in
-                try response.message
-            }
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.unary(
-                request: request,
-                descriptor: Reeve_V1_Scheduler.Method.Ask.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "Watch" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Progress of jobs until all have ended.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_WatchRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_WatchRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_JobProgress` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func watch<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_WatchRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_WatchRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_JobProgress>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_JobProgress>) async throws -> Result
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.serverStreaming(
-                request: request,
-                descriptor: Reeve_V1_Scheduler.Method.Watch.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "Events" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_EventsRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_EventsRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_Event` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func events<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_EventsRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_EventsRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_Event>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_Event>) async throws -> Result
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.serverStreaming(
-                request: request,
-                descriptor: Reeve_V1_Scheduler.Method.Events.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "Logs" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Output of one task; waits for it to start, and with `follow` for it to end.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_LogsRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_LogsRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_LogsReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func logs<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_LogsRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_LogsRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_LogsReply>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_LogsReply>) async throws -> Result
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.serverStreaming(
-                request: request,
-                descriptor: Reeve_V1_Scheduler.Method.Logs.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "WriteInput" method.
-        ///
-        /// > Source IDL Documentation:
-        /// >
-        /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
-        ///
-        /// - Parameters:
-        ///   - request: A request containing a single `Reeve_V1_WriteInputRequest` message.
-        ///   - serializer: A serializer for `Reeve_V1_WriteInputRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_WriteInputReply` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func writeInput<Result>(
-            request: GRPCCore.ClientRequest<Reeve_V1_WriteInputRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_WriteInputRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_WriteInputReply>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WriteInputReply>) async throws -> Result = { response in
-                try response.message
-            }
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.unary(
-                request: request,
-                descriptor: Reeve_V1_Scheduler.Method.WriteInput.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
         /// Call the "Submissions" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
+        /// > Submits many jobs on one stream. At most 64 may be unanswered, and answers come in order.
         ///
         /// - Parameters:
         ///   - request: A streaming request producing `Reeve_V1_SubmitRequest` messages.
@@ -1965,34 +592,6 @@ extension Reeve_V1_Scheduler {
             try await self.client.bidirectionalStreaming(
                 request: request,
                 descriptor: Reeve_V1_Scheduler.Method.Submissions.descriptor,
-                serializer: serializer,
-                deserializer: deserializer,
-                options: options,
-                onResponse: handleResponse
-            )
-        }
-
-        /// Call the "Queries" method.
-        ///
-        /// - Parameters:
-        ///   - request: A streaming request producing `Reeve_V1_Query` messages.
-        ///   - serializer: A serializer for `Reeve_V1_Query` messages.
-        ///   - deserializer: A deserializer for `Reeve_V1_Answer` messages.
-        ///   - options: Options to apply to this RPC.
-        ///   - handleResponse: A closure which handles the response and returns its result to
-        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-        ///       already finished.
-        /// - Returns: The result of `handleResponse`.
-        package func queries<Result>(
-            request: GRPCCore.StreamingClientRequest<Reeve_V1_Query>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_V1_Query>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_Answer>,
-            options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_Answer>) async throws -> Result
-        ) async throws -> Result where Result: Sendable {
-            try await self.client.bidirectionalStreaming(
-                request: request,
-                descriptor: Reeve_V1_Scheduler.Method.Queries.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -2063,233 +662,11 @@ extension Reeve_V1_Scheduler.ClientProtocol {
         )
     }
 
-    /// Call the "Order" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Runs a user's command. It is journaled before the reply.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_OrderRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func order<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_OrderRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_OrderReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        try await self.order(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_OrderRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_OrderReply>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Resize" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Changes the resources of a running attempt, if its node has room.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_ResizeRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func resize<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_ResizeRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ResizeReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        try await self.resize(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ResizeRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ResizeReply>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "ForgetNode" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Removes a lost node, so that tasks stop waiting for it.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_ForgetNodeRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func forgetNode<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_ForgetNodeRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ForgetNodeReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        try await self.forgetNode(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ForgetNodeRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ForgetNodeReply>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Ask" method.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_Query` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func ask<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_Query>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_Answer>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        try await self.ask(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_Query>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_Answer>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Watch" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Progress of jobs until all have ended.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_WatchRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func watch<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_WatchRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_JobProgress>) async throws -> Result
-    ) async throws -> Result where Result: Sendable {
-        try await self.watch(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_WatchRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_JobProgress>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Events" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_EventsRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func events<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_EventsRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_Event>) async throws -> Result
-    ) async throws -> Result where Result: Sendable {
-        try await self.events(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_EventsRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_Event>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Logs" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Output of one task; waits for it to start, and with `follow` for it to end.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_LogsRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func logs<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_LogsRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_LogsReply>) async throws -> Result
-    ) async throws -> Result where Result: Sendable {
-        try await self.logs(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_LogsRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_LogsReply>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "WriteInput" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
-    ///
-    /// - Parameters:
-    ///   - request: A request containing a single `Reeve_V1_WriteInputRequest` message.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func writeInput<Result>(
-        request: GRPCCore.ClientRequest<Reeve_V1_WriteInputRequest>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WriteInputReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        try await self.writeInput(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_WriteInputRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_WriteInputReply>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
     /// Call the "Submissions" method.
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
+    /// > Submits many jobs on one stream. At most 64 may be unanswered, and answers come in order.
     ///
     /// - Parameters:
     ///   - request: A streaming request producing `Reeve_V1_SubmitRequest` messages.
@@ -2307,29 +684,6 @@ extension Reeve_V1_Scheduler.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_SubmitRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_SubmitReply>(),
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Queries" method.
-    ///
-    /// - Parameters:
-    ///   - request: A streaming request producing `Reeve_V1_Query` messages.
-    ///   - options: Options to apply to this RPC.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func queries<Result>(
-        request: GRPCCore.StreamingClientRequest<Reeve_V1_Query>,
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_Answer>) async throws -> Result
-    ) async throws -> Result where Result: Sendable {
-        try await self.queries(
-            request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_Query>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_Answer>(),
             options: options,
             onResponse: handleResponse
         )
@@ -2406,265 +760,11 @@ extension Reeve_V1_Scheduler.ClientProtocol {
         )
     }
 
-    /// Call the "Order" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Runs a user's command. It is journaled before the reply.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func order<Result>(
-        _ message: Reeve_V1_OrderRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_OrderReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_OrderRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.order(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Resize" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Changes the resources of a running attempt, if its node has room.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func resize<Result>(
-        _ message: Reeve_V1_ResizeRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ResizeReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_ResizeRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.resize(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "ForgetNode" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Removes a lost node, so that tasks stop waiting for it.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func forgetNode<Result>(
-        _ message: Reeve_V1_ForgetNodeRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ForgetNodeReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_ForgetNodeRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.forgetNode(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Ask" method.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func ask<Result>(
-        _ message: Reeve_V1_Query,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_Answer>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_Query>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.ask(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Watch" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Progress of jobs until all have ended.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func watch<Result>(
-        _ message: Reeve_V1_WatchRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_JobProgress>) async throws -> Result
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_WatchRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.watch(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Events" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Streams the full state of each topic when it changes, at most five times a second. It never ends.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func events<Result>(
-        _ message: Reeve_V1_EventsRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_Event>) async throws -> Result
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_EventsRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.events(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Logs" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Output of one task; waits for it to start, and with `follow` for it to end.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func logs<Result>(
-        _ message: Reeve_V1_LogsRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_LogsReply>) async throws -> Result
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_LogsRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.logs(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "WriteInput" method.
-    ///
-    /// > Source IDL Documentation:
-    /// >
-    /// > Standard input for a running task. Idempotent by its offset. Waits for a while if the task has not started, or does not read.
-    ///
-    /// - Parameters:
-    ///   - message: request message to send.
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func writeInput<Result>(
-        _ message: Reeve_V1_WriteInputRequest,
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_WriteInputReply>) async throws -> Result = { response in
-            try response.message
-        }
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_V1_WriteInputRequest>(
-            message: message,
-            metadata: metadata
-        )
-        return try await self.writeInput(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
     /// Call the "Submissions" method.
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > These carry many requests on one stream. At most 64 may be unanswered, and answers come in order.
+    /// > Submits many jobs on one stream. At most 64 may be unanswered, and answers come in order.
     ///
     /// - Parameters:
     ///   - metadata: Additional metadata to send, defaults to empty.
@@ -2686,34 +786,6 @@ extension Reeve_V1_Scheduler.ClientProtocol {
             producer: producer
         )
         return try await self.submissions(
-            request: request,
-            options: options,
-            onResponse: handleResponse
-        )
-    }
-
-    /// Call the "Queries" method.
-    ///
-    /// - Parameters:
-    ///   - metadata: Additional metadata to send, defaults to empty.
-    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
-    ///   - producer: A closure producing request messages to send to the server. Returning
-    ///       from the closure closes the request stream.
-    ///   - handleResponse: A closure which handles the response and returns its result to
-    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
-    ///       already finished.
-    /// - Returns: The result of `handleResponse`.
-    package func queries<Result>(
-        metadata: GRPCCore.Metadata = [:],
-        options: GRPCCore.CallOptions = .defaults,
-        requestProducer producer: @Sendable @escaping (GRPCCore.RPCWriter<Reeve_V1_Query>) async throws -> Void,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_Answer>) async throws -> Result
-    ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.StreamingClientRequest<Reeve_V1_Query>(
-            metadata: metadata,
-            producer: producer
-        )
-        return try await self.queries(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -15,7 +15,7 @@ from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__
 from reeve_scheduler._api import job_pb2 as reeve__scheduler_dot___api_dot_job__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n&reeve_scheduler/_api/job_service.proto\x12\x13reeve_scheduler.api\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1ereeve_scheduler/_api/job.proto\"\xa7\x01\n\x10\x43reateJobRequest\x12*\n\x04spec\x18\x01 \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\x12\x10\n\x08job_file\x18\x02 \x01(\t\x12\x0e\n\x06job_id\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x31\n\tsubmitter\x18\x05 \x01(\x0b\x32\x1e.reeve_scheduler.api.Submitter\"\x9e\x01\n\tSubmitter\x12\x11\n\tdirectory\x18\x01 \x01(\t\x12\x34\n\x03\x65nv\x18\x02 \x03(\x0b\x32\'.reeve_scheduler.api.Submitter.EnvEntry\x12\x12\n\x05umask\x18\x03 \x01(\x05H\x00\x88\x01\x01\x1a*\n\x08\x45nvEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x42\x08\n\x06_umask\"\xa8\x01\n\x1a\x43reateJobFromStreamRequest\x12*\n\x04spec\x18\x01 \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\x12,\n\x05tasks\x18\x02 \x03(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12\x0e\n\x06job_id\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x0c\n\x04last\x18\x05 \x01(\x08\"\xcb\x01\n\x0f\x41\x64\x64TasksRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12,\n\x05tasks\x18\x02 \x03(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12/\n\x08\x64\x65\x66\x61ults\x18\x03 \x01(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12\x0c\n\x04hold\x18\x04 \x01(\x08\x12\x15\n\rallow_pending\x18\x05 \x01(\x08\x12\x10\n\x08job_file\x18\x06 \x01(\t\x12\x12\n\nrequest_id\x18\x07 \x01(\t\"K\n\x10\x41\x64\x64TasksResponse\x12%\n\x03job\x18\x01 \x01(\x0b\x32\x18.reeve_scheduler.api.Job\x12\x10\n\x08task_ids\x18\x02 \x03(\t\"\x1f\n\rGetJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\xfa\x01\n\x0fListJobsRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\x12\x10\n\x08order_by\x18\x03 \x01(\t\x12-\n\x06states\x18\x04 \x03(\x0e\x32\x1d.reeve_scheduler.api.JobState\x12\x0c\n\x04user\x18\x05 \x01(\t\x12\r\n\x05label\x18\x06 \x01(\t\x12\x0c\n\x04text\x18\x07 \x01(\t\x12)\n\x05since\x18\x08 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12)\n\x05until\x18\t \x01(\x0b\x32\x1a.google.protobuf.Timestamp\"S\n\x10ListJobsResponse\x12&\n\x04jobs\x18\x01 \x03(\x0b\x32\x18.reeve_scheduler.api.Job\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"!\n\x0fWatchJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\"\n\x10\x43\x61ncelJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"P\n\x0fRetryJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x19\n\x11include_cancelled\x18\x02 \x01(\x08\x12\x12\n\nrequest_id\x18\x03 \x01(\t\" \n\x0eHoldJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"#\n\x11ReleaseJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"F\n\x10UpdateJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x15\n\x08priority\x18\x02 \x01(\x05H\x00\x88\x01\x01\x42\x0b\n\t_priority\"!\n\x0f\x43loseJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\"\n\x10\x44\x65leteJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\tb\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n&reeve_scheduler/_api/job_service.proto\x12\x13reeve_scheduler.api\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x1ereeve_scheduler/_api/job.proto\"\xa7\x01\n\x10\x43reateJobRequest\x12*\n\x04spec\x18\x01 \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\x12\x10\n\x08job_file\x18\x02 \x01(\t\x12\x0e\n\x06job_id\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x31\n\tsubmitter\x18\x05 \x01(\x0b\x32\x1e.reeve_scheduler.api.Submitter\"\xaf\x01\n\tSubmitter\x12\x11\n\tdirectory\x18\x01 \x01(\t\x12\x34\n\x03\x65nv\x18\x02 \x03(\x0b\x32\'.reeve_scheduler.api.Submitter.EnvEntry\x12\x12\n\x05umask\x18\x03 \x01(\x05H\x00\x88\x01\x01\x12\x0f\n\x07uploads\x18\x04 \x03(\t\x1a*\n\x08\x45nvEntry\x12\x0b\n\x03key\x18\x01 \x01(\t\x12\r\n\x05value\x18\x02 \x01(\t:\x02\x38\x01\x42\x08\n\x06_umask\"\xa8\x01\n\x1a\x43reateJobFromStreamRequest\x12*\n\x04spec\x18\x01 \x01(\x0b\x32\x1c.reeve_scheduler.api.JobSpec\x12,\n\x05tasks\x18\x02 \x03(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12\x0e\n\x06job_id\x18\x03 \x01(\t\x12\x12\n\nrequest_id\x18\x04 \x01(\t\x12\x0c\n\x04last\x18\x05 \x01(\x08\"\xcb\x01\n\x0f\x41\x64\x64TasksRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12,\n\x05tasks\x18\x02 \x03(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12/\n\x08\x64\x65\x66\x61ults\x18\x03 \x01(\x0b\x32\x1d.reeve_scheduler.api.TaskSpec\x12\x0c\n\x04hold\x18\x04 \x01(\x08\x12\x15\n\rallow_pending\x18\x05 \x01(\x08\x12\x10\n\x08job_file\x18\x06 \x01(\t\x12\x12\n\nrequest_id\x18\x07 \x01(\t\"K\n\x10\x41\x64\x64TasksResponse\x12%\n\x03job\x18\x01 \x01(\x0b\x32\x18.reeve_scheduler.api.Job\x12\x10\n\x08task_ids\x18\x02 \x03(\t\"\x1f\n\rGetJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"$\n\x12GetJobGraphRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"V\n\x08JobGraph\x12\x33\n\x07\x65ntries\x18\x01 \x03(\x0b\x32\".reeve_scheduler.api.JobGraphEntry\x12\x15\n\romitted_count\x18\x02 \x01(\x05\"b\n\rJobGraphEntry\x12\x0f\n\x07task_id\x18\x01 \x01(\t\x12\x16\n\x0estart_position\x18\x02 \x01(\x05\x12\x12\n\ntask_count\x18\x03 \x01(\x05\x12\x14\n\x0c\x64\x65pendencies\x18\x04 \x03(\x05\"N\n\x15GetJobStateMapRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x16\n\x0estart_position\x18\x02 \x01(\x05\x12\r\n\x05limit\x18\x03 \x01(\x05\"1\n\x0bJobStateMap\x12\x0e\n\x06states\x18\x01 \x01(\t\x12\x12\n\ntask_count\x18\x02 \x01(\x05\"\x8a\x02\n\x0fListJobsRequest\x12\x11\n\tpage_size\x18\x01 \x01(\x05\x12\x12\n\npage_token\x18\x02 \x01(\t\x12\x10\n\x08order_by\x18\x03 \x01(\t\x12-\n\x06states\x18\x04 \x03(\x0e\x32\x1d.reeve_scheduler.api.JobState\x12\x0c\n\x04user\x18\x05 \x01(\t\x12\r\n\x05label\x18\x06 \x01(\t\x12\x0c\n\x04text\x18\x07 \x01(\t\x12)\n\x05since\x18\x08 \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12)\n\x05until\x18\t \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x0e\n\x06recent\x18\n \x01(\x08\"S\n\x10ListJobsResponse\x12&\n\x04jobs\x18\x01 \x03(\x0b\x32\x18.reeve_scheduler.api.Job\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"!\n\x0fWatchJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\"\n\x10\x43\x61ncelJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"P\n\x0fRetryJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x19\n\x11include_cancelled\x18\x02 \x01(\x08\x12\x12\n\nrequest_id\x18\x03 \x01(\t\" \n\x0eHoldJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"#\n\x11ReleaseJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"F\n\x10UpdateJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x15\n\x08priority\x18\x02 \x01(\x05H\x00\x88\x01\x01\x42\x0b\n\t_priority\"!\n\x0f\x43loseJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"\"\n\x10\x44\x65leteJobRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\"#\n\x10\x42\x61tchJobsRequest\x12\x0f\n\x07job_ids\x18\x01 \x03(\t\">\n\x14\x42\x61tchGetJobsResponse\x12&\n\x04jobs\x18\x01 \x03(\x0b\x32\x18.reeve_scheduler.api.Job\"(\n\x12\x43hangeJobsResponse\x12\x12\n\ntask_count\x18\x01 \x01(\x03\x62\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'reeve_scheduler._api.job_service_pb2', globals())
@@ -27,35 +27,51 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   _CREATEJOBREQUEST._serialized_start=129
   _CREATEJOBREQUEST._serialized_end=296
   _SUBMITTER._serialized_start=299
-  _SUBMITTER._serialized_end=457
-  _SUBMITTER_ENVENTRY._serialized_start=405
-  _SUBMITTER_ENVENTRY._serialized_end=447
-  _CREATEJOBFROMSTREAMREQUEST._serialized_start=460
-  _CREATEJOBFROMSTREAMREQUEST._serialized_end=628
-  _ADDTASKSREQUEST._serialized_start=631
-  _ADDTASKSREQUEST._serialized_end=834
-  _ADDTASKSRESPONSE._serialized_start=836
-  _ADDTASKSRESPONSE._serialized_end=911
-  _GETJOBREQUEST._serialized_start=913
-  _GETJOBREQUEST._serialized_end=944
-  _LISTJOBSREQUEST._serialized_start=947
-  _LISTJOBSREQUEST._serialized_end=1197
-  _LISTJOBSRESPONSE._serialized_start=1199
-  _LISTJOBSRESPONSE._serialized_end=1282
-  _WATCHJOBREQUEST._serialized_start=1284
-  _WATCHJOBREQUEST._serialized_end=1317
-  _CANCELJOBREQUEST._serialized_start=1319
-  _CANCELJOBREQUEST._serialized_end=1353
-  _RETRYJOBREQUEST._serialized_start=1355
-  _RETRYJOBREQUEST._serialized_end=1435
-  _HOLDJOBREQUEST._serialized_start=1437
-  _HOLDJOBREQUEST._serialized_end=1469
-  _RELEASEJOBREQUEST._serialized_start=1471
-  _RELEASEJOBREQUEST._serialized_end=1506
-  _UPDATEJOBREQUEST._serialized_start=1508
-  _UPDATEJOBREQUEST._serialized_end=1578
-  _CLOSEJOBREQUEST._serialized_start=1580
-  _CLOSEJOBREQUEST._serialized_end=1613
-  _DELETEJOBREQUEST._serialized_start=1615
-  _DELETEJOBREQUEST._serialized_end=1649
+  _SUBMITTER._serialized_end=474
+  _SUBMITTER_ENVENTRY._serialized_start=422
+  _SUBMITTER_ENVENTRY._serialized_end=464
+  _CREATEJOBFROMSTREAMREQUEST._serialized_start=477
+  _CREATEJOBFROMSTREAMREQUEST._serialized_end=645
+  _ADDTASKSREQUEST._serialized_start=648
+  _ADDTASKSREQUEST._serialized_end=851
+  _ADDTASKSRESPONSE._serialized_start=853
+  _ADDTASKSRESPONSE._serialized_end=928
+  _GETJOBREQUEST._serialized_start=930
+  _GETJOBREQUEST._serialized_end=961
+  _GETJOBGRAPHREQUEST._serialized_start=963
+  _GETJOBGRAPHREQUEST._serialized_end=999
+  _JOBGRAPH._serialized_start=1001
+  _JOBGRAPH._serialized_end=1087
+  _JOBGRAPHENTRY._serialized_start=1089
+  _JOBGRAPHENTRY._serialized_end=1187
+  _GETJOBSTATEMAPREQUEST._serialized_start=1189
+  _GETJOBSTATEMAPREQUEST._serialized_end=1267
+  _JOBSTATEMAP._serialized_start=1269
+  _JOBSTATEMAP._serialized_end=1318
+  _LISTJOBSREQUEST._serialized_start=1321
+  _LISTJOBSREQUEST._serialized_end=1587
+  _LISTJOBSRESPONSE._serialized_start=1589
+  _LISTJOBSRESPONSE._serialized_end=1672
+  _WATCHJOBREQUEST._serialized_start=1674
+  _WATCHJOBREQUEST._serialized_end=1707
+  _CANCELJOBREQUEST._serialized_start=1709
+  _CANCELJOBREQUEST._serialized_end=1743
+  _RETRYJOBREQUEST._serialized_start=1745
+  _RETRYJOBREQUEST._serialized_end=1825
+  _HOLDJOBREQUEST._serialized_start=1827
+  _HOLDJOBREQUEST._serialized_end=1859
+  _RELEASEJOBREQUEST._serialized_start=1861
+  _RELEASEJOBREQUEST._serialized_end=1896
+  _UPDATEJOBREQUEST._serialized_start=1898
+  _UPDATEJOBREQUEST._serialized_end=1968
+  _CLOSEJOBREQUEST._serialized_start=1970
+  _CLOSEJOBREQUEST._serialized_end=2003
+  _DELETEJOBREQUEST._serialized_start=2005
+  _DELETEJOBREQUEST._serialized_end=2039
+  _BATCHJOBSREQUEST._serialized_start=2041
+  _BATCHJOBSREQUEST._serialized_end=2076
+  _BATCHGETJOBSRESPONSE._serialized_start=2078
+  _BATCHGETJOBSRESPONSE._serialized_end=2140
+  _CHANGEJOBSRESPONSE._serialized_start=2142
+  _CHANGEJOBSRESPONSE._serialized_end=2182
 # @@protoc_insertion_point(module_scope)

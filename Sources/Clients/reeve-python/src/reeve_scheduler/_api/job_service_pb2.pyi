@@ -33,11 +33,29 @@ class AddTasksResponse(_message.Message):
     task_ids: _containers.RepeatedScalarFieldContainer[str]
     def __init__(self, job: _Optional[_Union[_job_pb2.Job, _Mapping]] = ..., task_ids: _Optional[_Iterable[str]] = ...) -> None: ...
 
+class BatchGetJobsResponse(_message.Message):
+    __slots__ = ["jobs"]
+    JOBS_FIELD_NUMBER: _ClassVar[int]
+    jobs: _containers.RepeatedCompositeFieldContainer[_job_pb2.Job]
+    def __init__(self, jobs: _Optional[_Iterable[_Union[_job_pb2.Job, _Mapping]]] = ...) -> None: ...
+
+class BatchJobsRequest(_message.Message):
+    __slots__ = ["job_ids"]
+    JOB_IDS_FIELD_NUMBER: _ClassVar[int]
+    job_ids: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, job_ids: _Optional[_Iterable[str]] = ...) -> None: ...
+
 class CancelJobRequest(_message.Message):
     __slots__ = ["job_id"]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     job_id: str
     def __init__(self, job_id: _Optional[str] = ...) -> None: ...
+
+class ChangeJobsResponse(_message.Message):
+    __slots__ = ["task_count"]
+    TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    task_count: int
+    def __init__(self, task_count: _Optional[int] = ...) -> None: ...
 
 class CloseJobRequest(_message.Message):
     __slots__ = ["job_id"]
@@ -79,11 +97,27 @@ class DeleteJobRequest(_message.Message):
     job_id: str
     def __init__(self, job_id: _Optional[str] = ...) -> None: ...
 
+class GetJobGraphRequest(_message.Message):
+    __slots__ = ["job_id"]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    job_id: str
+    def __init__(self, job_id: _Optional[str] = ...) -> None: ...
+
 class GetJobRequest(_message.Message):
     __slots__ = ["job_id"]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     job_id: str
     def __init__(self, job_id: _Optional[str] = ...) -> None: ...
+
+class GetJobStateMapRequest(_message.Message):
+    __slots__ = ["job_id", "limit", "start_position"]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    LIMIT_FIELD_NUMBER: _ClassVar[int]
+    START_POSITION_FIELD_NUMBER: _ClassVar[int]
+    job_id: str
+    limit: int
+    start_position: int
+    def __init__(self, job_id: _Optional[str] = ..., start_position: _Optional[int] = ..., limit: _Optional[int] = ...) -> None: ...
 
 class HoldJobRequest(_message.Message):
     __slots__ = ["job_id"]
@@ -91,12 +125,41 @@ class HoldJobRequest(_message.Message):
     job_id: str
     def __init__(self, job_id: _Optional[str] = ...) -> None: ...
 
+class JobGraph(_message.Message):
+    __slots__ = ["entries", "omitted_count"]
+    ENTRIES_FIELD_NUMBER: _ClassVar[int]
+    OMITTED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    entries: _containers.RepeatedCompositeFieldContainer[JobGraphEntry]
+    omitted_count: int
+    def __init__(self, entries: _Optional[_Iterable[_Union[JobGraphEntry, _Mapping]]] = ..., omitted_count: _Optional[int] = ...) -> None: ...
+
+class JobGraphEntry(_message.Message):
+    __slots__ = ["dependencies", "start_position", "task_count", "task_id"]
+    DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
+    START_POSITION_FIELD_NUMBER: _ClassVar[int]
+    TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    dependencies: _containers.RepeatedScalarFieldContainer[int]
+    start_position: int
+    task_count: int
+    task_id: str
+    def __init__(self, task_id: _Optional[str] = ..., start_position: _Optional[int] = ..., task_count: _Optional[int] = ..., dependencies: _Optional[_Iterable[int]] = ...) -> None: ...
+
+class JobStateMap(_message.Message):
+    __slots__ = ["states", "task_count"]
+    STATES_FIELD_NUMBER: _ClassVar[int]
+    TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    states: str
+    task_count: int
+    def __init__(self, states: _Optional[str] = ..., task_count: _Optional[int] = ...) -> None: ...
+
 class ListJobsRequest(_message.Message):
-    __slots__ = ["label", "order_by", "page_size", "page_token", "since", "states", "text", "until", "user"]
+    __slots__ = ["label", "order_by", "page_size", "page_token", "recent", "since", "states", "text", "until", "user"]
     LABEL_FIELD_NUMBER: _ClassVar[int]
     ORDER_BY_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    RECENT_FIELD_NUMBER: _ClassVar[int]
     SINCE_FIELD_NUMBER: _ClassVar[int]
     STATES_FIELD_NUMBER: _ClassVar[int]
     TEXT_FIELD_NUMBER: _ClassVar[int]
@@ -106,12 +169,13 @@ class ListJobsRequest(_message.Message):
     order_by: str
     page_size: int
     page_token: str
+    recent: bool
     since: _timestamp_pb2.Timestamp
     states: _containers.RepeatedScalarFieldContainer[_job_pb2.JobState]
     text: str
     until: _timestamp_pb2.Timestamp
     user: str
-    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., order_by: _Optional[str] = ..., states: _Optional[_Iterable[_Union[_job_pb2.JobState, str]]] = ..., user: _Optional[str] = ..., label: _Optional[str] = ..., text: _Optional[str] = ..., since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., order_by: _Optional[str] = ..., states: _Optional[_Iterable[_Union[_job_pb2.JobState, str]]] = ..., user: _Optional[str] = ..., label: _Optional[str] = ..., text: _Optional[str] = ..., since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., recent: bool = ...) -> None: ...
 
 class ListJobsResponse(_message.Message):
     __slots__ = ["jobs", "next_page_token"]
@@ -138,7 +202,7 @@ class RetryJobRequest(_message.Message):
     def __init__(self, job_id: _Optional[str] = ..., include_cancelled: bool = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class Submitter(_message.Message):
-    __slots__ = ["directory", "env", "umask"]
+    __slots__ = ["directory", "env", "umask", "uploads"]
     class EnvEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -149,10 +213,12 @@ class Submitter(_message.Message):
     DIRECTORY_FIELD_NUMBER: _ClassVar[int]
     ENV_FIELD_NUMBER: _ClassVar[int]
     UMASK_FIELD_NUMBER: _ClassVar[int]
+    UPLOADS_FIELD_NUMBER: _ClassVar[int]
     directory: str
     env: _containers.ScalarMap[str, str]
     umask: int
-    def __init__(self, directory: _Optional[str] = ..., env: _Optional[_Mapping[str, str]] = ..., umask: _Optional[int] = ...) -> None: ...
+    uploads: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, directory: _Optional[str] = ..., env: _Optional[_Mapping[str, str]] = ..., umask: _Optional[int] = ..., uploads: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class UpdateJobRequest(_message.Message):
     __slots__ = ["job_id", "priority"]

@@ -1,5 +1,6 @@
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from reeve_scheduler._api import common_pb2 as _common_pb2
+from reeve_scheduler._api import http_pb2 as _http_pb2
 from reeve_scheduler._api import task_pb2 as _task_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
@@ -47,8 +48,9 @@ class HoldTasksRequest(_message.Message):
     def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
 
 class ListTasksRequest(_message.Message):
-    __slots__ = ["include_details", "job_id", "label", "node", "order_by", "page_size", "page_token", "reasons", "since", "states", "task_id", "text", "until", "user"]
+    __slots__ = ["include_details", "include_settings", "job_id", "label", "node", "order_by", "page_size", "page_token", "reasons", "since", "start_position", "states", "task_id", "text", "until", "user"]
     INCLUDE_DETAILS_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_SETTINGS_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     LABEL_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
@@ -57,12 +59,14 @@ class ListTasksRequest(_message.Message):
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     REASONS_FIELD_NUMBER: _ClassVar[int]
     SINCE_FIELD_NUMBER: _ClassVar[int]
+    START_POSITION_FIELD_NUMBER: _ClassVar[int]
     STATES_FIELD_NUMBER: _ClassVar[int]
     TASK_ID_FIELD_NUMBER: _ClassVar[int]
     TEXT_FIELD_NUMBER: _ClassVar[int]
     UNTIL_FIELD_NUMBER: _ClassVar[int]
     USER_FIELD_NUMBER: _ClassVar[int]
     include_details: bool
+    include_settings: bool
     job_id: str
     label: str
     node: str
@@ -71,12 +75,13 @@ class ListTasksRequest(_message.Message):
     page_token: str
     reasons: _containers.RepeatedScalarFieldContainer[_common_pb2.FailureReason]
     since: _timestamp_pb2.Timestamp
+    start_position: int
     states: _containers.RepeatedScalarFieldContainer[_task_pb2.TaskState]
     task_id: str
     text: str
     until: _timestamp_pb2.Timestamp
     user: str
-    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., states: _Optional[_Iterable[_Union[_task_pb2.TaskState, str]]] = ..., reasons: _Optional[_Iterable[_Union[_common_pb2.FailureReason, str]]] = ..., node: _Optional[str] = ..., user: _Optional[str] = ..., label: _Optional[str] = ..., text: _Optional[str] = ..., since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., include_details: bool = ..., order_by: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., states: _Optional[_Iterable[_Union[_task_pb2.TaskState, str]]] = ..., reasons: _Optional[_Iterable[_Union[_common_pb2.FailureReason, str]]] = ..., node: _Optional[str] = ..., user: _Optional[str] = ..., label: _Optional[str] = ..., text: _Optional[str] = ..., since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., include_details: bool = ..., order_by: _Optional[str] = ..., page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., start_position: _Optional[int] = ..., include_settings: bool = ...) -> None: ...
 
 class ListTasksResponse(_message.Message):
     __slots__ = ["next_page_token", "tasks"]
@@ -93,20 +98,24 @@ class ReleaseTasksRequest(_message.Message):
     def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
 
 class ResizeTaskRequest(_message.Message):
-    __slots__ = ["cpus", "disk_bytes", "job_id", "memory_bytes", "relative", "task_id"]
+    __slots__ = ["added_cpus", "added_disk_bytes", "added_memory_bytes", "cpus", "disk_bytes", "job_id", "memory_bytes", "task_id"]
+    ADDED_CPUS_FIELD_NUMBER: _ClassVar[int]
+    ADDED_DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
+    ADDED_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
     CPUS_FIELD_NUMBER: _ClassVar[int]
     DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
-    RELATIVE_FIELD_NUMBER: _ClassVar[int]
     TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    added_cpus: float
+    added_disk_bytes: int
+    added_memory_bytes: int
     cpus: float
     disk_bytes: int
     job_id: str
     memory_bytes: int
-    relative: bool
     task_id: str
-    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., relative: bool = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., added_cpus: _Optional[float] = ..., added_memory_bytes: _Optional[int] = ..., added_disk_bytes: _Optional[int] = ...) -> None: ...
 
 class ResizeTaskResponse(_message.Message):
     __slots__ = ["resources"]
@@ -125,36 +134,42 @@ class RetryTasksRequest(_message.Message):
     def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., include_cancelled: bool = ..., request_id: _Optional[str] = ...) -> None: ...
 
 class StreamLogsRequest(_message.Message):
-    __slots__ = ["attempt_id", "follow", "job_id", "stream", "tail_lines", "task_id"]
+    __slots__ = ["attempt_id", "follow", "job_id", "stream", "tail_bytes", "tail_lines", "task_id"]
     ATTEMPT_ID_FIELD_NUMBER: _ClassVar[int]
     FOLLOW_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     STREAM_FIELD_NUMBER: _ClassVar[int]
+    TAIL_BYTES_FIELD_NUMBER: _ClassVar[int]
     TAIL_LINES_FIELD_NUMBER: _ClassVar[int]
     TASK_ID_FIELD_NUMBER: _ClassVar[int]
     attempt_id: str
     follow: bool
     job_id: str
     stream: LogStream
+    tail_bytes: int
     tail_lines: int
     task_id: str
-    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., stream: _Optional[_Union[LogStream, str]] = ..., follow: bool = ..., tail_lines: _Optional[int] = ..., attempt_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., stream: _Optional[_Union[LogStream, str]] = ..., follow: bool = ..., tail_lines: _Optional[int] = ..., attempt_id: _Optional[str] = ..., tail_bytes: _Optional[int] = ...) -> None: ...
 
 class StreamLogsResponse(_message.Message):
-    __slots__ = ["attempt_id", "data", "offset", "stream", "task", "warning"]
+    __slots__ = ["attempt_id", "data", "offset", "size_bytes", "stream", "task", "warning", "warning_error"]
     ATTEMPT_ID_FIELD_NUMBER: _ClassVar[int]
     DATA_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
+    SIZE_BYTES_FIELD_NUMBER: _ClassVar[int]
     STREAM_FIELD_NUMBER: _ClassVar[int]
     TASK_FIELD_NUMBER: _ClassVar[int]
+    WARNING_ERROR_FIELD_NUMBER: _ClassVar[int]
     WARNING_FIELD_NUMBER: _ClassVar[int]
     attempt_id: str
     data: bytes
     offset: int
+    size_bytes: int
     stream: LogStream
     task: _task_pb2.Task
     warning: str
-    def __init__(self, data: _Optional[bytes] = ..., stream: _Optional[_Union[LogStream, str]] = ..., attempt_id: _Optional[str] = ..., offset: _Optional[int] = ..., task: _Optional[_Union[_task_pb2.Task, _Mapping]] = ..., warning: _Optional[str] = ...) -> None: ...
+    warning_error: _http_pb2.ApiError
+    def __init__(self, data: _Optional[bytes] = ..., stream: _Optional[_Union[LogStream, str]] = ..., attempt_id: _Optional[str] = ..., offset: _Optional[int] = ..., task: _Optional[_Union[_task_pb2.Task, _Mapping]] = ..., warning: _Optional[str] = ..., size_bytes: _Optional[int] = ..., warning_error: _Optional[_Union[_http_pb2.ApiError, _Mapping]] = ...) -> None: ...
 
 class TaskSelector(_message.Message):
     __slots__ = ["job_id", "label", "state", "task_id", "user"]
