@@ -37,10 +37,10 @@ extension BenchCluster {
     let directory = try TemporaryDirectory(scenario)
     var isKept = false
     defer { if !isKept { directory.remove() } }
-    let (cluster, extraFigures) = try await start(directory.path)
+    let (cluster, companion) = try await start(directory.path)
     let record = JournalArchive(of: "\(directory.path)/data/master", in: "\(directory.path)/record")
     var flaws: [String] = []
-    do { try await cluster.withStallCheck { try await body(cluster, extraFigures) } } catch {
+    do { try await cluster.withStallCheck { try await body(cluster, companion) } } catch {
       flaws.append("\(error)")
     }
     cluster.end()

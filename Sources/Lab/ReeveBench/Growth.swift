@@ -7,7 +7,7 @@ struct GrowthScenario: Scenario {
   private static let (fewTasks, fewNodes) = (10_000, 10)
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
-    let (few, manyJobsResult) = try await BenchCluster.with(setting.virtual()) { cluster in
+    let (few, largeClusterCost) = try await BenchCluster.with(setting.virtual()) { cluster in
       _ = try await cluster.run(.array(20_000))
       return (
         // Both runs have the same number of tasks. Otherwise only the large one would pay for a snapshot.
@@ -15,15 +15,15 @@ struct GrowthScenario: Scenario {
         many: try await Self.cost(of: setting.tasks, on: cluster)
       )
     }
-    let smallClusterResult = try await BenchCluster.with(setting.virtual(nodes: Self.fewNodes)) { cluster in
+    let smallClusterCost = try await BenchCluster.with(setting.virtual(nodes: Self.fewNodes)) { cluster in
       _ = try await cluster.run(.array(20_000))
       return try await Self.cost(of: setting.tasks, on: cluster)
     }
-    report(Figure("growth.cpu_per_task", manyJobsResult, "us"))
+    report(Figure("growth.cpu_per_task", largeClusterCost, "us"))
     report(Figure("growth.cpu_per_task_of_few", few, "us"))
-    report(Figure("growth.cpu_per_task_on_few", smallClusterResult, "us"))
-    report(Figure("growth.with_tasks", manyJobsResult / few, "ratio"))
-    report(Figure("growth.with_nodes", manyJobsResult / smallClusterResult, "ratio"))
+    report(Figure("growth.cpu_per_task_on_few", smallClusterCost, "us"))
+    report(Figure("growth.with_tasks", largeClusterCost / few, "ratio"))
+    report(Figure("growth.with_nodes", largeClusterCost / smallClusterCost, "ratio"))
   }
 
   /// The CPU time of all processes per task, in microseconds.

@@ -18,8 +18,8 @@ extension World {
   }
 
   /// Counts nodes that a rack has begun to distrust, or to trust again.
-  mutating func noteTrust(of agentIndex: Int, _ countBefore: Int) {
-    let now = racks[agentIndex].core.distrustedNodes
+  mutating func noteTrust(of rackIndex: Int, _ countBefore: Int) {
+    let now = racks[rackIndex].core.distrustedNodes
     if now > countBefore { invariants.tally[.doubted] += now - countBefore }
     if now < countBefore { invariants.tally[.trustedAgain] += countBefore - now }
   }

@@ -131,7 +131,7 @@ private struct MasterEnding {
       in: &group,
       log
     )
-    // If HTTP listens on all interfaces, others can reach it at the host name of `own`.
+    // If HTTP listens on all interfaces, others can reach it at the host name of `ownAddress`.
     let page = http.isAnywhere ? Address(host: ownAddress.host, port: http.port) : http
     keeper.listens(at: ownAddress, http: page)
     cluster.masterGroup.listens(at: "\(ownAddress)", http: "\(page)")

@@ -83,9 +83,9 @@ final class HealthMonitor: Sendable {
     if let probe {
       begin("health check") { [self] in reportHealth(.probe, probe.run()) }
     }
-    let threadCount = probe == nil ? 2 : 3
+    let checkCount = probe == nil ? 2 : 3
     let end = BootClock.boot() + options.timeout + .seconds(2)
-    while state.withLock({ $0.reportedChecks.count < threadCount }), BootClock.boot() < end {
+    while state.withLock({ $0.reportedChecks.count < checkCount }), BootClock.boot() < end {
       guard (try? await Task.sleep(for: .milliseconds(5))) != nil else { return }
     }
     noticeHanging()

@@ -9,7 +9,7 @@ struct ControlGroups {
     let mounts = Self.mounts(root)
     for (controllers, path) in Self.memberships(in: "\(root)/proc/self/cgroup") {
       for mount in mounts where mount.serves(controllers) {
-        for group in mount.groups(from: path) { claimGroup("\(root)\(group)", controllers) }
+        for group in mount.groups(from: path) { readLimits("\(root)\(group)", controllers) }
       }
     }
   }
@@ -36,7 +36,7 @@ struct ControlGroups {
     }
   }
 
-  private mutating func claimGroup(_ group: String, _ controllers: [String]) {
+  private mutating func readLimits(_ group: String, _ controllers: [String]) {
     if controllers.isEmpty {
       let parts = (Files.text("\(group)/cpu.max") ?? "").split(whereSeparator: \.isWhitespace)
       if parts.count == 2 { limitCPU(quota: Int(parts[0]), period: Int(parts[1])) }

@@ -18,7 +18,7 @@ package struct MachineMeter: Sendable {
   /// Counters of the kernel that only grow.
   private struct Counters {
     var time: Instant
-    /// Ticks of all cores together. `all` includes idle ticks.
+    /// Ticks of all cores together. `totalTicks` includes idle ticks.
     var busy: Int64 = 0
     var totalTicks: Int64 = 0
     var cores: Int64 = 0

@@ -53,10 +53,10 @@ package struct MemoryWatch: Sendable {
     var kills = tasks.filter(isOver).map { kill($0, ProcessEnd.outOfMemory) }
     let remainingTasks = tasks.filter { !isOver($0) }
     var usedBytes = remainingTasks.reduce(0) { $0 + $1.used }
-    let sortedFiles = remainingTasks.sorted { a, b in
+    let sortedTasks = remainingTasks.sorted { a, b in
       (a.limit == nil) == (b.limit == nil) ? a.used > b.used : a.limit == nil
     }
-    for task in sortedFiles {
+    for task in sortedTasks {
       guard usedBytes > total else { break }
       kills.append(kill(task, ProcessEnd.machineFull))
       usedBytes -= task.used

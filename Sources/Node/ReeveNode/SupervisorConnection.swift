@@ -88,12 +88,12 @@ private struct Welcome {
       }
       state.controls = HostControls(rawValue: try frame.readNumber())
       state.isOutdated = try frame.readNumber(UInt32.self) < supervisorRevision
-    case (.ended, .some(let leftover)):
+    case (.ended, .some(let framesLeft)):
       state.ended.append(try ProcessEnd(from: &frame))
-      remainingFrames = leftover - 1
-    case (.failed, .some(let leftover)):
+      remainingFrames = framesLeft - 1
+    case (.failed, .some(let framesLeft)):
       state.failed.append(try ProcessFailure(from: &frame))
-      remainingFrames = leftover - 1
+      remainingFrames = framesLeft - 1
     default: throw MalformedFrame()
     }
   }

@@ -2,7 +2,7 @@
 ///
 /// Edits are insertions, deletions, replacements and swaps of neighbours. Case is ignored. The limit is one
 /// edit per three letters, and three in total. The first of equally near words wins.
-/// - Complexity: O(letters of `known` × letters of `word`). Words of a very different length are skipped.
+/// - Complexity: O(letters of `candidates` × letters of `word`). Words of a very different length are skipped.
 package func nearest(to word: String, among candidates: some Sequence<String>) -> String? {
   // No known word is longer. Two texts of a megabyte would take hours.
   guard word.utf8.count <= Limits.nameBytes else { return nil }

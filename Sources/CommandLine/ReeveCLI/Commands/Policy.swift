@@ -86,10 +86,10 @@ struct Policy: Command {
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    let operatorCommand = try newPolicy()
+    let requestedPolicy = try newPolicy()
     return try await connection.with { client in
       let current =
-        if let operatorCommand { try await client.setPolicy(operatorCommand) } else {
+        if let requestedPolicy { try await client.setPolicy(requestedPolicy) } else {
           try await client.policy()
         }
       let sheet = PolicySheet(current)

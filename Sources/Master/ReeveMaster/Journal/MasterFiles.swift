@@ -208,8 +208,8 @@ extension TermFile {
     try self.init(in: lease.directory, of: cluster.value)
     guard record == nil else { return }
     // A new cluster gets the file at once, because a master may end before its first entry.
-    let leaderlessRefusal = lease.hadLeader ? Self.lost : Self.none
-    try accept(leaderlessRefusal.term, at: leaderlessRefusal.position)
+    let emptyRecord = lease.hadLeader ? Self.lost : Self.none
+    try accept(emptyRecord.term, at: emptyRecord.position)
   }
 
   private static let none = Record(highest: 0, term: 0, position: 0)

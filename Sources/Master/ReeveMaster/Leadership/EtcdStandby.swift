@@ -303,13 +303,13 @@ private struct JournalCopy {
   /// backup and other masters have continued from there.
   private func checkOrigin(_ journal: EtcdLog) async throws {
     let last = restored.position
-    var ownOrigin: [UInt8]?
+    var ownPayload: [UInt8]?
     if last > 0 {
-      try? JournalFiles(directory: directory).read(after: last - 1, through: last) { ownOrigin = $1 }
+      try? JournalFiles(directory: directory).read(after: last - 1, through: last) { ownPayload = $1 }
     }
-    guard let ownOrigin, try await journal.firstPosition() <= last else { return }
+    guard let ownPayload, try await journal.firstPosition() <= last else { return }
     _ = try await journal.read(after: last - 1) { position, payload in
-      guard position == last, payload != ownOrigin else { return }
+      guard position == last, payload != ownPayload else { return }
       throw JournalError(
         .otherCluster,
         "position \(last) of the journal differs between etcd and this master: etcd was restored to "

@@ -85,8 +85,8 @@ struct LogRelay: Sendable {
       guard let last = messages.last else { continue }
       switch last {
       case .refused(let refusal): throw refusal
-      case .changed(let changedLeader, let address):
-        let source = try await source(runtime.complete(changedLeader), address)
+      case .changed(let changedTask, let address):
+        let source = try await source(runtime.complete(changedTask), address)
         if try await relayAvailable(source, &relayed) { return }
         guard source.hasStarted, !relayed.isWhole else { continue }
         // This also fails if the client has disconnected.

@@ -22,15 +22,15 @@ package struct MachineWatch: Sendable {
   /// Checks the record in the directory.
   /// - Parameters:
   ///   - record: The current record.
-  ///   - ownAddress: The ID of this machine.
+  ///   - ownMachine: The ID of this machine.
   ///   - elapsed: The time since the last check.
   /// - Returns: Whether this machine may use the directory.
-  package mutating func check(_ record: MasterRecord?, from ownAddress: String, after elapsed: Duration)
+  package mutating func check(_ record: MasterRecord?, from ownMachine: String, after elapsed: Duration)
     -> Verdict
   {
     // On one machine the lock is sufficient. A master that ends removes its address and its machine from the
     // record.
-    guard let record, record.machine != ownAddress, !record.machine.isEmpty || !record.address.isEmpty else {
+    guard let record, record.machine != ownMachine, !record.machine.isEmpty || !record.address.isEmpty else {
       return .isFree
     }
     guard let last else {

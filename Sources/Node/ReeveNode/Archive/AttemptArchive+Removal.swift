@@ -42,9 +42,9 @@ extension AttemptArchive {
     return state.withLock { state in
       var hadAnyFiles = false
       for group in paths(with: name, in: &state) {
-        let wasDiscarded = discard(name, in: group, &state)
-        guard wasDiscarded != .nothing else { continue }
-        if wasDiscarded == .files { hadAnyFiles = true }
+        let discarded = discard(name, in: group, &state)
+        guard discarded != .nothing else { continue }
+        if discarded == .files { hadAnyFiles = true }
         mkdir("\(group)/output", 0o755)
         try? Files.makeEmptyFile("\(group)/output/\(name)")
       }

@@ -80,14 +80,14 @@ package struct CheckpointDirectory: CheckpointStore {
     try remove(Self.ending, of: task, after: Checkpoint.keptPerTask) { $0 <= checkpoint }
   }
 
-  /// Removes the matching checkpoints of a task, except the newest `keptNumber` ones.
+  /// Removes the matching checkpoints of a task, except the newest `keptCount` ones.
   private func remove(
     _ ending: String,
     of task: String,
-    after keptNumber: Int,
+    after keptCount: Int,
     where isSelected: (Checkpoint) -> Bool
   ) throws(DataError) {
-    for oldCheckpoint in try list(task, ending: ending).filter(isSelected).dropFirst(keptNumber) {
+    for oldCheckpoint in try list(task, ending: ending).filter(isSelected).dropFirst(keptCount) {
       unlink(path(oldCheckpoint, of: task, ending: ending))
     }
   }

@@ -116,7 +116,7 @@ package enum AgentEffect: Equatable, Sendable {
     package var inputs: [DataName] = []
     /// The sizes of the inputs in S3, by their names with versions. `nil`: S3 hasn't been asked.
     package var objects: [DataName: Int64]?
-    /// The value of `DataCache.uses` when the launch first looked for its inputs.
+    /// The value of `DataCache.useClock` when the launch first looked for its inputs.
     var inputsSoughtAt: UInt64?
     /// The source of the inputs, for the result of the attempt. `nil`: there are none.
     package var locality: LocalityCounts?

@@ -81,8 +81,8 @@ package struct SlicePacking: Sendable {
   private mutating func fill(_ unplacedCount: inout Int, with size: Resources) {
     // Slices that this loop splits are considered in the next round.
     for i in begun.indices where unplacedCount > 0 && begun[i].count > 0 {
-      let (freeRoom, count, sliceSize) = begun[i]
-      let usedSlices = fillSlices(&unplacedCount, size, outOf: freeRoom, count, of: sliceSize)
+      let (freeRoom, count, sizeIndex) = begun[i]
+      let usedSlices = fillSlices(&unplacedCount, size, outOf: freeRoom, count, of: sizeIndex)
       begun[i].count -= usedSlices
     }
     for i in smallestFirst where unplacedCount > 0 && unusedSlices[i].count > 0 {

@@ -68,8 +68,8 @@ package struct OutputReferences: Hashable, Sendable {
           }
         }
       }
-      var seenPaths: Set<String> = []
-      for name in names where seenPaths.insert(name).inserted {
+      var seenNames: Set<String> = []
+      for name in names where seenNames.insert(name).inserted {
         if let reference = try finder.reference(name, from: entry) { allReferences.append(reference) }
       }
     }

@@ -2,7 +2,7 @@ import ReeveModel
 
 /// Reads strings and numbers.
 extension JSONParser {
-  /// Reads the string whose opening quote is at `at`. Text without escapes isn't copied.
+  /// Reads the string whose opening quote is at `cursor`. Text without escapes isn't copied.
   mutating func string() throws(Refusal) -> Document.ParsedValue {
     let quoteOffset = cursor
     cursor += 1
@@ -75,7 +75,7 @@ extension JSONParser {
     cursor += count
   }
 
-  /// Reads the escape whose backslash is at `at`.
+  /// Reads the escape whose backslash is at `cursor`.
   private mutating func escape() throws(Refusal) {
     let start = cursor
     cursor += 1
@@ -114,7 +114,7 @@ extension JSONParser {
     decoded.append(contentsOf: UTF8.encode(scalar) ?? UTF8.encodedReplacementCharacter)
   }
 
-  /// Reads the four digits after the `u` at `at`.
+  /// Reads the four digits after the `u` at `cursor`.
   private mutating func hexadecimals() throws(Refusal) -> UInt32 {
     cursor += 1
     var code: UInt32 = 0

@@ -24,13 +24,13 @@ struct RemoveFramework: Command {
 
   @concurrent func perform() async throws -> Int32 {
     let request = Reeve_Api_V1_RemoveFrameworkRequest.with { $0.frameworkID = framework }
-    let endedJobs = try await connection.change {
+    let endedCount = try await connection.change {
       Int(try await $0.cluster.removeFramework(request, options: $0.options).cancelledTaskCount)
     }
     output.report(
-      [Field("framework", .text(framework)), Field("ended", .integer(endedJobs))],
+      [Field("framework", .text(framework)), Field("ended", .integer(endedCount))],
       line: "removed framework \(framework)"
-        + (endedJobs > 0 ? ", cancelling \(Amounts.count(endedJobs, "task"))" : "")
+        + (endedCount > 0 ? ", cancelling \(Amounts.count(endedCount, "task"))" : "")
     )
     return ExitStatus.done
   }

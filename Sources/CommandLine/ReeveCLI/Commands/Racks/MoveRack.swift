@@ -30,11 +30,11 @@ struct MoveRack: Command {
 
   @concurrent func perform() async throws -> Int32 {
     let request = Reeve_Api_V1_MoveRackRequest.with { ($0.rack, $0.address) = (rack, address) }
-    let movedCount = try await connection.change { try await $0.nodes.moveRack(request, options: $0.options) }
+    let hasMoved = try await connection.change { try await $0.nodes.moveRack(request, options: $0.options) }
       .moved
     output.report(
-      [Field("rack", .text(rack)), Field("address", .text(address)), Field("moved", .flag(movedCount))],
-      line: movedCount ? "moving rack \(rack) to \(address)" : "rack \(rack) is already at \(address)"
+      [Field("rack", .text(rack)), Field("address", .text(address)), Field("moved", .flag(hasMoved))],
+      line: hasMoved ? "moving rack \(rack) to \(address)" : "rack \(rack) is already at \(address)"
     )
     return ExitStatus.done
   }

@@ -47,12 +47,12 @@ package struct DRFSorter: Sendable {
   }
 
   /// Sets the use and demand of a framework. Call `open` after the last update.
-  package mutating func update(_ roleIndex: Int, usage: ResourceSet, hasDemand: Bool) {
-    accounts[roleIndex].usage = usage
-    accounts[roleIndex].share = usage.dominantShare(of: total)
-    accounts[roleIndex].isOpen = hasDemand
-    roles[accounts[roleIndex].role].usage += usage
-    roles[accounts[roleIndex].role].openCount += hasDemand ? 1 : 0
+  package mutating func update(_ accountIndex: Int, usage: ResourceSet, hasDemand: Bool) {
+    accounts[accountIndex].usage = usage
+    accounts[accountIndex].share = usage.dominantShare(of: total)
+    accounts[accountIndex].isOpen = hasDemand
+    roles[accounts[accountIndex].role].usage += usage
+    roles[accounts[accountIndex].role].openCount += hasDemand ? 1 : 0
   }
 
   package mutating func open() { for i in roles.indices { recomputeShare(i) } }

@@ -28,11 +28,11 @@ extension MasterCore {
     )
     reviewReservedNodes(in: &round)
     while let framework = round.shares.next {
-      let assignedCount =
+      let didAllocate =
         framework == .batch
         ? assignFromQueue(in: &round, at: now, into: &effects)
         : assignOrOffer(to: framework, in: &round, at: now, into: &effects)
-      if !assignedCount { round.shares.close(framework) }
+      if !didAllocate { round.shares.close(framework) }
     }
     offer(round.slices, at: now.boot, into: &effects)
     allocator.endRound(round, countsWaits: frameworks.hasOthers || cluster.state.policy.preempts)

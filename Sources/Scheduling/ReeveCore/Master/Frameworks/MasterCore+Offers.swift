@@ -139,7 +139,7 @@ extension MasterCore {
     rescind(ids, for: .expired, into: &effects)
   }
 
-  /// Rescinds offers older than `offerPatience` if another framework waits for resources.
+  /// Rescinds offers older than `contestedOfferTimeout` if another framework waits for resources.
   /// - Returns: whether any resources became free.
   mutating func rescindHoarded(at now: Instant, into effects: inout [MasterEffect]) -> Bool {
     let ids = allocator.hoardedOffers(at: now)

@@ -79,9 +79,9 @@ extension MasterCore {
     {
       effects.append(.saveFiles(request))
     }
-    guard let fileSave = membership.observer.saves.keeper(of: status.number) else { return "" }
+    guard let keeperNode = membership.observer.saves.keeper(of: status.number) else { return "" }
     let (name, problem) = (
-      cluster.state.registry[fileSave].name, membership.observer.saves.problem(of: status.number)
+      cluster.state.registry[keeperNode].name, membership.observer.saves.problem(of: status.number)
     )
     return problem.isEmpty
       ? ", and is copying them to node \(name.quoted)"

@@ -9,7 +9,7 @@ struct WinnerTree: Sendable {
   private var positions: [QueuePosition] = []
   /// Winner of each match. Match 1 is the final, and match `i` is between the winners of `2i` and `2i + 1`.
   ///
-  /// Matches from `places.count` on have a single player and aren't stored.
+  /// Matches from `positions.count` on have a single player and aren't stored.
   private var winners: [Int32] = []
 
   /// Index of a match.

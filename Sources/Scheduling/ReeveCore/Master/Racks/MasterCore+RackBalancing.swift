@@ -35,18 +35,18 @@ extension MasterCore {
     }
     // Addresses break ties, so that the choice is deterministic.
     guard
-      let emptiestRack = loads.filter({ standbyAddresses.contains($0.key) }).min(by: {
+      let lightestLoad = loads.filter({ standbyAddresses.contains($0.key) }).min(by: {
         ($0.value, $0.key) < ($1.value, $1.key)
       }
       ),
       let busiestAddress = Set(movableRacks.map { cluster.racks[$0].address }).max(by: {
         (loads[$0] ?? 0, $0) < (loads[$1] ?? 0, $1)
       }),
-      (loads[busiestAddress] ?? 0) - emptiestRack.value >= 2
+      (loads[busiestAddress] ?? 0) - lightestLoad.value >= 2
     else { return nil }
     let rack = movableRacks.filter { cluster.racks[$0].address == busiestAddress }
       .min { (cluster.state.registry[$0].runningCount, $0) < (cluster.state.registry[$1].runningCount, $1) }
-    return rack.map { ($0, emptiestRack.key) }
+    return rack.map { ($0, lightestLoad.key) }
   }
 
   /// Moves a rack to the process at an address.

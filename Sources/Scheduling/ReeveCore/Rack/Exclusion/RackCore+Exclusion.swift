@@ -13,7 +13,7 @@ extension RackCore {
       restoreTrust(in: node)
     } else if end.reason.mayBeNodeFault {
       nodes.failures.failed(end.task, mayRunElsewhere(row, than: node) ? row.kind : 0, on: node, at: now)
-      judgeTrial(node, end, at: now)
+      updateTrust(node, end, at: now)
       // This failure can show that a task fails on all nodes. Other nodes excluded for it are then
       // readmitted.
       for other in nodes.indices where other != node && nodes[other].trust != .trusted {
@@ -29,7 +29,7 @@ extension RackCore {
     nodes.indices.contains { $0 != node && nodes.isInService($0) && nodes.wouldFit(row.shape, on: $0) }
   }
 
-  private mutating func judgeTrial(_ node: Int, _ end: TaskEnd, at now: Instant) {
+  private mutating func updateTrust(_ node: Int, _ end: TaskEnd, at now: Instant) {
     switch nodes[node].trust {
     case .trusted:
       let countedFailures = nodes.failures.blamedFailureCount(against: node)
