@@ -351,7 +351,10 @@ let package = Package(
     ),
     .testTarget(
       name: "ReeveWireTests",
-      dependencies: ["ReeveModel", "ReeveCore", "ReeveWire", "ReeveTestSupport", swiftProtobuf],
+      dependencies: [
+        "ReeveModel", "ReeveCore", "ReeveWire", "ReeveTestSupport", "ReeveAPI", "ReeveMaster", "ReeveOutput",
+        swiftProtobuf,
+      ],
       swiftSettings: tests
     ),
     .testTarget(

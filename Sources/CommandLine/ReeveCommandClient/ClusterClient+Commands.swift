@@ -58,8 +58,10 @@ extension ClusterClient {
   ) async throws -> Response {
     try await call(once: once) { services -> Result<Response, Refusal> in
       do { return .success(try await body(services)) } catch let error as RPCError {
-        guard error.metadata.contains(where: { $0.key == "reeve-code" }), let refusal = Refusal(status: error)
-        else { throw error }
+        let isAnswered = error.metadata.contains { $0.key == "reeve-answered" }
+        guard let refusal = Refusal(status: error), isAnswered || refusal.code != .unavailable else {
+          throw error
+        }
         return .failure(ClusterClient.namingArgument(refusal.withField(from: fields)))
       }
     }.get()
@@ -69,6 +71,7 @@ extension ClusterClient {
   @concurrent package func apply(_ taskChange: TaskChange, to selectors: [TaskSelector]) async throws -> Int {
     for selector in selectors { try selector.validateNamed() }
     let messages = selectors.map { Reeve_Api_V1_TaskSelector($0) }
+    let requestID = String(UInt128.random(in: 0 ... .max), radix: 36)
     let response = try await change { services -> Reeve_Api_V1_ChangeTasksResponse in
       let (tasks, options) = (services.tasks, services.options)
       switch taskChange {
@@ -82,7 +85,7 @@ extension ClusterClient {
         )
       case .retry(let alsoCancelled):
         return try await tasks.retryTasks(
-          .with { ($0.selectors, $0.includeCancelled) = (messages, alsoCancelled) },
+          .with { ($0.selectors, $0.includeCancelled, $0.requestID) = (messages, alsoCancelled, requestID) },
           options: options
         )
       }

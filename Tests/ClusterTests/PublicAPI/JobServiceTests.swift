@@ -18,8 +18,28 @@ extension ClusterTests.ParallelTests {
           try await checkJobLists(api)
           try await checkRepeats(api, cluster)
           try await checkLargeLists(api)
+          try await checkBatches(api)
         }
       }
+    }
+
+    private func checkBatches(_ api: JobAPI) async throws {
+      for id in ["b1", "b2"] {
+        _ = try await api.create(
+          "'jobId': '\(id)', 'spec': {'open': true, 'tasks': [{'command': ['echo', 'a']}]}"
+        )
+      }
+      await JobAPI.expect(.notFound, "job_ids") {
+        _ = try await api.jobs.batchCloseJobs(JobAPI.request("'jobIds': ['b1', 'none']"))
+      }
+      let both = Reeve_Api_V1_BatchJobsRequest.with { $0.jobIds = ["b2", "b1"] }
+      #expect(try await api.jobs.batchGetJobs(both).jobs.filter(\.open).map(\.jobID) == ["b2", "b1"])
+      #expect(try await api.jobs.batchCloseJobs(both).taskCount == 2)
+      let ended = try await api.jobs.watchJobs(both) { response in
+        try await response.messages.reduce(into: Set<String>()) { if $1.hasExitCode { $0.insert($1.jobID) } }
+      }
+      #expect(ended == ["b1", "b2"])
+      #expect(try await api.jobs.batchDeleteJobs(both).taskCount == 2)
     }
 
     private func checkArray(_ api: JobAPI) async throws {

@@ -1,5 +1,8 @@
+import ReeveAPI
 import ReeveCore
+import ReeveMaster
 import ReeveModel
+import ReeveOutput
 import ReeveTestSupport
 import ReeveWire
 import SwiftProtobuf
@@ -124,7 +127,26 @@ struct ExtremeValueTests {
     for query in queries {
       story.turn(.asked(story.request(), query))
       #expect(story.sent.contains { if case .answered = $0 { true } else { false } }, "\(query)")
+      for case .answered(_, let answer) in story.sent { try show(answer) }
     }
+  }
+
+  /// Converts an answer to public messages and their rows, which must not trap.
+  private func show(_ answer: Answer) throws {
+    switch answer {
+    case .jobs(let jobs, _): for job in jobs { _ = JobRow(try sent(.init(job))).fields }
+    case .tasks(let tasks, _):
+      for task in tasks { _ = TaskRow(try sent(.init(task, withSettings: true))).fields }
+    case .nodes(let nodes): for node in nodes { _ = NodeRow(try sent(.init(node))).fields }
+    case .racks(let racks): for rack in racks { _ = RackRow(try sent(.init(rack))).fields }
+    case .policy(let policy): _ = PolicySheet(try sent(.init(policy))).text
+    case .explained(let explanation): _ = ExplanationSheet(try sent(.init(explanation))).text
+    default: break
+    }
+  }
+
+  private func sent<Sent: SwiftProtobuf.Message>(_ message: Sent) throws -> Sent {
+    try Sent(serializedBytes: message.serializedBytes() as [UInt8])
   }
 
   /// Expects that the journal and the snapshots restore the master's state.

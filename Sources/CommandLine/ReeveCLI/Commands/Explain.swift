@@ -4,7 +4,6 @@ import ReeveClient
 import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
-import Synchronization
 
 struct Explain: Command {
   static let configuration = CommandConfiguration(
@@ -63,12 +62,12 @@ struct Explain: Command {
     first: Reeve_Api_V1_Task,
     _ client: ClusterClient
   ) async throws -> Refusal {
-    let count = Mutex(0)
-    try await client.tasks(.init(selector, pageSize: .max)) { page in count.withLock { $0 += page.count } }
+    let page = try await client.page(.init(selector, pageSize: .max))
+    let count = (page.nextPageToken.isEmpty ? "" : "at least ") + "\(page.tasks.count)"
     return Refusal(
       .invalid,
       field: "task",
-      "\(selector.description.quoted) selects \(count.withLock { $0 }) tasks",
+      "\(selector.description.quoted) selects \(count) tasks",
       hint: "name one, such as \(first.fullName), or list them with `reeve ps \(first.jobID)`"
     )
   }

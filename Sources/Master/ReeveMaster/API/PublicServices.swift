@@ -24,6 +24,11 @@ struct PublicServices: RegistrableRPCService {
             refusal,
             as: method.descriptor.method.hasPrefix("Create") ? .alreadyExists : .failedPrecondition
           )
+        } catch let refusal as Refusal where refusal.code == .unavailable {
+          // Commands repeat a call after an outage or an overload, but not if the method itself has answered.
+          var error = RPCError(refusal)
+          error.metadata.addString("true", forKey: "reeve-answered")
+          throw error
         }
       }
     }

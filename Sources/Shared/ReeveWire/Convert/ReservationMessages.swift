@@ -27,7 +27,7 @@ extension ReservationRequest {
       reclaimLimits: try parts("takes", wire.takes) { take throws(WireError) in
         ReclaimLimit(
           role: RoleNumber(take.role),
-          limit: try Resources("most", wire: take.limit, in: Limits.amounts)
+          limit: try Resources("most", wire: take.most, in: Limits.amounts)
         )
       },
       preemption: wire.hasPreemption

@@ -57,11 +57,21 @@ struct JobListing: ListScan {
     after cursor: UInt64,
     limit: Int
   ) async throws(Refusal) -> (items: [(number: JobNumber, progress: JobProgress)], next: UInt64?) {
+    // A short list, such as that for `last`, is mostly among the newest jobs.
+    let size = cursor == 0 ? min(20 * limit, Self.batchSize) : Self.batchSize
     var cursor = cursor
     // The core skips old jobs much faster than it copies them.
     if request.recent {
       let state = states.count == 1 ? states.first?.word : nil
-      let filter = Query.JobFilter(state: state, all: false, limit: 1, before: cursor)
+      let user = request.user.isEmpty ? nil : request.user
+      let filter = Query.JobFilter(
+        user: user,
+        state: state,
+        label: label,
+        all: false,
+        limit: 1,
+        before: cursor
+      )
       guard case .jobs(let first, let next) = await call.cluster.answer(.jobs(filter)) else {
         throw .unexpectedAnswer
       }
@@ -71,7 +81,7 @@ struct JobListing: ListScan {
     }
     let earliestEnd =
       request.recent ? BootClock().now().wall.microseconds - MasterCore.Settings().recent.microseconds : .min
-    let copies = await call.cluster.copies(.before(cursor, limit: Self.batchSize))
+    let copies = await call.cluster.copies(.before(cursor, limit: size))
     let numbers = copies.filter { copy in
       // Additions to open jobs aren't listed.
       copy.head == copy.number && (request.user.isEmpty || request.user == copy.user)
