@@ -1,10 +1,12 @@
 """Tests FileService. It needs a cluster."""
 import hashlib
 import io
+import json
 import os
 import tarfile
 from base64 import b64decode, b64encode
 
+import grpc
 import pytest
 from reflected import Client, http_rule, methods, request_http
 from support import wait_for
@@ -110,6 +112,12 @@ def test_an_attempt_must_belong_to_the_task(client, api_cluster):
     first = client.GetTask(**task)["details"]["attempts"][0]["attempt_id"]
     assert (read(client, "n", **task, attempt_id=first), read(client, "n", **task)) == (b"1\n", b"2\n")
     assert client.failure("ReadFiles", **DONE, attempt_id=first, paths=["n"]) == ("NOT_FOUND", "not-found", "attempt_id")
+
+
+def test_uploads_count_for_each_different_task_of_a_job_file(client):
+    job_file = json.dumps({"tasks": [{"command": [f"program-{i}"]} for i in range(12_000)]})
+    with pytest.raises(grpc.RpcError, match="12000 different tasks with 1000 uploads"):
+        client.CreateJob(job_file=job_file, submitter={"directory": "/", "uploads": [f"{i:064}" for i in range(1_000)]})
 
 
 def test_a_wrong_request_names_its_field(client):

@@ -33,8 +33,8 @@ package struct FetchPlan: Hashable, Sendable {
   package private(set) var conflicts: [String] = []
   package private(set) var omitted: [OmittedFile] = []
 
-  /// The number of bytes to fetch.
-  package var bytes: Int64 { files.reduce(0) { $0 + $1.size } }
+  /// The number of bytes to fetch. The sum saturates, because sparse files can have any size.
+  package var bytes: Int64 { files.reduce(0) { $0 + min(max($1.size, 0), Int64.max - $0) } }
 
   /// Whether the sandbox has nothing that can be fetched.
   package var isEmpty: Bool {

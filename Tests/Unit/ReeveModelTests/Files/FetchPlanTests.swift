@@ -32,6 +32,11 @@ import Testing
     #expect(plan.isEmpty && plan.omitted.map(\.path) == [path])
   }
 
+  @Test func `the sizes of huge files don't overflow`() {
+    let plan = FetchPlan([file("a", size: .max), file("b")], overwrites: true) { _ in nil }
+    #expect(plan.bytes == .max)
+  }
+
   @Test func `nothing is written through a link`() {
     // The second link is in `c`, so that it leads to the parent of the sandbox.
     let found = [link("a/b", to: ".."), link("a/b/c/d", to: "../../.."), file("a/b/c/d/e"), file("a/bc")]

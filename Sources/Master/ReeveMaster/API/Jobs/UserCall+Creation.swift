@@ -4,6 +4,7 @@ import ReeveCore
 import ReeveGateway
 import ReeveJobFile
 import ReeveModel
+import ReeveReplication
 import ReeveRuntime
 import SwiftProtobuf
 
@@ -195,6 +196,16 @@ private enum JobSource: Sendable {
           user: "",
           submitter: submitter
         )
+        // Each template gets its own list, so a small request could fill the master's memory.
+        let bytes = job.templates.count * uploads.reduce(0) { $0 + $1.utf8.count }
+        guard bytes <= JournalCapacity.payloadBytesMax else {
+          throw Refusal(
+            .tooLarge,
+            field: "tasks",
+            "\(job.templates.count) different tasks with \(uploads.count) uploads each are too large",
+            hint: "split the job, or use fewer archives"
+          )
+        }
         for i in job.templates.indices where !uploads.isEmpty { job.templates[i].add(uploads: uploads) }
         return job
       } catch { throw locate(error) }
