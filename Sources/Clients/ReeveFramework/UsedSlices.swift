@@ -1,4 +1,4 @@
-package import ReeveAPI
+import ReeveAPI
 import ReeveModel
 
 /// Returns how many slices of each offer the tasks use, as the master computes it.

@@ -1,6 +1,7 @@
 import Foundation
 import GRPCCore
 public import ReeveAPI
+import ReeveModel
 import SwiftProtobuf
 
 extension ClusterClient {

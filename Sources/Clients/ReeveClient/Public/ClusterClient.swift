@@ -1,6 +1,6 @@
 import Foundation
 public import GRPCCore
-package import GRPCNIOTransportHTTP2
+import GRPCNIOTransportHTTP2
 public import ReeveAPI
 package import ReeveModel
 package import ReeveRuntime

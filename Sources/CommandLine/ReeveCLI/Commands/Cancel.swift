@@ -1,6 +1,7 @@
 import ArgumentParser
 import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import SwiftProtobuf
 

@@ -1,6 +1,6 @@
 import Foundation
 package import ReeveAPI
-import ReeveOutput
+import ReeveModel
 
 /// Turns the messages of `StreamLogs` into plain text. Lines in brackets say where output is missing.
 package struct PlainOutput: Sendable {

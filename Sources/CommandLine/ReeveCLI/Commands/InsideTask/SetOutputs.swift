@@ -1,6 +1,7 @@
 import ArgumentParser
 import Foundation
 import ReeveClient
+import ReeveCommandClient
 import ReeveModel
 import ReeveOutput
 

@@ -2,6 +2,7 @@ import ArgumentParser
 import ReeveAPI
 import ReeveClient
 import ReeveCommandClient
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import SwiftProtobuf

@@ -1,6 +1,7 @@
 import ArgumentParser
 import ReeveAPI
 import ReeveClient
+import ReeveMaster
 import ReeveModel
 import ReeveOutput
 import ReeveRuntime
