@@ -6,16 +6,19 @@ import SwiftProtobuf
 extension Reeve_Api_V1_JobGraph {
   /// Larger graphs are unreadable.
   private static let entriesMax = 10_000
+  /// Keeps the response below the size that gRPC clients accept.
+  private static let edgesMax = 500_000
 
   init(_ parts: [JobCopy]) {
     self.init()
     // The first entry and the first task of the current part. Open jobs have several parts.
     var (first, from) = (0, 0)
+    var edgeCount = 0
     var indexByName: [String: Int] = [:]
     for part in parts {
       let spec = part.spec
       for entry in 0..<spec.entryCount {
-        guard entries.count < Self.entriesMax else {
+        guard entries.count < Self.entriesMax, edgeCount < Self.edgesMax else {
           omittedCount += Int32(clamping: spec.entryCount - entry)
           break
         }
@@ -24,7 +27,7 @@ extension Reeve_Api_V1_JobGraph {
           spec.hasDependencies ? spec.dependencyRange(entry).map { Int(spec.dependencies[$0]) + first } : []
         // Tasks that were added later may depend on earlier parts.
         dependencies += spec.externalDependencies[spec.outerRange(entry)].compactMap {
-          $0.job == spec.id ? indexByName[$0.task] : nil
+          $0.isOwn || $0.job == spec.id ? indexByName[$0.task] : nil
         }
         var message = Reeve_Api_V1_JobGraphEntry()
         message.taskID = spec.taskNames[entry]
@@ -32,13 +35,14 @@ extension Reeve_Api_V1_JobGraph {
         message.taskCount = Int32(clamping: indices.count)
         message.dependencies = dependencies.filter { $0 < Self.entriesMax }.map { Int32($0) }
         entries.append(message)
+        edgeCount += message.dependencies.count
       }
-      if parts.count > 1 {
-        for entry in 0..<spec.entryCount { indexByName[spec.taskNames[entry]] = first + entry }
-      }
+      for index in entries.indices.dropFirst(first) { indexByName[entries[index].taskID] = index }
       first += spec.entryCount
       from += part.layout.count
     }
+    let count = entries.count
+    for index in 0..<count { entries[index].dependencies.removeAll { $0 >= count } }
   }
 }
 
