@@ -156,7 +156,8 @@ public final class Framework: Sendable {
 
   /// Requests an update for tasks. Use it after your framework has restarted.
   /// - Parameter tasks: Their IDs. Empty: all tasks that haven't ended or have an unacknowledged result.
-  /// - Throws: `invalid` for a malformed ID, or `too-large` for more than 10,000 tasks.
+  /// - Throws: `invalid` for a malformed ID, `too-large` for more than 10,000 tasks, or `unavailable` if four
+  ///   other requests for all tasks are unanswered.
   public func reconcile(_ tasks: [String] = []) async throws {
     try await send { $0.reconcile.taskIds = tasks }
   }

@@ -156,7 +156,7 @@ class FrameworkTests(unittest.TestCase):
 
     def test_each_request_of_a_batch_gets_its_own_reply(self):
         wrong = [{"kill": {}}, {"subscribe": {"framework_id": "a"}}, {"batch": {"requests": [{"tear_down": {}}]}}]
-        right = [{"serial": serial, "reconcile": {}} for serial in range(1, 101)]
+        right = [{"serial": serial, "acknowledge": {}} for serial in range(1, 101)]
         for batches in [False, True]:
             session = Session(api, framework_id=f"batches-{batches}", batches=batches)
             self.addCleanup(session.close)
@@ -170,6 +170,15 @@ class FrameworkTests(unittest.TestCase):
             self.assertEqual(replies[3:], [{"serial": str(request["serial"])} for request in right])
             session.close()
             wait_for("the end of the framework", lambda: listed(f"batches-{batches}") is None)
+
+    def test_a_flood_of_reconciles_does_not_reach_the_core(self):
+        session = self.subscribe("flood")
+        session.send(batch={"requests": [{"serial": 1, "reconcile": {}}] * 20})
+        codes = [session.next("reply").get("error", {}).get("code") for _ in range(20)]
+        self.assertEqual(codes, ["unavailable"] * 16 + [None] * 4)
+        self.assertEqual(session.ask(reconcile={}), {})
+        session.close()
+        wait_for("the end of the framework", lambda: listed("flood") is None)
 
     def test_a_wrong_subscription_ends_the_session(self):
         for fields, field in [

@@ -20,6 +20,8 @@ final class PublicFrameworkSession: Sendable {
 
   /// The silence after which a framework counts as disconnected. Both sides send at least every 1.5 seconds.
   private static let heartbeatTimeout = TimeSpan.seconds(10)
+  /// The unanswered requests to reconcile all tasks. Each takes four bytes, but makes the core visit every task.
+  private static let fullReconcilesMax = 4
 
   private let runtime: MasterRuntime
   private let permit: Permit
@@ -28,6 +30,7 @@ final class PublicFrameworkSession: Sendable {
   private let subscription = LatestValue<(framework: JobID, takesBatches: Bool)>()
   /// The unanswered requests under numbers of this session, because a framework's serials needn't be unique.
   private let open = Mutex<(last: UInt64, requests: [UInt64: (serial: UInt64, field: String)])>((0, [:]))
+  private let openFullReconciles = Mutex<Set<UInt64>>([])
 
   private init(_ call: UserCall) {
     (runtime, permit) = (call.runtime, call.permit)
@@ -103,11 +106,23 @@ final class PublicFrameworkSession: Sendable {
       if case .accept(let offers, let spec, let hasRoom) = request {
         request = .accept(offers, try permit.admit(spec), hasRoom: hasRoom)
       }
+      if case .reconcile(let tasks) = request, tasks.isEmpty { try admitFullReconcile(number) }
       return try runtime.handle(request, serial: number, on: session).limited(to: permit.caller)
     } catch {
       outbox.post(.reply(number, .failure(error)))
       return nil
     }
+  }
+
+  private func admitFullReconcile(_ number: UInt64) throws(Refusal) {
+    if openFullReconciles.withLock({ $0.count < Self.fullReconcilesMax && $0.insert(number).inserted }) {
+      return
+    }
+    throw Refusal(
+      .unavailable,
+      "\(Self.fullReconcilesMax) requests to reconcile all tasks are still unanswered",
+      hint: "wait for their replies"
+    )
   }
 
   /// - Returns: `nil` for a successful reply that the framework doesn't want.
@@ -125,6 +140,7 @@ final class PublicFrameworkSession: Sendable {
     case .updates(let updates): response.updates.updates = updates.map { Reeve_Api_V1_TaskUpdate($0) }
     case .reply(let number, let result):
       guard let request = open.withLock({ $0.requests.removeValue(forKey: number) }) else { return nil }
+      openFullReconciles.withLock { _ = $0.remove(number) }
       response.reply.serial = request.serial
       switch result {
       case .success where request.serial == 0: return nil
