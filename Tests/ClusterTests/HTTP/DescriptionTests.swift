@@ -10,7 +10,7 @@ extension ClusterTests.ParallelTests {
     private func submitJobs(to cluster: TemporaryCluster) async throws {
       let ended = try await cluster.shell(
         """
-        submit() { echo "{id: $1, tasks: [{id: task, command: '$2'}]}" > job.yaml; reeve submit -f job.yaml $3; }
+        submit() { echo "tasks: [{id: task, command: '$2'}]" > job.yaml; reeve submit --id $1 -f job.yaml $3; }
         cd '\(cluster.directory)'
         submit running 'sleep 600'
         submit completed 'echo hello' --wait

@@ -13,21 +13,33 @@ jobs = collections.defaultdict(lambda: itertools.cycle(["completed", "running", 
 
 
 @schemathesis.hook
+def before_load_schema(context, schema):
+    """The description allows further fields, because later versions add some. This version must send none."""
+    for model in schema["components"]["schemas"].values():
+        if "properties" in model:
+            model.setdefault("additionalProperties", False)
+
+
+@schemathesis.hook
 def before_call(context, case, kwargs):
     definition = case.operation.definition.raw
+    # Schemathesis also reuses names from responses.
+    if definition["operationId"] == "RemoveNode" and case.path_parameters.get("node") in ("node-0", "node-1"):
+        case.path_parameters["node"] = "missing"
     # The stream of another job might never end.
     is_stream = "text/event-stream" in definition["responses"]["200"]["content"]
     job = "completed" if is_stream else next(jobs[case.operation.label])
     # Input for a pending task would wait for its start.
     if job is None or (job == "pending" and definition["operationId"] == "WriteStdin"):
         return
-    names = {"job_id": job, "task_id": "task"}
+    if job != "completed" and definition["operationId"].startswith(("Cancel", "Retry")):
+        return  # The other jobs keep their states for later requests.
+    names = {"job_id": job, "jobId": job, "jobIds": [job], "task_id": "task", "taskId": "task", "selectors": [{"jobId": job}]}
     if case.operation.method == "get":
         names["node"] = "node-0"
-    elif job == "running" and definition["operationId"] == "CancelJob":
-        return
-    for name in names.keys() & set(case.path_parameters or {}):
-        case.path_parameters[name] = names[name]
+    for part in [case.path_parameters, case.query, case.body]:
+        if isinstance(part, dict):
+            part.update({name: value for name, value in names.items() if name in part})
 
 
 @schemathesis.hook
