@@ -34,6 +34,8 @@ def before_call(context, case, kwargs):
         return
     if job != "completed" and definition["operationId"].startswith(("Cancel", "Retry")):
         return  # The other jobs keep their states for later requests.
+    if job == "completed" and "Delete" in definition["operationId"]:
+        return  # Streams read its files.
     names = {"job_id": job, "jobId": job, "jobIds": [job], "task_id": "task", "taskId": "task", "selectors": [{"jobId": job}]}
     if case.operation.method == "get":
         names["node"] = "node-0"
