@@ -115,8 +115,8 @@ def test_an_attempt_must_belong_to_the_task(client, api_cluster):
 
 
 def test_uploads_count_for_each_different_task_of_a_job_file(client):
-    job_file = json.dumps({"tasks": [{"command": [f"program-{i}"]} for i in range(12_000)]})
-    with pytest.raises(grpc.RpcError, match="12000 different tasks with 1000 uploads"):
+    job_file = json.dumps({"tasks": [{"command": [f"program-{i}"]} for i in range(3_000)]})
+    with pytest.raises(grpc.RpcError, match="3000 different tasks with 1000 uploads"):
         client.CreateJob(job_file=job_file, submitter={"directory": "/", "uploads": [f"{i:064}" for i in range(1_000)]})
 
 

@@ -69,7 +69,11 @@ struct PublicServices: RegistrableRPCService {
       return StreamingServerResponse(single: ServerResponse(message: response))
     case .serverStream(let body):
       let bytes = try await ServerRequest(stream: request).message
-      return Self.stream(context) { try await body(bytes, call, $0) }
+      return Self.stream(context) {
+        do { try await body(bytes, call, $0) } catch let refusal as Refusal where refusal.code == .conflict {
+          throw RPCError(refusal.shortened, as: .failedPrecondition)
+        }
+      }
     case .bidirectional(let body): return Self.stream(context) { try await body(request.messages, call, $0) }
     }
   }
