@@ -58,7 +58,7 @@ class ReeveExecutor(Executor):
 
     Args:
         max_workers: The limit on workers. Each is a task with `cpus`, `memory` and `disk`.
-            A worker that uses more memory is killed.
+            If you set `memory`, a worker that uses more is killed. Otherwise it reserves 64 MiB, and has no limit.
         name, role, id: The framework's values in `reeve frameworks`. You can't reuse an ID after `shutdown`.
         state: A directory for results. If your program restarts with it, calls with the same function and
             arguments aren't run again. Failed calls run again after `shutdown`, or once `failover` has passed.
@@ -83,7 +83,7 @@ class ReeveExecutor(Executor):
         max_workers: int = 16,
         *,
         cpus: float | str = 1,
-        memory: int | str = "256MiB",
+        memory: int | str | None = None,
         disk: int | str = 0,
         name: str = "",
         role: str = "",
@@ -102,7 +102,8 @@ class ReeveExecutor(Executor):
             raise ValueError(f"max_workers must be at least 1, not {max_workers}")
         record = Record(Path(state)) if state else None
         settings = Settings(
-            shape=Resources(cpus, memory, disk),
+            shape=Resources(cpus, disk=disk) if memory is None else Resources(cpus, memory, disk),
+            limits_memory=memory is not None,
             max_workers=max_workers,
             idle_timeout=idle_timeout,
             losses_max=losses_max,

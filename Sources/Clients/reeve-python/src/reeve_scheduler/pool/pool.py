@@ -40,6 +40,7 @@ class Settings:
     """The settings of the workers. `ReeveExecutor` describes them."""
 
     shape: Resources
+    limits_memory: bool
     max_workers: int
     idle_timeout: float
     losses_max: int
@@ -223,7 +224,7 @@ class Pool:
             id=name,
             command=[self._settings.python, "-m", "reeve_scheduler.pool.worker"],
             cpus=shape.cpu_millis / 1_000,
-            memory=shape.memory,
+            memory=shape.memory if self._settings.limits_memory else None,
             disk=shape.disk,
             directory=self._settings.directory or None,
             env={
