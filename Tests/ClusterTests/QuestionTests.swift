@@ -1,3 +1,4 @@
+import ReeveAPI
 import ReeveClient
 import ReeveCommandClient
 import ReeveModel

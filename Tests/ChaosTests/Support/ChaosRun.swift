@@ -92,7 +92,7 @@ final class ChaosRun: Sendable {
       }
     }
     if !isAtRest {
-      for job in shown where job.counts.unfinished > 0 {
+      for job in record.shown where job.counts.unfinished > 0 {
         record.wrongAnswers.append("\(Self.restMax) after the last fault job \(job.id) has \(job.counts)")
       }
     }

@@ -1,6 +1,7 @@
 import GRPCCore
 import ReeveAPI
 import ReeveModel
+import ReeveWire
 import Testing
 
 extension BadRequest {

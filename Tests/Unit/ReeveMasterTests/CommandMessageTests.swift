@@ -1,6 +1,7 @@
 import ReeveAPI
 import ReeveMaster
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("Messages that commands read and send") struct CommandMessageTests {

@@ -2,6 +2,7 @@ import ReeveAPI
 import ReeveMaster
 import ReeveModel
 import ReeveOutput
+import ReeveTestSupport
 import Testing
 
 @Suite("Exit statuses") struct ExitStatusTests {

@@ -2,6 +2,7 @@ import ReeveAPI
 import ReeveMaster
 import ReeveModel
 import ReeveOutput
+import ReeveTestSupport
 import Testing
 
 @Suite("Rows") struct RowTests {
@@ -149,7 +150,7 @@ import Testing
     var listing = Listing<TaskRow>(.json, colours: false, now: Self.second)
     let labels = ["team": "x"]
     var bytes: [UInt8] = []
-    listing.page([TaskRow(.init(task), labels: labels.byName)], into: &bytes)
+    listing.page([TaskRow(.init(task), labels: labels)], into: &bytes)
     listing.page([], into: &bytes)
     listing.end(into: &bytes)
     #expect(

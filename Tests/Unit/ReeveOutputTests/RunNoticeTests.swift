@@ -2,6 +2,7 @@ import ReeveAPI
 import ReeveMaster
 import ReeveModel
 import ReeveOutput
+import ReeveTestSupport
 import Testing
 
 @Suite("Notices of run") struct RunNoticeTests {

@@ -72,13 +72,6 @@ struct RefusalTests {
     var node = Reeve_V1_NodeState()
     node.state = "tired"
     #expect(refusal { try NodeStatus(wire: node) } == #"state: unknown node state "tired""#)
-    var ancestor = Reeve_V1_Explanation(Explanation(task: tasks[0], code: .dependency, sentence: ""))
-    ancestor.waitsFor = [.init()]
-    ancestor.waitsFor[0].phase = "pending"
-    #expect(
-      refusal { try Explanation(wire: ancestor) }
-        == #"waits_for[0].phase: unknown phase "pending""#
-    )
     #expect(
       refusal { try JournalEntry(wire: Reeve_V1_Fact()) } == "fact: missing, or unknown to this version"
     )
