@@ -28,12 +28,12 @@ def before_call(context, case, kwargs):
         case.path_parameters["node"] = "missing"
     # The stream of another job might never end.
     is_stream = "text/event-stream" in definition["responses"]["200"]["content"]
-    job = "completed" if is_stream else next(jobs[case.operation.label])
+    # The other jobs keep their states for later requests.
+    changes_state = definition["operationId"].startswith(("Cancel", "Retry"))
+    job = "completed" if is_stream or changes_state else next(jobs[case.operation.label])
     # Input for a pending task would wait for its start.
     if job is None or (job == "pending" and definition["operationId"] == "WriteStdin"):
         return
-    if job != "completed" and definition["operationId"].startswith(("Cancel", "Retry")):
-        return  # The other jobs keep their states for later requests.
     if job == "completed" and "Delete" in definition["operationId"]:
         return  # Streams read its files.
     names = {"job_id": job, "jobId": job, "jobIds": [job], "task_id": "task", "taskId": "task", "selectors": [{"jobId": job}]}
