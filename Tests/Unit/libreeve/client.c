@@ -122,9 +122,9 @@ int main(void) {
   CHECK(reeve_client_open(NULL, &client) == 0);
   errors_name_the_field();
   a_job_file_is_listed_in_pages_and_cancelled();
+  output_arrives_once_although_the_master_dies();
   paths_and_links_that_lead_outside_are_left_out();
   a_directory_is_uploaded_and_results_are_downloaded();
   a_job_file_gets_the_files_that_git_does_not_ignore();
-  output_arrives_once_although_the_master_dies();
   reeve_client_close(client);
 }
