@@ -33,3 +33,8 @@ def test_tasks_of_a_framework_have_files_and_containers() -> None:
 def test_an_executor_reports_settings_that_the_master_rejects() -> None:
     with ReeveExecutor(1, environment={"A=B": "c"}) as pool, pytest.raises(BrokenExecutor, match="A=B"):
         pool.submit(pow, 2, 5).result(timeout=120)
+
+
+def test_an_executor_has_no_memory_limit_by_default() -> None:
+    with ReeveExecutor(1) as pool:
+        assert pool.submit(lambda: len(b"x" * (300 << 20))).result(timeout=120) == 300 << 20
