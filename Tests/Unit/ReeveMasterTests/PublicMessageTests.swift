@@ -61,7 +61,8 @@ import Testing
          "message": "secret", "stdoutTail": "AQ==", "stderrTail": "Ag==", "dependencies": ["fetch"],
          "attempts": [{"attemptId": "1.3", "node": "n2", "rack": "r2", "ended": true, "exitCode": 3,
            "reason": "FAILURE_REASON_EXIT_CODE", "startTime": "1970-01-01T00:00:05Z",
-           "endTime": "1970-01-01T00:00:06Z", "placementMessage": "resources were reserved for it"}],
+           "endTime": "1970-01-01T00:00:06Z", "placementMessage": "resources were reserved for it",
+           "placementCause": "gathered", "sendTime": "1970-01-01T00:00:05Z"}],
          "liveUsage": {"cpus": [0.5], "memoryBytes": [9], "processCount": 2},
          "checkpoint": {"saveTime": "1970-01-01T00:00:08Z", "sizeBytes": 3, "resumedSaveTime": "1970-01-01T00:00:07Z",
            "problem": "secret"},
@@ -120,7 +121,7 @@ import Testing
     let expected = """
       {"jobId": "7", "name": "n", "user": "ada", "labels": {"a": "b"}, "state": "JOB_STATE_RUNNING", "open": true,
        "taskCounts": {"total": 255, "pending": 7, "running": 8, "completed": 16, "failed": 32, "cancelled": 192,
-         "blocked": 1, "dependencyFailed": 5, "notNeeded": 128},
+         "blocked": 1, "queued": 2, "dependencyFailed": 5, "notNeeded": 128},
        "locality": {"nodeLocalStarts": 1, "rackLocalStarts": 2, "remoteStarts": 3, "remoteBytes": 4096},
        "createTime": "1970-01-01T00:00:01Z", "endTime": "1970-01-01T00:00:02Z",
        "filesExpireTime": "1970-01-01T00:00:03Z", "cancellingUsers": ["bob"]}

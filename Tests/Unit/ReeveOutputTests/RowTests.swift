@@ -66,7 +66,9 @@ import Testing
 
   @Test(arguments: TaskState.allCases)
   func `the phase is the one of the model`(state: TaskState) {
-    let row = TaskRow(.init(TaskView(number: TaskNumber(1), name: "t", job: JobID("j"), state: state)))
+    var task = TaskView(number: TaskNumber(1), name: "t", job: JobID("j"), state: state)
+    if state == .skipped { task.reason = .notNeeded }
+    let row = TaskRow(.init(task))
     #expect(row.fields.contains(Field("phase", .text(state.phase))))
   }
 
@@ -150,7 +152,7 @@ import Testing
     var listing = Listing<TaskRow>(.json, colours: false, now: Self.second)
     let labels = ["team": "x"]
     var bytes: [UInt8] = []
-    listing.page([TaskRow(.init(task), labels: labels)], into: &bytes)
+    listing.page([TaskRow(.init(task, withSettings: true), labels: labels)], into: &bytes)
     listing.page([], into: &bytes)
     listing.end(into: &bytes)
     #expect(

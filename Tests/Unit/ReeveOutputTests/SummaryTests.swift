@@ -42,6 +42,7 @@ import Testing
         attempt: AttemptID(2),
         node: "n1",
         rack: "east",
+        started: Self.time(2),
         reason: .exitCode,
         status: 2,
         isOver: true

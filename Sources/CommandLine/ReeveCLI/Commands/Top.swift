@@ -40,7 +40,7 @@ struct Top: Command {
 
   private func show(_ overview: Reeve_Api_V1_Overview, _ client: ClusterClient) async throws {
     let jobs = try await client.jobs(.with { $0.recent = true }, limit: 1_000)
-    StandardOutput.write(OverviewSheet(overview).text)
+    StandardOutput.write(OverviewSheet(overview).text + "\n")
     let output = ListOutput<JobRow>(.table)
     output.page(jobs.filter { $0.taskCounts.unfinished > 0 }.prefix(limit).map { JobRow($0) })
     output.end()
