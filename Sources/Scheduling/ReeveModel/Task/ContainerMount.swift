@@ -128,5 +128,5 @@ extension ContainerSpec {
 
 extension String {
   /// The names in a path, without `.`.
-  package var pathParts: [Substring] { split(separator: "/").filter { $0 != "." } }
+  package var pathParts: [Substring] { rawPathParts.filter { $0 != "." && !$0.isEmpty }.map { $0[...] } }
 }
