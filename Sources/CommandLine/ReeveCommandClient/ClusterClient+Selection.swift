@@ -85,9 +85,9 @@ extension ClusterClient {
       var next = request
       next.pageToken = response.nextPageToken
       // The master prepares the next page while this one is processed.
-      async let following = page(next)
+      async let nextPage = page(next)
       try await onPage(response.tasks)
-      response = try await following
+      response = try await nextPage
     }
     try await onPage(response.tasks)
   }

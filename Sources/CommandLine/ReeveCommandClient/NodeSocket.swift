@@ -36,27 +36,32 @@ struct NodeSocket: ~Copyable {
   }
 
   private borrowing func send(_ bytes: [UInt8]) throws(CallFailure) {
-    var sent = 0
-    while sent < bytes.count {
+    var sentBytes = 0
+    while sentBytes < bytes.count {
       let count = bytes.withUnsafeBytes {
-        Glibc.send(file, $0.baseAddress?.advanced(by: sent), bytes.count - sent, Int32(MSG_NOSIGNAL))
+        Glibc.send(
+          file,
+          $0.baseAddress?.advanced(by: sentBytes),
+          bytes.count - sentBytes,
+          Int32(MSG_NOSIGNAL)
+        )
       }
       if count < 0 && errno == EINTR { continue }
       guard count > 0 else { throw CallFailure() }
-      sent += count
+      sentBytes += count
     }
   }
 
   private borrowing func receive(_ byteCount: Int) throws(CallFailure) -> [UInt8] {
     var bytes = [UInt8](repeating: 0, count: byteCount)
-    var received = 0
-    while received < byteCount {
+    var receivedBytes = 0
+    while receivedBytes < byteCount {
       let count = bytes.withUnsafeMutableBytes {
-        read(file, $0.baseAddress?.advanced(by: received), byteCount - received)
+        read(file, $0.baseAddress?.advanced(by: receivedBytes), byteCount - receivedBytes)
       }
       if count < 0 && errno == EINTR { continue }
       guard count > 0 else { throw CallFailure(errno: count == 0 ? ECONNRESET : errno) }
-      received += count
+      receivedBytes += count
     }
     return bytes
   }

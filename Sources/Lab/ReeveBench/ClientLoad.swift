@@ -28,7 +28,7 @@ struct ClientLoad: Sendable {
   /// The time between two queries of a client. All clients together ask for 2,500 jobs per second.
   private static let queryInterval = Duration.milliseconds(80)
   /// The time before a failed stream is opened again.
-  private static let pause = Duration.milliseconds(8)
+  private static let reconnectDelay = Duration.milliseconds(8)
 
   /// Runs the load until all tasks have ended.
   func run() async throws -> Result {
@@ -71,7 +71,7 @@ struct ClientLoad: Sendable {
         }
       } catch let refusal as Refusal where refusal.code == .unavailable {
         outbox.rewind()
-        try await Task.sleep(for: Self.pause)
+        try await Task.sleep(for: Self.reconnectDelay)
       }
     }
   }

@@ -26,7 +26,8 @@ struct LatencyScenario: Scenario {
     }
     try await BenchCluster.with(setting.virtual()) { cluster in
       _ = try await cluster.run(.array(20_000))
-      let peakRate = Double(Self.burst) / (try await cluster.run(.array(Self.burst))).seconds
+      let peakRate =
+        Double(Self.burstTaskCount) / (try await cluster.run(.array(Self.burstTaskCount))).seconds
       try await measure(cluster, "latency.virtual", tries: Self.virtualTries, report)
       let load = Task { try await Self.load(cluster, tasksPerSecond: peakRate / 2) }
       defer { load.cancel() }
@@ -72,7 +73,7 @@ struct LatencyScenario: Scenario {
   }
 
   /// The number of tasks for measuring the maximum load.
-  private static let burst = 200_000
+  private static let burstTaskCount = 200_000
   private static let submitInterval = Duration.milliseconds(10)
 
   /// Submits an array in each `submitInterval`, until this is cancelled.

@@ -13,9 +13,9 @@ struct OffersScenario: Scenario {
 
   private static let turns = 200
   /// The number of keys in a demand, which is slightly below the limit.
-  private static let keys: UInt32 = 250
+  private static let keysPerDemand: UInt32 = 250
   /// The number of offers that are answered together, and then requested again together.
-  private static let lane = 100
+  private static let offersPerBatch = 100
   private static let answers = 20_000
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
@@ -36,13 +36,13 @@ struct OffersScenario: Scenario {
     try await BenchCluster.with(largeSetting) { cluster in
       try await Self.with(["busy"], on: cluster) { frameworks in
         // The first run is a warm-up.
-        _ = try await Self.rate(of: frameworks[0], Self.answeringEach(Self.accept))
+        _ = try await Self.rate(of: frameworks[0], Self.makePerOfferResponder(Self.accept))
         let accounts = ProcessCosts(cluster)
         var rates: [Double] = []
         for _ in 0..<setting.repeats {
           rates.append(
             try await accounts.during {
-              try await Self.rate(of: frameworks[0], Self.answeringEach(Self.accept))
+              try await Self.rate(of: frameworks[0], Self.makePerOfferResponder(Self.accept))
             }
           )
         }
@@ -52,7 +52,7 @@ struct OffersScenario: Scenario {
         rates = []
         for _ in 0..<setting.repeats {
           rates.append(
-            try await Self.rate(of: frameworks[0], isDeclined: true, Self.answeringEach(Self.decline))
+            try await Self.rate(of: frameworks[0], isDeclined: true, Self.makePerOfferResponder(Self.decline))
           )
         }
         report(Figure("offers.declined_per_second", Samples(rates).median, "1/s"))
@@ -190,8 +190,8 @@ struct OffersScenario: Scenario {
       var count = 0
       while count < answers, let batch = await offers.next() {
         count += batch.count
-        for first in stride(from: 0, to: batch.count, by: lane) {
-          group.addTask { await answer(batch[first..<min(first + lane, batch.count)]) }
+        for first in stride(from: 0, to: batch.count, by: offersPerBatch) {
+          group.addTask { await answer(batch[first..<min(first + offersPerBatch, batch.count)]) }
         }
       }
       return count
@@ -204,12 +204,12 @@ struct OffersScenario: Scenario {
     renewing: Bool,
     _ answered: AsyncStream<ArraySlice<Offer>>
   ) async throws {
-    var newDemands = (0..<keys).map { key in
+    var newDemands = (0..<keysPerDemand).map { key in
       Demand(key: key, resources: .init(cpus: 0.01, memoryBytes: Int64(key % 16 + 1) << 20), count: 1)
     }
     for await offers in answered {
       for offer in offers where renewing {
-        newDemands[Int(offer.demandKey % keys)].key = offer.demandKey &+ keys
+        newDemands[Int(offer.demandKey % keysPerDemand)].key = offer.demandKey &+ keysPerDemand
       }
       try await framework.demand(newDemands)
     }
@@ -218,7 +218,9 @@ struct OffersScenario: Scenario {
   private typealias Answer = @Sendable (Framework, ArraySlice<Offer>) async throws -> Void
 
   /// Answers each offer separately.
-  private static func answeringEach(_ answer: @escaping @Sendable (Framework, Offer) async throws -> Void)
+  private static func makePerOfferResponder(
+    _ answer: @escaping @Sendable (Framework, Offer) async throws -> Void
+  )
     -> Answer
   {
     { framework, offers in

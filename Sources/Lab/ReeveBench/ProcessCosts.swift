@@ -23,9 +23,9 @@ final class ProcessCosts {
 
   private let cluster: BenchCluster
   /// The CPU time by process, in seconds.
-  private var used: OrderedDictionary<Owner, Double> = [:]
+  private var cpuSecondsByProcess: OrderedDictionary<Owner, Double> = [:]
   /// The largest memory of a process by role, in KiB.
-  private var memory: OrderedDictionary<String, Int> = [:]
+  private var peakKiBByRole: OrderedDictionary<String, Int> = [:]
   private var bytes = 0
 
   init(_ cluster: BenchCluster) { self.cluster = cluster }
@@ -36,14 +36,14 @@ final class ProcessCosts {
     let endSample = takeSample()
     for (process, seconds) in endSample.seconds {
       let owner = Owner(process: process.name, role: process.role)
-      used[owner, default: 0] += seconds - (startSample.seconds[process] ?? 0)
+      cpuSecondsByProcess[owner, default: 0] += seconds - (startSample.seconds[process] ?? 0)
     }
     if endSample.ended > startSample.ended {
       let endedProcessSeconds = startSample.seconds.filter { endSample.seconds[$0.key] == nil }.values.reduce(
         0,
         +
       )
-      used[Owner(process: "ended", role: "ended"), default: 0] +=
+      cpuSecondsByProcess[Owner(process: "ended", role: "ended"), default: 0] +=
         endSample.ended - startSample.ended - endedProcessSeconds
     }
     bytes += endSample.bytes - startSample.bytes
@@ -53,7 +53,7 @@ final class ProcessCosts {
   /// Notes the largest memory of each process so far. For a killed process, this can't be read later.
   func noteMemory() {
     for process in cluster.processes {
-      memory[process.role] = max(memory[process.role] ?? 0, process.memoryPeak)
+      peakKiBByRole[process.role] = max(peakKiBByRole[process.role] ?? 0, process.memoryPeak)
     }
   }
 
@@ -75,7 +75,7 @@ final class ProcessCosts {
   }
 
   /// The CPU time of all processes, in seconds.
-  var seconds: Double { used.values.reduce(0, +) }
+  var seconds: Double { cpuSecondsByProcess.values.reduce(0, +) }
 
   private static var loopbackBytes: Int {
     let lines = (readSmallFile("/proc/net/dev") ?? "").split(separator: "\n")
@@ -92,7 +92,7 @@ final class ProcessCosts {
   func reportFigures(_ scenario: String, _ count: Int, of noun: String, _ report: @Sendable (Figure) -> Void)
   {
     var roles: OrderedDictionary<String, Double> = [:]
-    for (owner, seconds) in used {
+    for (owner, seconds) in cpuSecondsByProcess {
       report(Figure("\(scenario).cpu.\(owner.process)", seconds, "s"))
       roles[owner.role, default: 0] += seconds
     }
@@ -100,7 +100,7 @@ final class ProcessCosts {
       report(Figure("\(scenario).cpu_per_\(noun).\(role)", seconds * 1e6 / Double(count), "us"))
     }
     report(Figure("\(scenario).cpu_per_\(noun)", self.seconds * 1e6 / Double(count), "us"))
-    for (role, peak) in memory {
+    for (role, peak) in peakKiBByRole {
       report(Figure("\(scenario).memory.\(role)", Double(peak) / 1_024, "MiB"))
     }
     report(Figure("\(scenario).wire_per_\(noun)", Double(bytes) / Double(count), "B"))

@@ -22,16 +22,16 @@ struct RackLoad {
   init(nodes: Int) {
     self.nodes = nodes
     let generation = Generation(term: Term(1), number: 1)
-    let expected = (1...UInt32(nodes)).map { RegisteredNode(number: NodeNumber($0), name: "n-\($0)") }
+    let expectedNodes = (1...UInt32(nodes)).map { RegisteredNode(number: NodeNumber($0), name: "n-\($0)") }
     let assignment = RackAssignment(
       rack: RackNumber(1),
       name: "r",
       term: generation.term,
       generation: generation,
-      nodes: expected
+      nodes: expectedNodes
     )
     core.handle(.masterConnected(Self.master, assignment), at: .turn(0), into: &effects)
-    for node in expected {
+    for node in expectedNodes {
       let registration = NodeRegistration(
         node: node.number,
         name: node.name,

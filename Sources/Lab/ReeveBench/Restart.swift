@@ -26,9 +26,9 @@ struct RestartScenario: Scenario {
       // The first start replays the whole history, because there is no snapshot yet.
       let replaying = try await start(on: data, setting)
       report(Figure("restart.replayed\(name)", replaying.milliseconds, "ms"))
-      let compacting = ContinuousClock.now
+      let compactionStart = ContinuousClock.now
       try files(in: data).compact(warn: { _ in })
-      report(Figure("restart.compaction\(name)", (ContinuousClock.now - compacting).milliseconds, "ms"))
+      report(Figure("restart.compaction\(name)", (ContinuousClock.now - compactionStart).milliseconds, "ms"))
       var times: [Double] = []
       for _ in 0..<setting.repeats { times.append(try await start(on: data, setting).milliseconds) }
       report(Figure("restart.ready\(name)", Samples(times).median, "ms"))

@@ -43,7 +43,7 @@ struct SharingLoad {
   private var requests: UInt64 = 0
   private var accepts = 0
   /// For each rack, the last batch and the running tasks with the oldest first.
-  private var batches = [UInt64](repeating: 0, count: Self.racks)
+  private var lastBatchByRack = [UInt64](repeating: 0, count: Self.racks)
   private var running = [[TaskAttempt]](repeating: [], count: Self.racks)
   private var offers: [(SessionNumber, FrameworkOffer)] = []
 
@@ -98,7 +98,7 @@ struct SharingLoad {
 
   private mutating func report(on rack: Int, ending endedAttempts: [TaskAttempt]) {
     var report = RackReport()
-    report.countedIn = batches[rack]
+    report.countedIn = lastBatchByRack[rack]
     report.ends = endedAttempts.map {
       TaskEnd(attempt: $0.attempt, task: $0.task, node: NodeNumber(UInt32(rack) + 1))
     }
@@ -152,7 +152,7 @@ struct SharingLoad {
       switch effect {
       case .order(let session, let commands):
         let rack = Int(session.rawValue) - 1
-        if commands.batch > 0 { batches[rack] = commands.batch }
+        if commands.batch > 0 { lastBatchByRack[rack] = commands.batch }
         running[rack] += commands.launches.launches.map { TaskAttempt(attempt: $0.attempt, task: $0.task) }
       case .offered(let session, let newOffers): offers += newOffers.map { (session, $0) }
       default: break

@@ -9,11 +9,11 @@ struct SpawnScenario: Scenario {
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     let floors = Floors()
     try floors.measure()
-    var unlimited = setting
-    unlimited.limits = "none"
-    let free = try await rates(unlimited, called: "spawn.unlimited", floors, report)
-    let limited = try await rates(setting, called: "spawn", floors, report)
-    report(Figure("spawn.of_unlimited", limited.median / free.median, "ratio"))
+    var unlimitedSetting = setting
+    unlimitedSetting.limits = "none"
+    let unlimitedRates = try await rates(unlimitedSetting, called: "spawn.unlimited", floors, report)
+    let limitedRates = try await rates(setting, called: "spawn", floors, report)
+    report(Figure("spawn.of_unlimited", limitedRates.median / unlimitedRates.median, "ratio"))
   }
 
   /// Measures the tasks per second of a new cluster.

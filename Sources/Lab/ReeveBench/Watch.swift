@@ -20,10 +20,10 @@ struct WatchScenario: Scenario {
   private static let time = Duration.seconds(10)
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
-    var busy = setting
-    (busy.nodes, busy.isVirtual, busy.runTime) = (Self.nodes, true, "1s")
-    (busy.cpus, busy.memory) = ("\(Self.slots / Self.nodes)", "64GiB")
-    try await BenchCluster.with(busy) { cluster in
+    var busySetting = setting
+    (busySetting.nodes, busySetting.isVirtual, busySetting.runTime) = (Self.nodes, true, "1s")
+    (busySetting.cpus, busySetting.memory) = ("\(Self.slots / Self.nodes)", "64GiB")
+    try await BenchCluster.with(busySetting) { cluster in
       let jobs = (0..<4).map { _ in JobSpec.trues(60_000 * setting.repeats) }
       for job in jobs { _ = try await cluster.client.submit(job) }
       try await Task.sleep(for: .seconds(3))

@@ -14,7 +14,7 @@ struct ComparisonPlot {
   let runs: [ComparedRun]
 
   /// Points per line. A run then adds less than 2 kB.
-  private static let steps = 100
+  private static let pointsPerLine = 100
   private static let (width, height) = (320.0, 180.0)
   /// The palette of Okabe and Ito, which suits colour-blind readers.
   private static let colours = ["#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00", "#56b4e9"]
@@ -49,8 +49,8 @@ struct ComparisonPlot {
       ($0 / count, "\(Int($0)) \(unit.name)")
     }
     let lines = runs.map { run in
-      let step = run.result.duration.seconds / longest / Double(Self.steps)
-      return run.result.use(steps: Self.steps).enumerated().map { ((Double($0) + 0.5) * step, $1) }
+      let step = run.result.duration.seconds / longest / Double(Self.pointsPerLine)
+      return run.result.use(steps: Self.pointsPerLine).enumerated().map { ((Double($0) + 0.5) * step, $1) }
     }
     let resource = runs.contains(where: \.result.countsGPUs) ? "GPUs" : "CPUs"
     return Self.panel("\(resource) in use over time", left: 50, ticks: ticks, lines: lines)
@@ -70,9 +70,9 @@ struct ComparisonPlot {
     let lines = runs.map { run -> [(Double, Double)] in
       let waitTimes = run.result.waits.sorted()
       guard !waitTimes.isEmpty else { return [] }
-      return (0...Self.steps).map { step in
-        let index = min(waitTimes.count - 1, step * waitTimes.count / Self.steps)
-        return (position(waitTimes[index]), Double(step) / Double(Self.steps))
+      return (0...Self.pointsPerLine).map { step in
+        let index = min(waitTimes.count - 1, step * waitTimes.count / Self.pointsPerLine)
+        return (position(waitTimes[index]), Double(step) / Double(Self.pointsPerLine))
       }
     }
     return Self.panel("Started after at most this wait", left: 440, ticks: ticks, lines: lines)

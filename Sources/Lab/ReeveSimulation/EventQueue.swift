@@ -17,14 +17,14 @@ struct EventQueue<Event: Sendable>: Sendable {
   private var entries: [Entry] = []
   private var slots: [Event?] = []
   private var vacant: [Int] = []
-  private var scheduled: UInt64 = 0
+  private var scheduledCount: UInt64 = 0
 
   var isEmpty: Bool { entries.isEmpty }
   var nextTime: Instant? { entries.first?.time }
 
   mutating func schedule(_ event: Event, at time: Instant) {
-    scheduled += 1
-    entries.append(Entry(time: time, sequence: scheduled, slot: storeEvent(event)))
+    scheduledCount += 1
+    entries.append(Entry(time: time, sequence: scheduledCount, slot: storeEvent(event)))
     var child = entries.count - 1
     while child > 0 {
       let parent = (child - 1) / 2

@@ -6,7 +6,7 @@ package import ReeveModel
 /// The master's core is real and runs in virtual time. The other frameworks have more tasks than fit.
 package struct HoardedCluster {
   /// The share of the cluster that tasks use, measured ten times per second.
-  private var samples: [Double] = []
+  private var utilizationSamples: [Double] = []
   /// The number of offers to the framework that never answers.
   package private(set) var hoarded = 0
 
@@ -25,7 +25,7 @@ package struct HoardedCluster {
   private var ids: [SessionNumber: JobID] = [:]
   private var batches = [UInt64](repeating: 0, count: Self.racks)
   private var running = [[Running]](repeating: [], count: Self.racks)
-  private var open: [(SessionNumber, FrameworkOffer)] = []
+  private var openOffers: [(SessionNumber, FrameworkOffer)] = []
 
   private struct Running {
     var name: TaskAttempt
@@ -64,14 +64,14 @@ package struct HoardedCluster {
     while now < end {
       now += Self.step
       for rack in 0..<Self.racks { report(on: rack) }
-      if now % 100_000 == 0 { samples.append(used) }
+      if now % 100_000 == 0 { utilizationSamples.append(used) }
     }
   }
 
   /// The mean utilization after `span`. The time before that is left out, because the cluster is empty at
   /// first.
   package func utilization(after span: TimeSpan) -> Double {
-    let countedSamples = samples.dropFirst(Int(span.microseconds / 100_000))
+    let countedSamples = utilizationSamples.dropFirst(Int(span.microseconds / 100_000))
     return countedSamples.reduce(0, +) / Double(max(1, countedSamples.count))
   }
 
@@ -94,7 +94,7 @@ package struct HoardedCluster {
       NodeOffer(node: NodeNumber(UInt32(rack) + 1), free: free, profile: profile)
     ])
     turn(.rackReported(Self.session(rack), report))
-    while let (session, offer) = open.popLast() { accept(offer, on: session) }
+    while let (session, offer) = openOffers.popLast() { accept(offer, on: session) }
   }
 
   private mutating func accept(_ offer: FrameworkOffer, on session: SessionNumber) {
@@ -126,7 +126,7 @@ package struct HoardedCluster {
           )
         }
       case .offered(Self.hoarder, let offers): hoarded += offers.count
-      case .offered(let session, let offers): open += offers.map { (session, $0) }
+      case .offered(let session, let offers): openOffers += offers.map { (session, $0) }
       default: break
       }
     }

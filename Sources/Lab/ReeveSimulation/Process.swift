@@ -96,7 +96,7 @@ struct SimulatedRackProcess: Sendable {
   /// The rack that the process was assigned since its start.
   var rack: RackNumber?
   /// The name of the rack that a standby process was given.
-  var adopted = ""
+  var adoptedRackName = ""
   /// Whether the master has given that rack to another process.
   var isRefused = false
   var core = RackCore()
@@ -122,8 +122,8 @@ struct SimulatedRackProcess: Sendable {
   init(name: String) { self.name = name }
 
   func hello(from address: String) -> RackHello {
-    let claim: RackHello.Claim = !name.isEmpty ? .own : adopted.isEmpty ? .standby : .adopted
-    return RackHello(rack: name + adopted, claim: claim, address: address, incarnation: incarnation)
+    let claim: RackHello.Claim = !name.isEmpty ? .own : adoptedRackName.isEmpty ? .standby : .adopted
+    return RackHello(rack: name + adoptedRackName, claim: claim, address: address, incarnation: incarnation)
   }
 }
 

@@ -18,7 +18,7 @@ struct Workload: Sendable {
   var random: Generator
   private let span: TimeSpan
   /// Arrays "a" and "b" of jobs, and their indices.
-  private var pairs: [(job: JobID, runs: [TaskArray.IndexRun])] = []
+  private var arrayPairs: [(job: JobID, runs: [TaskArray.IndexRun])] = []
 
   init(_ options: SimulationOptions, _ chance: inout Generator) {
     let rackCount = options.racks ?? chance.within(1...3)
@@ -247,7 +247,7 @@ struct Workload: Sendable {
     let runs = array(at: entry).runs
     for index in [entry, entry + 1] { spec.arrays.append(TaskArray(entry: UInt32(index), runs: runs)) }
     // The new arrays may depend on such arrays of an earlier job, task by task.
-    if let earlierPair = pairs.last, random.chance(0.5) {
+    if let earlierPair = arrayPairs.last, random.chance(0.5) {
       for index in 0..<2 { spec.arrays[spec.arrays.count - 2 + index].runs = earlierPair.runs }
       spec.externalDependencies.append(
         ExternalDependency(
@@ -258,7 +258,7 @@ struct Workload: Sendable {
         )
       )
     }
-    pairs.append((spec.id, spec.arrays[spec.arrays.count - 1].runs))
+    arrayPairs.append((spec.id, spec.arrays[spec.arrays.count - 1].runs))
   }
 
   /// Fills a job with a random structure.
@@ -269,7 +269,7 @@ struct Workload: Sendable {
     let kind = random.below(6)
     let count = kind == 0 ? 1 : random.within(2...(kind == 5 ? 300 : kind == 4 ? 40 : 12))
     let slowest = random.pick(kind == 5 ? [2, 10, 30] : [20, 200, 2_000, 5_000])
-    let failing = random.chance(0.3) ? 0.1 : 0
+    let failureChance = random.chance(0.3) ? 0.1 : 0
     for i in 0..<count {
       let dependencies: [UInt32] =
         switch kind {
@@ -283,7 +283,7 @@ struct Workload: Sendable {
       let isLong = spec.templates[template].onNodeLoss == .wait && kind != 5 && random.chance(0.2)
       let behaviour = Behaviour(
         milliseconds: Int64(random.within(1...(isLong ? 40_000 : slowest))),
-        status: random.chance(failing) ? Int32(random.within(1...3)) : 0,
+        status: random.chance(failureChance) ? Int32(random.within(1...3)) : 0,
         statusAfterSIGTERM: random.pick([0, 0, -15, 3])
       )
       spec.append(

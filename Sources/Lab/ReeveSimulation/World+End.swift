@@ -6,10 +6,10 @@ extension World {
   mutating func checkEnd() {
     for violation in invariants.ledger.unfinished { reportViolation("everything accepted ends", violation) }
     if invariants.ledger.shapeIndices.count >= 200 { invariants.tally[.hundredsOfShapes] += 1 }
-    var replayed = MasterCore()
-    for entry in master.disk.durable { replayed.replay(entry) }
+    var replayedCore = MasterCore()
+    for entry in master.disk.durable { replayedCore.replay(entry) }
     for violation in master.core.violations() { reportViolation("the master's books balance", violation) }
-    if master.disk.isIdle, replayed.state != master.core.state {
+    if master.disk.isIdle, replayedCore.state != master.core.state {
       reportViolation(Replay.invariant, "at the end")
     }
     for (i, rack) in racks.enumerated() where rack.lifecycle.isUp {

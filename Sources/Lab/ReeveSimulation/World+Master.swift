@@ -7,14 +7,14 @@ extension World {
     begin(.master)
     recover()
     (master.ledSince, scheduling) = (now, SchedulingChecks())
-    let replayed = master.core.state
-    observe(.replayed(replayed))
+    let replayedState = master.core.state
+    observe(.replayed(replayedState))
     master.undurableEffects.removeAll()
     master.sessions.removeAll()
     master.requests.removeAll()
     master.frameworkRequests.removeAll()
     var effects: [MasterEffect] = []
-    let term = Term(replayed.term.rawValue + 1)
+    let term = Term(replayedState.term.rawValue + 1)
     addTrace(.master, 10, "leads in term \(term), with \(master.disk.durable.count) facts")
     // The clock starts at the latest wall time in the journal, because that never runs backwards.
     master.lifecycle.lastWall = invariants.ledger.lastWall
@@ -68,7 +68,7 @@ extension World {
     noteDecisions(effects)
     var outgoingEffects: [MasterEffect] = []
     // Early effects may leave now, because all entries of earlier turns are durable.
-    let earlyEffects = master.undurableEffects.isEmpty && master.disk.isIdle ? effects.takeEarly() : []
+    let earlyEffects = master.undurableEffects.isEmpty && master.disk.isIdle ? effects.takeEarlyEffects() : []
     for effect in effects {
       guard case .record(let entry) = effect else {
         outgoingEffects.append(effect)
@@ -157,9 +157,9 @@ extension World {
     case .replied(let request, let result):
       guard let sentRequest = master.frameworkRequests.removeValue(forKey: request) else { return }
       notify(sentRequest.session, .reply(sentRequest.serial, result))
-    case .located(let request, let result):
+    case .located(let request, let nodeLocation):
       guard let pendingRequest = master.requests.removeValue(forKey: request) else { return }
-      send(.located(result), on: pendingRequest.connection, from: .master)
+      send(.located(nodeLocation), on: pendingRequest.connection, from: .master)
     case .submitted(let request, _), .obeyed(let request, _), .forgotten(let request, _),
       .answered(let request, _), .copied(let request, _), .holdersFound(let request, _),
       .watchEnded(let request, _), .followRefused(let request, _), .accessAnswered(let request, _):

@@ -9,7 +9,7 @@ extension World {
     racks[rackIndex].incarnation = random.next() | 1
     racks[rackIndex].generation = .none
     racks[rackIndex].rack = nil
-    racks[rackIndex].adopted = ""
+    racks[rackIndex].adoptedRackName = ""
     racks[rackIndex].isRefused = false
     racks[rackIndex].master = nil
     racks[rackIndex].masterSession = nil
@@ -95,8 +95,8 @@ extension World {
       racks[rackIndex].generation = assignment.generation
       racks[rackIndex].rack = assignment.rack
       if racks[rackIndex].name.isEmpty {
-        if racks[rackIndex].adopted.isEmpty { invariants.tally[.racksAdopted] += 1 }
-        racks[rackIndex].adopted = assignment.name
+        if racks[rackIndex].adoptedRackName.isEmpty { invariants.tally[.racksAdopted] += 1 }
+        racks[rackIndex].adoptedRackName = assignment.name
       }
       racks[rackIndex].lifecycle.attemptsToConnect = 0
       return .masterConnected(session, planted(assignment))
@@ -104,7 +104,7 @@ extension World {
       addTrace(.rack(rackIndex), 23, "hears \(id) \(message.summary)")
       return connections[id.index].client.session.map { .masterOrdered($0, commands) }
     case .rackRefused:
-      racks[rackIndex].isRefused = racks[rackIndex].master == id && !racks[rackIndex].adopted.isEmpty
+      racks[rackIndex].isRefused = racks[rackIndex].master == id && !racks[rackIndex].adoptedRackName.isEmpty
       return nil
     default: return nil
     }
@@ -112,7 +112,7 @@ extension World {
 
   /// Makes a process a standby again, after its adopted rack has gone to another one.
   private mutating func release(_ rackIndex: Int) {
-    addTrace(.rack(rackIndex), 27, "lets go of \(racks[rackIndex].adopted)")
+    addTrace(.rack(rackIndex), 27, "lets go of \(racks[rackIndex].adoptedRackName)")
     invariants.tally[.racksLetGo] += 1
     end(.rack(rackIndex), silently: false)
     startRack(rackIndex)
@@ -200,8 +200,8 @@ extension World {
       }
       let stops = racks[rackIndex].lifecycle.stops.map { min(now, $0.end) - max(lastHeard, $0.begin) }.filter
       { $0 > .zero }
-      let stopped = stops.reduce(0) { $0 + $1.microseconds }
-      let silence = TimeSpan(microseconds: (now - lastHeard).microseconds - stopped)
+      let stoppedMicros = stops.reduce(0) { $0 + $1.microseconds }
+      let silence = TimeSpan(microseconds: (now - lastHeard).microseconds - stoppedMicros)
       observe(.declaredLost(node.number, by: rackIndex, silentFor: silence, stops: stops.count))
     }
   }

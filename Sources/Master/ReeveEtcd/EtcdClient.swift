@@ -28,14 +28,14 @@ package final class EtcdClient: Sendable {
   func transact(_ request: Etcdserverpb_TxnRequest, within time: Duration) async throws
     -> Etcdserverpb_TxnResponse
   {
-    try await call(within: time) { channel, metadata, options in
+    try await callAnyMember(within: time) { channel, metadata, options in
       try await Etcdserverpb_KV.Client(wrapping: channel).txn(request, metadata: metadata, options: options)
     }
   }
 
   /// The size of etcd's database, as reported by one member.
   func usage(within time: Duration) async throws -> EtcdUsage {
-    let status = try await call(within: time) { channel, metadata, options in
+    let status = try await callAnyMember(within: time) { channel, metadata, options in
       try await Etcdserverpb_Maintenance.Client(wrapping: channel).status(
         Etcdserverpb_StatusRequest(),
         metadata: metadata,
@@ -49,7 +49,7 @@ package final class EtcdClient: Sendable {
   func compact(before revision: Int64, within time: Duration) async throws {
     var request = Etcdserverpb_CompactionRequest()
     request.revision = revision
-    try await call(within: time) { [request] channel, metadata, options in
+    try await callAnyMember(within: time) { [request] channel, metadata, options in
       _ = try await Etcdserverpb_KV.Client(wrapping: channel).compact(
         request,
         metadata: metadata,
@@ -63,7 +63,7 @@ package final class EtcdClient: Sendable {
   func grant(seconds: Int64, within time: Duration) async throws -> (id: Int64, seconds: Int64) {
     var request = Etcdserverpb_LeaseGrantRequest()
     request.ttl = seconds
-    let lease = try await call(within: time) { [request] channel, metadata, options in
+    let lease = try await callAnyMember(within: time) { [request] channel, metadata, options in
       try await Etcdserverpb_Lease.Client(wrapping: channel).leaseGrant(
         request,
         metadata: metadata,
@@ -78,7 +78,7 @@ package final class EtcdClient: Sendable {
   func keepAlive(_ id: Int64, within time: Duration) async throws -> Int64 {
     var request = Etcdserverpb_LeaseKeepAliveRequest()
     request.id = id
-    return try await call(within: time) { [request] channel, metadata, options in
+    return try await callAnyMember(within: time) { [request] channel, metadata, options in
       try await Etcdserverpb_Lease.Client(wrapping: channel).leaseKeepAlive(
         metadata: metadata,
         options: options,
@@ -95,7 +95,7 @@ package final class EtcdClient: Sendable {
   func revoke(_ id: Int64, within time: Duration) async throws {
     var request = Etcdserverpb_LeaseRevokeRequest()
     request.id = id
-    try await call(within: time) { [request] channel, metadata, options in
+    try await callAnyMember(within: time) { [request] channel, metadata, options in
       do {
         _ = try await Etcdserverpb_Lease.Client(wrapping: channel).leaseRevoke(
           request,
@@ -109,7 +109,7 @@ package final class EtcdClient: Sendable {
   // MARK: Calls
 
   /// Calls each member until one answers. There is one more try, in case the user's token has expired.
-  private func call<R: Sendable>(
+  private func callAnyMember<R: Sendable>(
     within time: Duration,
     _ body: @Sendable (Channel, Metadata, CallOptions) async throws -> R
   ) async throws -> R {

@@ -14,7 +14,7 @@ package final class EtcdLease: Lease {
   private let id: Int64
   private let state: Mutex<State>
   /// The end of the lease, in microseconds of the boot clock.
-  private let until: Atomic<Int64>
+  private let expiryMicros: Atomic<Int64>
 
   private struct State {
     var record: MasterRecord
@@ -28,12 +28,12 @@ package final class EtcdLease: Lease {
   private static let renewalTimeout = Duration.milliseconds(500)
   /// The safety margin before the end of the lease, in microseconds. Clocks differ slightly, and messages
   /// take time.
-  private static let margin: Int64 = 500_000
+  private static let safetyMarginMicros: Int64 = 500_000
 
   private init(_ store: EtcdStore, id: Int64, until: Int64, _ record: MasterRecord) {
     self.store = store
     self.id = id
-    self.until = Atomic(until)
+    self.expiryMicros = Atomic(until)
     state = Mutex(State(record: record))
   }
 
@@ -57,7 +57,7 @@ package final class EtcdLease: Lease {
     let lease = EtcdLease(
       store,
       id: id,
-      until: sent + seconds * 1_000_000 - margin,
+      until: sent + seconds * 1_000_000 - safetyMarginMicros,
       MasterRecord(address: address, http: http)
     )
     try await lease.publishRecord()
@@ -98,7 +98,7 @@ package final class EtcdLease: Lease {
   /// A condition for writes. It holds only while this master leads.
   var isLeading: Etcdserverpb_Compare { .isOf(state.withLock { $0.term } ?? -1, store.key("leader")) }
 
-  package var isHeld: Bool { BootClock.boot().microseconds < until.load(ordering: .relaxed) }
+  package var isHeld: Bool { BootClock.boot().microseconds < expiryMicros.load(ordering: .relaxed) }
 
   /// Publishes the last position that this standby has, at most once a second.
   package func publishPosition(_ position: UInt64) async throws {
@@ -114,8 +114,8 @@ package final class EtcdLease: Lease {
   package func keepAlive() async throws {
     let sent = BootClock.boot().microseconds
     let seconds = try await store.client.keepAlive(id, within: Self.renewalTimeout)
-    guard seconds > 0 else { return until.store(0, ordering: .relaxed) }
-    until.store(sent + seconds * 1_000_000 - Self.margin, ordering: .relaxed)
+    guard seconds > 0 else { return expiryMicros.store(0, ordering: .relaxed) }
+    expiryMicros.store(sent + seconds * 1_000_000 - Self.safetyMarginMicros, ordering: .relaxed)
   }
 
   private func publishRecord() async throws {
@@ -153,7 +153,7 @@ package final class EtcdLease: Lease {
 
   /// Ends the lease, and deletes the master's keys.
   package func end() async {
-    until.store(0, ordering: .relaxed)
+    expiryMicros.store(0, ordering: .relaxed)
     try? await store.client.revoke(id, within: EtcdStore.timeout)
   }
 

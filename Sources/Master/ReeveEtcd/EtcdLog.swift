@@ -19,7 +19,7 @@ package final class EtcdLog: Sendable {
   private static let piecesRead: Int64 = 48
   private static let readTimeout = Duration.seconds(10)
   /// The pause between two tries while etcd doesn't answer.
-  private static let pause = Duration.milliseconds(50)
+  private static let retryPause = Duration.milliseconds(50)
 
   /// - Parameters:
   ///   - store: The store of the cluster.
@@ -41,15 +41,19 @@ package final class EtcdLog: Sendable {
   /// - Throws: `JournalError`, with the code `locked` if another master leads.
   package func append(_ payload: [UInt8], at position: UInt64, under lease: EtcdLease) async throws {
     let pieces = try Self.pieces(of: payload, at: position, codec)
-    let name = Self.name(position)
+    let name = Self.sortableKey(position)
     let isNext = Etcdserverpb_Compare.holds(Self.text(position - 1), store.key("head"))
     for (i, piece) in pieces.dropLast().enumerated() {
-      try await write([.put(store.key("journal/\(name)/\(Self.name(i))"), piece)], if: isNext, under: lease)
+      try await write(
+        [.put(store.key("journal/\(name)/\(Self.sortableKey(i))"), piece)],
+        if: isNext,
+        under: lease
+      )
     }
     guard let last = pieces.last else { return }
     try await write(
       [
-        .put(store.key("journal/\(name)/\(Self.name(pieces.count - 1))"), last),
+        .put(store.key("journal/\(name)/\(Self.sortableKey(pieces.count - 1))"), last),
         .put(store.key("head"), Self.text(position)),
       ],
       if: isNext,
@@ -78,7 +82,7 @@ package final class EtcdLog: Sendable {
     try wait { [self] in
       let usage = try await store.usage()
       if usage.isNearlyFull, let storedPosition = try await snapshotPosition() {
-        try await trim(through: storedPosition, digest, under: lease)
+        try await trimJournal(through: storedPosition, digest, under: lease)
         try await dropDigests(through: storedPosition, usage, under: lease)
       }
       guard try await store.usage().hasRoom(for: bytes) else {
@@ -96,20 +100,22 @@ package final class EtcdLog: Sendable {
       let number = count
       let pieces = try Self.pieces(of: part, at: UInt64(number), slowCodec)
       for (i, piece) in pieces.enumerated() {
-        let key = store.key("snapshots/\(Self.name(position))/\(Self.name(number))/\(Self.name(i))")
+        let key = store.key(
+          "snapshots/\(Self.sortableKey(position))/\(Self.sortableKey(number))/\(Self.sortableKey(i))"
+        )
         _ = try wait { try await self.write([.put(key, piece)], under: lease) }
       }
     }
     let text = "\(position) \(count) \(snapshot.content)"
     try wait { [self] in
-      let replaced = store.key("snapshots/\(Self.name(position))")
+      let replaced = store.key("snapshots/\(Self.sortableKey(position))")
       try await write(
         [.put(store.key("snapshot"), Data(text.utf8)), .delete(store.key("snapshots/"), through: replaced)],
         under: lease
       )
       let usage = try await store.usage()
       // Masters that lack the trimmed entries start with the snapshot.
-      try await trim(through: usage.isNearlyFull ? position : needless, digest, under: lease)
+      try await trimJournal(through: usage.isNearlyFull ? position : needless, digest, under: lease)
       try await dropDigests(through: position, usage, under: lease)
     }
   }
@@ -119,7 +125,7 @@ package final class EtcdLog: Sendable {
   private func dropDigests(through position: UInt64, _ usage: EtcdUsage, under lease: EtcdLease) async throws
   {
     let last = usage.trim(from: try await firstPosition(in: "digests") ?? 1, through: position)
-    let firstKeptKey = store.key("digests/\(Self.name(last + 1))")
+    let firstKeptKey = store.key("digests/\(Self.sortableKey(last + 1))")
     let revision = try await write([.delete(store.key("digests/"), through: firstKeptKey)], under: lease)
     try await store.client.compact(before: revision, within: .seconds(30))
   }
@@ -131,7 +137,7 @@ package final class EtcdLog: Sendable {
   }
 
   /// Replaces the beginning of the journal by digests.
-  private func trim(
+  private func trimJournal(
     through needless: UInt64,
     _ digest: ([[UInt8]]) throws -> [UInt8]?,
     under lease: EtcdLease
@@ -148,10 +154,13 @@ package final class EtcdLog: Sendable {
       guard isDue || last == needless || !hasMore else { continue }
       let pieces = try digest(payloads).map { try Self.pieces(of: $0, at: last, slowCodec) } ?? []
       var operations = pieces.enumerated().map { i, piece in
-        Etcdserverpb_RequestOp.put(store.key("digests/\(Self.name(last))/\(Self.name(i))"), piece)
+        Etcdserverpb_RequestOp.put(
+          store.key("digests/\(Self.sortableKey(last))/\(Self.sortableKey(i))"),
+          piece
+        )
       }
       while operations.count > 1 { try await write([operations.removeFirst()], under: lease) }
-      let firstKeptKey = store.key("journal/\(Self.name(last + 1))")
+      let firstKeptKey = store.key("journal/\(Self.sortableKey(last + 1))")
       try await write(operations + [.delete(store.key("journal/"), through: firstKeptKey)], under: lease)
       (payloads, bytes) = ([], 0)
     }
@@ -199,7 +208,7 @@ package final class EtcdLog: Sendable {
       } catch let error as JournalError where [.unreachable, .diskFull].contains(error.code) && lease.isHeld {
         if !wasNotified { warn("journal entries are waiting to be written: \(error)") }
         wasNotified = true
-        try await Task.sleep(for: Self.pause)
+        try await Task.sleep(for: Self.retryPause)
       }
     }
   }
@@ -257,9 +266,9 @@ package final class EtcdLog: Sendable {
     _ body: (_ position: UInt64, _ payload: [UInt8]) throws -> Void
   ) async throws -> Bool {
     var pieces: [Etcdserverpb_KeyValue] = []
-    var next = store.key("journal/\(Self.name(position + 1))")
+    var next = store.key("journal/\(Self.sortableKey(position + 1))")
     // The end is limited, because etcd would otherwise count all later keys.
-    let end = store.key("journal/\(Self.name(position + 1 + UInt64(Self.piecesRead)))")
+    let end = store.key("journal/\(Self.sortableKey(position + 1 + UInt64(Self.piecesRead)))")
     while true {
       let answer = try await store.transact(
         [.range(store.key("head")), .range(next, through: end, limit: Self.piecesRead)],
@@ -323,7 +332,7 @@ package final class EtcdLog: Sendable {
       )
     }
     for number in 1...max(1, count) where count > 0 {
-      let folder = "snapshots/\(Self.name(position))/\(Self.name(number))"
+      let folder = "snapshots/\(Self.sortableKey(position))/\(Self.sortableKey(number))"
       let answer = try await store.transact(
         [.range(store.key("\(folder)/"), through: store.key("\(folder)0"))],
         within: .seconds(30)
@@ -373,7 +382,9 @@ package final class EtcdLog: Sendable {
   }
 
   /// A key for a number. All have the same length, so that etcd sorts them by number.
-  private static func name(_ number: some FixedWidthInteger) -> String { number.padded(to: 16, radix: 16) }
+  private static func sortableKey(_ number: some FixedWidthInteger) -> String {
+    number.padded(to: 16, radix: 16)
+  }
 
   private static func text(_ position: UInt64) -> Data { Data("\(position)".utf8) }
 

@@ -38,8 +38,8 @@ struct ClusterMetrics: Sendable {
     let tally = overview.tally
     text.add(.assigned, Double(tally.assigned))
     text.add(.started, Double(tally.started))
-    text.add(.ended, by: "reason", reasons(tally.ended))
-    text.add(.retried, by: "reason", reasons(tally.retried).filter { $0.0 != "completed" })
+    text.add(.ended, by: "reason", failureCountsByReason(tally.ended))
+    text.add(.retried, by: "reason", failureCountsByReason(tally.retried).filter { $0.0 != "completed" })
     let counts = tally.locality
     let starts = [
       ("node-local", counts.nodeLocal), ("rack-local", counts.rackLocal), ("remote", counts.remote),
@@ -49,7 +49,7 @@ struct ClusterMetrics: Sendable {
   }
 
   /// Includes reasons without failures, so that rates begin at zero.
-  private static func reasons(_ counts: ReasonCounts) -> [(String, Double)] {
+  private static func failureCountsByReason(_ counts: ReasonCounts) -> [(String, Double)] {
     FailureReason.allCases.map { ($0 == .none ? "completed" : $0.code, Double(counts[$0])) }
   }
 }

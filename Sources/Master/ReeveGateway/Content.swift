@@ -28,7 +28,7 @@ struct Content: ResponseGenerator {
     }
     var body: ByteBuffer?
     if bytes.count >= Self.packedFrom {
-      let accepted = Self.encodings(in: request.headers[.acceptEncoding] ?? "")
+      let accepted = Self.acceptedEncodings(in: request.headers[.acceptEncoding] ?? "")
       if accepted.contains("zstd") {
         (body, headers[.contentEncoding]) = (zstd, "zstd")
       } else if accepted.contains("gzip"), let gzip {
@@ -43,7 +43,7 @@ struct Content: ResponseGenerator {
   }
 
   /// The encodings in an `Accept-Encoding` header, without those that `q=0` excludes.
-  private static func encodings(in header: String) -> [Substring] {
+  private static func acceptedEncodings(in header: String) -> [Substring] {
     header.lowercased().filter { $0 != " " }.split(separator: ",").compactMap { item in
       let parts = item.split(separator: ";q=")
       return parts.count == 2 && Double(parts[1]) == 0 ? nil : parts.first

@@ -5,7 +5,7 @@ import ReeveModel
 /// Serves the files of the web page. They need no login because they contain no data.
 struct Pages: Sendable {
   /// Restricts the page to its own files, whatever the names and outputs of tasks contain.
-  private static let policy =
+  private static let contentSecurityPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; connect-src 'self'; "
     + "base-uri 'none'; form-action 'self'; frame-ancestors 'none'"
 
@@ -44,7 +44,7 @@ struct Pages: Sendable {
   ) -> Response {
     let type = types[String(name.split(separator: ".").last ?? "")] ?? "application/octet-stream"
     var response = Content(bytes: file, type: type).response(from: request, context: context)
-    response.headers[.contentSecurityPolicy] = policy
+    response.headers[.contentSecurityPolicy] = contentSecurityPolicy
     response.headers[.referrerPolicy] = "no-referrer"
     return response
   }

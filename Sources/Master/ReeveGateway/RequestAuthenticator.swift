@@ -13,7 +13,7 @@ struct RequestAuthenticator: Sendable {
   let verifier: TokenVerifier
   let sessions: WebSessions
   /// Accepted host names of this machine, in addition to its addresses.
-  private let names: Set<String>
+  private let acceptedHostNames: Set<String>
   /// Includes the cluster, because browsers ignore ports in cookies. Clusters on one machine would overwrite
   /// each other's cookie.
   private let cookieName: String
@@ -22,7 +22,9 @@ struct RequestAuthenticator: Sendable {
   init(_ sessions: WebSessions, settings: WebSettings) {
     (self.sessions, verifier, usesHTTPS) = (sessions, sessions.verifier, settings.usesHTTPS)
     cookieName = "reeve-\(sessions.clusterDigest.prefix(8))"
-    names = Set((settings.names + ["localhost", ProcessInfo.processInfo.hostName]).map { $0.lowercased() })
+    acceptedHostNames = Set(
+      (settings.names + ["localhost", ProcessInfo.processInfo.hostName]).map { $0.lowercased() }
+    )
   }
 
   /// - Throws: if another site has caused the request.
@@ -97,6 +99,6 @@ struct RequestAuthenticator: Sendable {
     if let colon = name.lastIndex(of: ":"), !name.hasSuffix("]") { name = name[..<colon] }
     if name.hasPrefix("["), name.hasSuffix("]") { return true }
     let isAddress = !name.isEmpty && name.allSatisfy { $0.isASCII && ($0.isNumber || $0 == ".") }
-    return isAddress || names.contains(name.lowercased())
+    return isAddress || acceptedHostNames.contains(name.lowercased())
   }
 }

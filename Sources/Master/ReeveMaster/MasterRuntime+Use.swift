@@ -9,7 +9,7 @@ extension MasterRuntime {
   /// The maximum number of running tasks whose current usage is requested.
   private static let examinedMax = 100
   /// The maximum time that an answer waits for a node.
-  private static let timeout = Duration.seconds(1)
+  private static let nodeReplyTimeout = Duration.seconds(1)
 
   /// Answers a query with data from the core, the history and the nodes.
   @concurrent func answer(_ query: Query) async -> Answer {
@@ -52,7 +52,7 @@ extension MasterRuntime {
   @concurrent func resize(_ request: Reeve_V1_ResizeRequest) async throws(Refusal) -> Reeve_V1_ResizeReply {
     let address = await awaitAddress(ofNode: request.node)
     var options = callOptions
-    options.timeout = Self.timeout * 5
+    options.timeout = Self.nodeReplyTimeout * 5
     do {
       return try await nodes.call(address) { [options] in try await $0.resize(request, options: options) }
     } catch {
@@ -77,7 +77,7 @@ extension MasterRuntime {
   /// Reads the usage of attempts from a node. Empty: the node can't be reached.
   @concurrent private func readUse(of attempts: [AttemptID], at address: String) async -> [AttemptUse] {
     var options = callOptions
-    options.timeout = Self.timeout
+    options.timeout = Self.nodeReplyTimeout
     var request = Reeve_V1_ReadUseRequest()
     request.attempts = attempts.map(\.rawValue)
     do {

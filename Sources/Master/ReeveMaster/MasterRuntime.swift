@@ -42,7 +42,7 @@ final class MasterRuntime: Sendable {
   /// The address of this master, and all masters. `nil`: it doesn't listen yet.
   let listeningGroup = LatestValue<(own: Address, group: MasterGroup)>()
   private let offers = Metric.offers.counter
-  private let refused = Metric.refused.counter
+  private let refusalCounter = Metric.refused.counter
   private let room: JournalCapacity
   private let clock: BootClock
   private let loop: CoreLoop<MasterCore>
@@ -322,9 +322,9 @@ final class MasterRuntime: Sendable {
       racks[session]?.post(.assignment(assignment))
     case .order(let session, let commands): racks[session]?.post(.orders(commands))
     case .refuseRack(let session, let reason):
-      refused.increment()
+      refusalCounter.increment()
       racks[session]?.post(.refused(reason))
-    case .located(let request, let location): locations.remove(request)?.fulfill(location)
+    case .located(let request, let nodeLocation): locations.remove(request)?.fulfill(nodeLocation)
     case .provider(let call): callProvider(call)
     case .saveFiles(let request): saveFiles(request)
     case .holdersFound(let request, let checkpointHolders):

@@ -28,7 +28,7 @@ import ReeveWire
   let token = try Token.readOrCreate(options.data + "/token")
   let logins = try LoginIssuer(token)
   LocalLogins(issuer: logins, data: options.data, access: options.localAccess).serve(log: log)
-  guard let succession = try await succeed(options, token, ending, log) else { return }
+  guard let succession = try await waitForLeadership(options, token, ending, log) else { return }
   try await lead(succession, options, token, logins, ending, log)
 }
 
@@ -50,7 +50,7 @@ private struct MasterEnding {
 
 /// Waits until this master leads.
 /// - Returns: `nil` if the process must end.
-@concurrent private func succeed(
+@concurrent private func waitForLeadership(
   _ options: MasterOptions,
   _ token: Token,
   _ ending: MasterEnding,

@@ -3,29 +3,35 @@ import CZstd
 /// Compresses and decompresses data with zstd. The contexts take about 100 KiB each, so they are reused.
 final class ChunkCompressor {
   /// The fastest regular level of zstd, because each write to the journal waits for the compression.
-  private static let level: Int32 = 1
+  private static let compressionLevel: Int32 = 1
 
-  private let packing: OpaquePointer
-  private let unpacking: OpaquePointer
+  private let compressionContext: OpaquePointer
+  private let decompressionContext: OpaquePointer
 
   init() {
     guard let packing = ZSTD_createCCtx(), let unpacking = ZSTD_createDCtx() else {
       fatalError("zstd could not allocate its contexts: the process is out of memory")
     }
-    self.packing = packing
-    self.unpacking = unpacking
-    ZSTD_CCtx_setParameter(packing, ZSTD_c_compressionLevel, Self.level)
+    self.compressionContext = packing
+    self.decompressionContext = unpacking
+    ZSTD_CCtx_setParameter(packing, ZSTD_c_compressionLevel, Self.compressionLevel)
   }
 
   deinit {
-    ZSTD_freeCCtx(packing)
-    ZSTD_freeDCtx(unpacking)
+    ZSTD_freeCCtx(compressionContext)
+    ZSTD_freeDCtx(decompressionContext)
   }
 
   /// Compresses `source` to the beginning of `target`.
   /// - Returns: The compressed length, or `nil` if it doesn't fit.
   func pack(_ source: UnsafeRawBufferPointer, into target: UnsafeMutableRawBufferPointer) -> Int? {
-    let length = ZSTD_compress2(packing, target.baseAddress, target.count, source.baseAddress, source.count)
+    let length = ZSTD_compress2(
+      compressionContext,
+      target.baseAddress,
+      target.count,
+      source.baseAddress,
+      source.count
+    )
     return ZSTD_isError(length) == 0 ? length : nil
   }
 
@@ -34,7 +40,7 @@ final class ChunkCompressor {
   func unpack(_ source: UnsafeRawBufferPointer, length: Int) -> [UInt8]? {
     let bytes = [UInt8](unsafeUninitializedCapacity: length) { target, count in
       let unpacked = ZSTD_decompressDCtx(
-        unpacking,
+        decompressionContext,
         target.baseAddress,
         length,
         source.baseAddress,

@@ -16,9 +16,9 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
   let post: @Sendable (AgentEvent) -> Void
   private let tasks: Tasks
   /// `nil`: the node has no files to lose.
-  private let writes: WriteSyncer?
+  private let writeSyncer: WriteSyncer?
   private let launches = Metric.launches.counter
-  private let refused = Metric.refused.counter
+  private let refusalCounter = Metric.refused.counter
   private let usageMeters = (
     cpus: Metric.nodeCPUs.meter, memory: Metric.nodeMemory.meter, disk: Metric.nodeDisk.meter,
     load: Metric.nodeLoad.meter
@@ -36,7 +36,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     self.membership = membership
     self.tasks = tasks
     self.fence = fence
-    self.writes = writes
+    self.writeSyncer = writes
     self.log = log
     self.post = post
   }
@@ -72,9 +72,9 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .dropData(let names): tasks.drop(names)
     case .driver(let effect): tasks.perform(effect)
     case .handOver: tasks.handOver()
-    case .sync(let sync): writes?.perform(sync)
+    case .sync(let sync): writeSyncer?.perform(sync)
     case .disconnect(let session, let reason):
-      refused.increment()
+      refusalCounter.increment()
       log.warning("leaving rack scheduler", metadata: ["reason": "\(reason)"])
       racks[session]?.close()
     }

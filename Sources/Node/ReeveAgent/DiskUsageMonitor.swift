@@ -15,7 +15,7 @@ struct DiskUsageMonitor: Sendable {
   /// twentieth of a CPU.
   private static let pauseFactor = 20
   /// The interval at which the short path of the slots is renewed.
-  private static let renewal = Duration.seconds(60)
+  private static let shortPathRenewalInterval = Duration.seconds(60)
 
   /// Reports the free space before the node registers.
   func start() { if let sample = processes.disk.sample() { post(.diskMeasured(sample)) } }
@@ -34,7 +34,7 @@ struct DiskUsageMonitor: Sendable {
     while !Task.isCancelled {
       if renewalDue <= clock.now, !processes.live.running.isEmpty {
         shortPath.renew()
-        renewalDue = clock.now + Self.renewal
+        renewalDue = clock.now + Self.shortPathRenewalInterval
       }
       // No task is stopped for space that old files can free.
       if processes.disk.sample()?.isLow == true { cleaner.removeOldFiles() }

@@ -24,7 +24,7 @@ struct FileCleaner: Sendable {
   private let post: @Sendable (AgentEvent) -> Void
 
   /// The interval between two looks at the free space.
-  private static let interval = TimeSpan.seconds(10)
+  private static let spaceCheckInterval = TimeSpan.seconds(10)
   /// The interval between two questions to the master, if no files expire.
   private static let questionInterval = TimeSpan.seconds(3_600)
   /// Files stay at least for this time, even if space is low. Otherwise users couldn't fetch their results.
@@ -91,7 +91,7 @@ struct FileCleaner: Sendable {
         isAnswered = false
       }
       archive.emptyTrash()
-      let pause = retention.keptFor == nil ? .seconds(1) : min(Self.interval, retention.groupSpan)
+      let pause = retention.keptFor == nil ? .seconds(1) : min(Self.spaceCheckInterval, retention.groupSpan)
       do { try await Task.sleep(for: .microseconds(pause.microseconds)) } catch { return }
     }
   }

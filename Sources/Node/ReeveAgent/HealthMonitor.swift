@@ -131,7 +131,8 @@ final class HealthMonitor: Sendable {
   private func lackOfRoom(_ room: NodeDirectory.FreeSpace) -> String? {
     let reservedBytes = options.reserve(of: room)
     guard room.available >= reservedBytes else {
-      return "disk full: \(Self.size(room.available)) free for \(path), less than \(Self.size(reservedBytes))"
+      return
+        "disk full: \(Self.formatSize(room.available)) free for \(path), less than \(Self.formatSize(reservedBytes))"
     }
     return room.hasNoInodes && reservedBytes > 0 ? "disk full: no inodes left for \(path)" : nil
   }
@@ -160,7 +161,7 @@ final class HealthMonitor: Sendable {
   }
 
   /// Formats a size in whole MiB, or in KiB if it is below 1 MiB.
-  private static func size(_ bytes: UInt64) -> String {
+  private static func formatSize(_ bytes: UInt64) -> String {
     let unit: UInt64 = bytes < 1 << 20 ? 1 << 10 : 1 << 20
     return Quantity.text(bytes: Int64(clamping: bytes / unit * unit))
   }

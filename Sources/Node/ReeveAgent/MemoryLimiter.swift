@@ -9,22 +9,22 @@ import ReeveRuntime
 /// If the offer is lower than that of the previous agent, it applies only after the end of that agent's tasks.
 /// Otherwise they would be killed although they keep to their requests.
 struct MemoryLimiter: Sendable {
-  private let offered: Int64
-  /// The limit in bytes while `inherited` attempts run.
-  private let transitional: Int64
-  private let inherited: [AttemptID]
+  private let offeredBytes: Int64
+  /// The limit in bytes while `inheritedAttempts` run.
+  private let transitionalLimitBytes: Int64
+  private let inheritedAttempts: [AttemptID]
   private let isByKernel: Bool
   private let directory: String
   private let supervisor: Supervisor
-  private let running: LockedDictionary<AttemptID, AttemptMetadata>
+  private let runningAttempts: LockedDictionary<AttemptID, AttemptMetadata>
   private let log: Logger
 
   /// The time between two measurements. After a long one, the pause is longer, so that all of them take at
   /// most a twentieth of a CPU.
-  private static let interval = Duration.milliseconds(500)
+  private static let measurementInterval = Duration.milliseconds(500)
   private static let pausePart = 20
   /// The file in the node's directory with the limit that applies, in bytes.
-  private static let record = "memory-limit"
+  private static let limitFileName = "memory-limit"
 
   /// Applies the first limit. `nil`: the node limits nothing.
   init?(
@@ -34,44 +34,50 @@ struct MemoryLimiter: Sendable {
     _ running: LockedDictionary<AttemptID, AttemptMetadata>,
     log: Logger
   ) {
-    let record = "\(options.data)/\(Self.record)"
+    let record = "\(options.data)/\(Self.limitFileName)"
     guard options.limits != .none else {
       unlink(record)
       return nil
     }
-    (offered, directory, inherited) = (
+    (offeredBytes, directory, inheritedAttempts) = (
       options.membership.resources.memory, options.data, running.all.map(\.key)
     )
-    (self.isByKernel, self.supervisor, self.running, self.log) = (isByKernel, supervisor, running, log)
+    (self.isByKernel, self.supervisor, self.runningAttempts, self.log) = (
+      isByKernel, supervisor, running, log
+    )
     let previous = (try? String(contentsOfFile: record, encoding: .utf8)).flatMap { Int64($0) }
-    transitional = inherited.isEmpty ? offered : max(offered, previous ?? Self.unlimited)
-    apply(transitional)
-    guard transitional > offered else { return }
-    log.notice("lower memory limit waits for running tasks", metadata: ["tasks": "\(inherited.count)"])
+    transitionalLimitBytes =
+      inheritedAttempts.isEmpty ? offeredBytes : max(offeredBytes, previous ?? Self.unlimitedBytes)
+    apply(transitionalLimitBytes)
+    guard transitionalLimitBytes > offeredBytes else { return }
+    log.notice(
+      "lower memory limit waits for running tasks",
+      metadata: ["tasks": "\(inheritedAttempts.count)"]
+    )
   }
 
   /// More bytes than any machine has.
-  private static let unlimited: Int64 = 1 << 60
+  private static let unlimitedBytes: Int64 = 1 << 60
 
   /// Lowers the limit when it is due, and measures the tasks until cancelled.
   func runUntilCancelled() async {
-    var limit = transitional
-    while !Task.isCancelled, !isByKernel || limit > offered {
-      if limit > offered, inherited.allSatisfy({ running[$0] == nil }) {
-        limit = offered
+    var limit = transitionalLimitBytes
+    while !Task.isCancelled, !isByKernel || limit > offeredBytes {
+      if limit > offeredBytes, inheritedAttempts.allSatisfy({ runningAttempts[$0] == nil }) {
+        limit = offeredBytes
         apply(limit)
       }
       let start = ContinuousClock.now
       let kills = isByKernel ? [] : MemoryWatch(offered: limit).excess(of: tasks)
       if !kills.isEmpty { supervisor.kill(kills) }
-      let pause = max(Self.interval, (ContinuousClock.now - start) * Self.pausePart)
+      let pause = max(Self.measurementInterval, (ContinuousClock.now - start) * Self.pausePart)
       do { try await Task.sleep(for: pause) } catch { return }
     }
   }
 
   private func apply(_ limit: Int64) {
     // The record needn't be durable, because no task outlives a boot. If it is lost, no limit is assumed.
-    let record = "\(directory)/\(Self.record)"
+    let record = "\(directory)/\(Self.limitFileName)"
     try? "\(limit)".write(toFile: record, atomically: false, encoding: .utf8)
     chmod(record, 0o600)
     guard isByKernel else { return }
@@ -81,7 +87,7 @@ struct MemoryLimiter: Sendable {
   }
 
   private var tasks: [WatchedTask] {
-    running.all.compactMap { attempt, metadata in
+    runningAttempts.all.compactMap { attempt, metadata in
       guard let pid = metadata.pid else { return nil }
       let limit = metadata.hasMemoryLimit ? metadata.resources.memory : nil
       return WatchedTask(attempt: attempt.rawValue, pid: pid, limit: limit)

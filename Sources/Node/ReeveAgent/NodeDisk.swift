@@ -11,14 +11,14 @@ struct NodeDisk: Sendable {
   private let sandboxes: Sandboxes
   private let data: TaskData
   private let drivers: NodeDrivers
-  private let running: LockedDictionary<AttemptID, AttemptMetadata>
+  private let runningAttempts: LockedDictionary<AttemptID, AttemptMetadata>
   private let log: Logger
   /// The last measurement of each running attempt. Files without a name are gone at its end.
-  private let latest = LockedDictionary<AttemptID, DiskUse>()
+  private let latestUseByAttempt = LockedDictionary<AttemptID, DiskUse>()
   private let largest = LatestValue<(attempt: AttemptID, words: String, seen: ContinuousClock.Instant)>()
 
   /// For this time, messages name the largest consumer. Other tasks may notice a failed write late.
-  private static let memory = Duration.seconds(10)
+  private static let largestConsumerLifetime = Duration.seconds(10)
 
   init(
     _ options: AgentOptions,
@@ -28,7 +28,7 @@ struct NodeDisk: Sendable {
     _ drivers: NodeDrivers,
     _ log: Logger
   ) {
-    (directory, health, running) = (NodeDirectory(options.data), options.health, runningTasks.running)
+    (directory, health, runningAttempts) = (NodeDirectory(options.data), options.health, runningTasks.running)
     (self.sandboxes, self.data, self.drivers, self.log) = (sandboxes, data, drivers, log)
   }
 
@@ -44,13 +44,15 @@ struct NodeDisk: Sendable {
 
   /// Measures running attempts. This reads all their directories.
   func measure(_ attempts: [AttemptID: AttemptMetadata]) -> [AttemptID: DiskUse] {
-    for attempt in latest.all.keys where !sandboxes.isRunning(attempt) { latest.remove(attempt) }
+    for attempt in latestUseByAttempt.all.keys where !sandboxes.isRunning(attempt) {
+      latestUseByAttempt.remove(attempt)
+    }
     var usages: [AttemptID: DiskUse] = [:]
     for (attempt, tag) in attempts {
       let usage = diskUsage(of: attempt, tag, process: tag.pid)
       // Another attempt may have got the slot meanwhile.
-      guard running[attempt] != nil else { continue }
-      latest.insert(usage, for: attempt)
+      guard runningAttempts[attempt] != nil else { continue }
+      latestUseByAttempt.insert(usage, for: attempt)
       usages[attempt] = usage
     }
     return usages
@@ -73,15 +75,17 @@ struct NodeDisk: Sendable {
   var largestConsumer: String? { largestConsumer(except: .none) }
 
   private func largestConsumer(except excludedAttempt: AttemptID) -> String? {
-    guard let last = largest.value, last.attempt != excludedAttempt, .now - last.seen < Self.memory else {
+    guard let last = largest.value, last.attempt != excludedAttempt,
+      .now - last.seen < Self.largestConsumerLifetime
+    else {
       return nil
     }
     return last.words
   }
 
   func noteLargestConsumer(in sample: DiskSample) {
-    guard let attempt = sample.largestConsumer(request: { running[$0]?.resources.disk }),
-      let tag = running[attempt], let usage = sample.usageByAttempt[attempt]
+    guard let attempt = sample.largestConsumer(request: { runningAttempts[$0]?.resources.disk }),
+      let tag = runningAttempts[attempt], let usage = sample.usageByAttempt[attempt]
     else { return }
     noteLargestConsumer(attempt, tag, usage, sample)
   }
@@ -117,7 +121,7 @@ struct NodeDisk: Sendable {
     if needsReview(process, tag), let sample = sample() {
       var usage = diskUsage(of: end.attempt, tag, process: nil)
       let (request, wasStopped) = (tag.resources.disk, process.reason == FailureReason.outOfDisk.rawValue)
-      if wasStopped, let last = latest[end.attempt], last.bytes > usage.bytes { usage = last }
+      if wasStopped, let last = latestUseByAttempt[end.attempt], last.bytes > usage.bytes { usage = last }
       let isBeyondRequest = request > 0 && usage.bytes > request
       let hasFailed = end.reason != .none || isBeyondRequest
       mustGo = wasStopped && request == 0 || hasFailed && isLargest(end.attempt, usage, request, in: sample)
@@ -145,9 +149,9 @@ struct NodeDisk: Sendable {
   {
     guard sample.blame(for: usage, requesting: request) != nil else { return false }
     var sample = sample
-    sample.usageByAttempt = measure(running.all)
+    sample.usageByAttempt = measure(runningAttempts.all)
     sample.usageByAttempt[attempt] = usage
-    return sample.largestConsumer { $0 == attempt ? request : running[$0]?.resources.disk } == attempt
+    return sample.largestConsumer { $0 == attempt ? request : runningAttempts[$0]?.resources.disk } == attempt
   }
 
   private static func explain(_ usedText: String, of tag: AttemptMetadata, mustGo: Bool) -> String {

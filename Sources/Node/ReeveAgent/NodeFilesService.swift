@@ -15,13 +15,13 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
   let cleaner: FileCleaner
   let post: @Sendable (AgentEvent) -> Void
   private let readers = Readers()
-  private let started = WallTime(Date())
+  private let startedAt = WallTime(Date())
 
   var store: DataStore { fetcher.store }
 
   private static let chunk = 256 << 10
   /// The interval at which the output of a running task is checked.
-  private static let pause = Duration.milliseconds(50)
+  private static let outputPollInterval = Duration.milliseconds(50)
 
   init(
     sandboxes: Sandboxes,
@@ -42,7 +42,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     response: RPCWriter<Reeve_V1_LogChunk>,
     context: ServerContext
   ) async throws {
-    if request.mayBeStored, request.source.ended < started, !sandboxes.hasFiles(of: request.source) {
+    if request.mayBeStored, request.source.ended < startedAt, !sandboxes.hasFiles(of: request.source) {
       throw RPCError(code: .notFound, message: "an earlier machine may have run the attempt")
     }
     if request.hasFiles { return try await readSandbox(request, to: response) }
@@ -89,7 +89,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     sandboxes.follow(attempt, changes)
     let clock = Task {
       while !Task.isCancelled {
-        try await Task.sleep(for: Self.pause)
+        try await Task.sleep(for: Self.outputPollInterval)
         changes.post(false)
       }
     }

@@ -16,8 +16,9 @@ extension ProcessExecutor {
       case .started(let attempt, let pid, let micros):
         live.started(AttemptID(attempt), pid)
         agentEvents.append(.started(AttemptID(attempt), WallTime(microseconds: Int64(clamping: micros))))
-      case .ended(let process): if let end = ended(process) { agentEvents.append(.ended(end)) }
-      case .failed(let failure): if let end = failed(failure) { agentEvents.append(.ended(end)) }
+      case .ended(let process): if let end = handleProcessEnd(process) { agentEvents.append(.ended(end)) }
+      case .failed(let failure):
+        if let end = handleProcessFailure(failure) { agentEvents.append(.ended(end)) }
       case .measured(let usages):
         live.usageSampler.recordSamples(usages)
         for usage in usages where live.running[AttemptID(usage.attempt)]?.memoryMax != nil {
@@ -34,7 +35,7 @@ extension ProcessExecutor {
   }
 
   /// - Returns: `nil` if the result is reported later.
-  private func ended(_ process: ProcessEnd) -> TaskEnd? {
+  private func handleProcessEnd(_ process: ProcessEnd) -> TaskEnd? {
     let attempt = AttemptID(process.attempt)
     let runningAttempt = live.running.remove(attempt)
     live.inputs.ended(attempt)
@@ -142,7 +143,7 @@ extension ProcessExecutor {
   }
 
   /// - Returns: `nil` if the result is reported later.
-  private func failed(_ failure: ProcessFailure) -> TaskEnd? {
+  private func handleProcessFailure(_ failure: ProcessFailure) -> TaskEnd? {
     let attempt = AttemptID(failure.attempt)
     let tag = live.running.remove(attempt)
     live.inputs.ended(attempt)

@@ -27,7 +27,7 @@ final class ProcessExecutor: Executor {
 
   /// The extra time after which the supervisor enforces a time limit. It acts only if there is no agent,
   /// which otherwise does so earlier.
-  private static func time(forAgentOf template: TaskTemplate) -> Duration {
+  private static func graceTime(forAgentOf template: TaskTemplate) -> Duration {
     guard let rule = template.checkpoint else { return .seconds(1) }
     let last = (rule.warning?.before ?? .zero) + CheckpointSchedule.lastSaveMax
     return .seconds(1) + .microseconds(last.microseconds)
@@ -266,7 +266,10 @@ final class ProcessExecutor: Executor {
       tag: tag.bytes,
       limits: options.limits.limits(of: template, output: UInt64(clamping: options.keptOutput)),
       timeLimit: template.timeLimit.map { limit in
-        (.microseconds(limit.microseconds) + Self.time(forAgentOf: template), FailureReason.timedOut.rawValue)
+        (
+          .microseconds(limit.microseconds) + Self.graceTime(forAgentOf: template),
+          FailureReason.timedOut.rawValue
+        )
       }
     )
     request.grace = .microseconds(template.grace.microseconds)

@@ -60,7 +60,7 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
     finally: { await opened.writes.close() }
   ) { ownAddress in
     live.copies?.address.value = ownAddress
-    let core = options.core(at: ownAddress, of: opened, clock.now())
+    let core = options.makeCore(at: ownAddress, of: opened, clock.now())
     loop.start("agent core", core: core) { for effect in $0 { runtime.perform(effect) } }
     live.interruptions.recover()
     let recoveredEnds = opened.writes.withoutDoubtedResults(supervisorState.ended)
@@ -232,7 +232,7 @@ extension AgentOptions {
   }
 
   /// Creates the agent's core with the state that an earlier agent has left.
-  fileprivate func core(at ownAddress: Address, of node: OpenedNode, _ now: Now) -> AgentCore {
+  fileprivate func makeCore(at ownAddress: Address, of node: OpenedNode, _ now: Now) -> AgentCore {
     var settings = AgentSettings(
       searchesStorage: true,
       cacheBytes: cacheBytes,

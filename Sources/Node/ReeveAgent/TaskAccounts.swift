@@ -21,7 +21,7 @@ final class TaskAccounts: Sendable {
   private let directory: String
   private let isRoot = geteuid() == 0
   /// The results by user name. A lookup may need the network, and a node starts thousands of tasks per second.
-  private let entries = Mutex<[String: CachedLookup]>([:])
+  private let lookupsByUserName = Mutex<[String: CachedLookup]>([:])
 
   private static let accountLifetime = Duration.seconds(10)
   /// A retry soon after the operator's repair must work.
@@ -64,10 +64,12 @@ final class TaskAccounts: Sendable {
 
   private func account(named name: String) throws(Unusable) -> Account? {
     let now = ContinuousClock.now
-    if let entry = entries.withLock({ $0[name] }), now < entry.expires { return try entry.result.get() }
+    if let entry = lookupsByUserName.withLock({ $0[name] }), now < entry.expires {
+      return try entry.result.get()
+    }
     let result = Result { () throws(Unusable) -> Account? in try lookUp(name) }
     let lifetime = if case .success = result { Self.accountLifetime } else { Self.failureLifetime }
-    entries.withLock { entries in
+    lookupsByUserName.withLock { entries in
       if entries.count >= Self.entriesMax { entries = [:] }
       entries[name] = CachedLookup(result: result, expires: now + lifetime)
     }

@@ -7,9 +7,9 @@ import ReeveRuntime
 /// Creates the environment variables of tasks.
 struct TaskEnvironment {
   /// Variables that inherited ones replace.
-  private let defaults: [String]
+  private let defaultVariables: [String]
   /// Variables that replace inherited ones.
-  private let common: [String]
+  private let overridingVariables: [String]
   private let directory: String
   let shortPath: ShortSlotsPath
   private let slurm: SlurmCommands
@@ -17,7 +17,7 @@ struct TaskEnvironment {
   private let gpus: GPUs?
   /// The variables that tasks with the same inheritance share. They are kept, because a node may start
   /// thousands of tasks per second.
-  private let latest = LatestValue<SharedVariables>()
+  private let cachedVariables = LatestValue<SharedVariables>()
 
   private struct SharedVariables: Sendable {
     var inherited: [TaskTemplate.Variable]
@@ -29,7 +29,7 @@ struct TaskEnvironment {
 
   /// Programs with OpenMP, and many libraries for linear algebra, start as many threads as this says. By
   /// default, it is one for each CPU of the machine.
-  private static let threads = "OMP_NUM_THREADS"
+  private static let threadCountVariable = "OMP_NUM_THREADS"
 
   /// The variables that tasks get from the agent, if they are set.
   private static func agentVariables(_ names: [String]) -> [String] {
@@ -60,8 +60,8 @@ struct TaskEnvironment {
     cpuMillis: Int64
   ) {
     let path = Self.searchPath("/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
-    defaults = ["PATH=\(path)"] + Self.agentVariables(["LANG", "TZ"] + Self.identity)
-    common =
+    defaultVariables = ["PATH=\(path)"] + Self.agentVariables(["LANG", "TZ"] + Self.identity)
+    overridingVariables =
       ["REEVE_NODE=\(node)", "REEVE_LOGIN_SOCKET=\(TaskLogins.path(in: directory))"]
       + (socket.map { ["REEVE_SOCKET=\($0)"] } ?? [])
     self.directory = directory
@@ -98,7 +98,7 @@ struct TaskEnvironment {
     ]
     // A task with a node for itself may use all of its CPUs.
     if !inherited.hasThreads, !spawn.template.placement.isExclusive {
-      variables.append("\(Self.threads)=\(cores)")
+      variables.append("\(Self.threadCountVariable)=\(cores)")
     }
     if let index = spawn.index { variables.append("REEVE_ARRAY_INDEX=\(index)") }
     if let value = spawn.value { variables.append("REEVE_ARRAY_VALUE=\(value)") }
@@ -111,14 +111,18 @@ struct TaskEnvironment {
     let isForSlurm = spawn.template.environment.contains { $0.name == SlurmCommands.mark }
     // Scripts bring their own `SLURM_SUBMIT_DIR`, unless they work on uploaded files.
     if isForSlurm { variables = variables.overridden(by: slurm.variables + ["SLURM_SUBMIT_DIR=\(sandbox)"]) }
-    let mergedVariables = variables.overridden(by: units(of: spawn)).overridden(by: taskVariables)
+    let mergedVariables = variables.overridden(by: customResourceVariables(of: spawn)).overridden(
+      by: taskVariables
+    )
     return isForSlurm ? slurm.prependingToPath(by: mergedVariables) : mergedVariables
   }
 
   /// The variables of the process that submitted the task, with those that all tasks have.
   private func shared(inheriting inherited: [TaskTemplate.Variable], as account: Account?) -> SharedVariables
   {
-    if let latest = latest.value, latest.inherited == inherited, latest.account == account { return latest }
+    if let latest = cachedVariables.value, latest.inherited == inherited, latest.account == account {
+      return latest
+    }
     let texts = inherited.filter { !$0.name.hasPrefix("REEVE_") && !["PWD", "TMPDIR"].contains($0.name) }.map
     { variable in
       "\(variable.name)=\(variable.name == "PATH" ? Self.searchPath(variable.value) : variable.value)"
@@ -127,16 +131,16 @@ struct TaskEnvironment {
     let sharedVariables = SharedVariables(
       inherited: inherited,
       account: account,
-      variables: defaults.overridden(by: texts).overridden(by: identity + common),
-      hasThreads: inherited.contains { $0.name == Self.threads }
+      variables: defaultVariables.overridden(by: texts).overridden(by: identity + overridingVariables),
+      hasThreads: inherited.contains { $0.name == Self.threadCountVariable }
     )
-    latest.value = sharedVariables
+    cachedVariables.value = sharedVariables
     return sharedVariables
   }
 
   /// The variables for custom resources: their IDs, or the number if they have none. The runtimes of GPUs
   /// have their own. A task without GPUs sees none.
-  private func units(of spawn: AgentEffect.Spawn) -> [String] {
+  private func customResourceVariables(of spawn: AgentEffect.Spawn) -> [String] {
     let unitVariables = spawn.units.map { unit in
       "\(unit.variable)=\(unit.ids.isEmpty ? "\(unit.count)" : unit.ids.joined(separator: ","))"
     }

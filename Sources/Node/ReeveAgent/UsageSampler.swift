@@ -13,7 +13,7 @@ final class UsageSampler: Sendable {
   private let driverUsage: @Sendable (AttemptID) -> DriverUsage?
   private let post: @Sendable (AgentEvent) -> Void
   /// The requests that the supervisor hasn't answered yet, oldest first. `nil`: a sample for the history.
-  private let unanswered = Mutex<[Promise<[ProcessUse]?>?]>([])
+  private let unansweredRequests = Mutex<[Promise<[ProcessUse]?>?]>([])
 
   /// How long `measureNow` waits for the supervisor.
   private static let measureTimeout = Duration.seconds(10)
@@ -57,7 +57,7 @@ final class UsageSampler: Sendable {
   }
 
   private func request(_ answer: Promise<[ProcessUse]?>?) {
-    unanswered.withLock { $0.append(answer) }
+    unansweredRequests.withLock { $0.append(answer) }
     supervisor.measure()
   }
 
@@ -67,7 +67,7 @@ final class UsageSampler: Sendable {
 
   /// Handles the supervisor's answer to the oldest request.
   func recordSamples(_ usages: [ProcessUse]) {
-    if let answer = unanswered.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) {
+    if let answer = unansweredRequests.withLock({ $0.isEmpty ? nil : $0.removeFirst() }) {
       return answer.fulfill(usages)
     }
     let counterSamples = usages.map { usage in

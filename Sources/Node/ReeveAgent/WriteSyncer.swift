@@ -36,7 +36,7 @@ final class WriteSyncer: Sendable {
   ) throws {
     (self.directory, self.log, self.post) = (directory, log, post)
     let boot = Machine.currentBootID
-    let storedRecord = try Self.read(directory + "/writes")
+    let storedRecord = try Self.readRecord(directory + "/writes")
     first =
       storedRecord?.reopened(in: boot, results: results.sorted())
       ?? WriteRecord(boot: boot, first: WriteEpoch(.random(in: 1..<1 << 27)))
@@ -119,7 +119,7 @@ final class WriteSyncer: Sendable {
   }
 
   /// - Returns: `nil` if the node is new.
-  private static func read(_ path: String) throws -> WriteRecord? {
+  private static func readRecord(_ path: String) throws -> WriteRecord? {
     guard FileManager.default.fileExists(atPath: path) else { return nil }
     let lines = try String(contentsOfFile: path, encoding: .utf8).components(separatedBy: "\n")
     guard lines.count == 8, lines[0] == format, let unsynced = epochs(in: lines[2]) else {

@@ -40,19 +40,19 @@ struct ControlGroups {
     if controllers.isEmpty {
       let parts = (Files.text("\(group)/cpu.max") ?? "").split(whereSeparator: \.isWhitespace)
       if parts.count == 2 { limitCPU(quota: Int(parts[0]), period: Int(parts[1])) }
-      limitMemory(number("\(group)/memory.max"))
+      limitMemory(readNumber("\(group)/memory.max"))
     }
     if controllers.contains("cpu") {
       limitCPU(
-        quota: number("\(group)/cpu.cfs_quota_us").flatMap { Int($0) },
-        period: number("\(group)/cpu.cfs_period_us").flatMap { Int($0) }
+        quota: readNumber("\(group)/cpu.cfs_quota_us").flatMap { Int($0) },
+        period: readNumber("\(group)/cpu.cfs_period_us").flatMap { Int($0) }
       )
     }
-    if controllers.contains("memory") { limitMemory(number("\(group)/memory.limit_in_bytes")) }
+    if controllers.contains("memory") { limitMemory(readNumber("\(group)/memory.limit_in_bytes")) }
   }
 
   /// Returns `nil` for `max`, for -1 and for a missing file.
-  private func number(_ path: String) -> UInt64? {
+  private func readNumber(_ path: String) -> UInt64? {
     Files.text(path).flatMap { UInt64($0.prefix { !$0.isWhitespace }) }
   }
 

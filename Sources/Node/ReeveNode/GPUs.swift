@@ -29,7 +29,7 @@ package struct GPUs: Equatable, Sendable {
 
   /// The GPUs to which this process is restricted. `nil`: it may use all.
   package static func selectedIDs(of platform: Platform) -> [String]? {
-    getenv(platform.selection).map { parse(String(cString: $0)) }
+    getenv(platform.selection).map { parseDeviceList(String(cString: $0)) }
   }
 
   /// Finds the GPUs of a machine.
@@ -43,7 +43,7 @@ package struct GPUs: Equatable, Sendable {
     let nvidia = nvidiaCount(root)
     let (platform, count) = nvidia > 0 ? (Platform.cuda, nvidia) : (.rocm, amdCount(root))
     guard count > 0 else { return nil }
-    let selected = environment(platform.selection).map(parse)
+    let selected = environment(platform.selection).map(parseDeviceList)
     return GPUs(platform, ids: selected ?? (0..<count).map(String.init))
   }
 
@@ -66,7 +66,7 @@ package struct GPUs: Equatable, Sendable {
   }
 
   /// Like the runtimes, stops at the first entry that can't be a GPU, such as `-1`.
-  private static func parse(_ list: String) -> [String] {
+  private static func parseDeviceList(_ list: String) -> [String] {
     let entries = list.split(separator: ",", omittingEmptySubsequences: false)
     let ids = entries.map { entry in String(entry.filter { !$0.isWhitespace }) }
     return Array(ids.prefix { UInt($0) != nil || $0.hasPrefix("GPU-") || $0.hasPrefix("MIG-") })

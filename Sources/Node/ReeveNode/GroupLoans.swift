@@ -13,9 +13,9 @@ final class GroupLoans: Sendable {
   private let state = Mutex(State())
 
   /// A supervisor that hangs for this time is replaced.
-  private static let timeout = Duration.seconds(60)
+  private static let supervisorTimeout = Duration.seconds(60)
   /// Microseconds between two looks for the answer. Starting `tar` takes longer.
-  private static let pause: useconds_t = 500
+  private static let pollIntervalMicros: useconds_t = 500
 
   /// Sends a request with a new ticket, and blocks until its answer or the end of the connection.
   func borrow(_ send: (UInt64) -> Void) -> (ticket: UInt64, directories: [String]) {
@@ -25,9 +25,9 @@ final class GroupLoans: Sendable {
       return state.lastTicket
     }
     send(ticket)
-    let deadline = ContinuousClock.now + Self.timeout
+    let deadline = ContinuousClock.now + Self.supervisorTimeout
     while ContinuousClock.now < deadline, state.withLock({ !$0.isClosed && $0.waiting.contains(ticket) }) {
-      usleep(Self.pause)
+      usleep(Self.pollIntervalMicros)
     }
     return state.withLock { state in
       state.waiting.remove(ticket)

@@ -56,13 +56,13 @@ package struct Machine: Equatable, Sendable {
   package static func processors(of process: String, root: String = "") -> [Int] {
     let status = (Files.text("\(root)/proc/\(process)/status") ?? "").split(separator: "\n")
     let line = status.first { $0.hasPrefix("Cpus_allowed_list:") }
-    let allowedProcessors = line.map { numbers($0.drop { $0 != ":" }.dropFirst()) }
-    let online = Files.text("\(root)/sys/devices/system/cpu/online").map { numbers($0[...]) }
+    let allowedProcessors = line.map { parseNumberList($0.drop { $0 != ":" }.dropFirst()) }
+    let online = Files.text("\(root)/sys/devices/system/cpu/online").map { parseNumberList($0[...]) }
     return (allowedProcessors.map { $0.intersection(online ?? $0) } ?? online ?? []).sorted()
   }
 
   /// Parses a list of the kernel, such as `0-3,8`.
-  private static func numbers(_ list: Substring) -> Set<Int> {
+  private static func parseNumberList(_ list: Substring) -> Set<Int> {
     var result: Set<Int> = []
     for part in list.split(whereSeparator: { $0 == "," || $0.isWhitespace }) {
       let ends = part.split(separator: "-").compactMap { Int($0) }

@@ -22,7 +22,7 @@ package struct WatchedTask: Equatable, Sendable {
 package struct MemoryWatch: Sendable {
   private let root: String
   /// The memory for all tasks together, in bytes.
-  private let total: Int64
+  private let totalLimitBytes: Int64
 
   /// Control groups have no lower limit, either, because programs need some memory to start.
   private static let limitMin: Int64 = 8 << 20
@@ -32,7 +32,7 @@ package struct MemoryWatch: Sendable {
   ///   - root: the directory that contains `proc`.
   package init(offered: Int64, root: String = "") {
     self.root = root
-    total = NodeMemoryLimit.bytes(offered)
+    totalLimitBytes = NodeMemoryLimit.bytes(offered)
   }
 
   /// Measures tasks, and selects those that must end.
@@ -42,8 +42,10 @@ package struct MemoryWatch: Sendable {
   package func excess(of tasks: [WatchedTask]) -> [SupervisorKill] {
     guard !tasks.isEmpty else { return [] }
     // The first sum counts shared memory once for each process. The exact one takes much longer.
-    guard !Self.selection(from: measured(tasks, exactly: false), total: total).isEmpty else { return [] }
-    return Self.selection(from: measured(tasks, exactly: true), total: total)
+    guard !Self.selection(from: measured(tasks, exactly: false), total: totalLimitBytes).isEmpty else {
+      return []
+    }
+    return Self.selection(from: measured(tasks, exactly: true), total: totalLimitBytes)
   }
 
   /// Selects tasks that use more than their own limit. If the others still use more than `total`, it also
@@ -77,7 +79,7 @@ package struct MemoryWatch: Sendable {
       guard let pid = Int32(name), let session = ProcessStatus(of: pid, root: root)?.session,
         let i = indices[session]
       else { continue }
-      tasks[i].used += (exactly ? shares(of: pid) : nil) ?? resident(of: pid)
+      tasks[i].used += (exactly ? proportionalBytes(of: pid) : nil) ?? resident(of: pid)
     }
     return tasks
   }
@@ -89,7 +91,7 @@ package struct MemoryWatch: Sendable {
 
   /// The memory of a process, with its shares of the memory that several processes use. `nil`: the kernel
   /// doesn't say.
-  private func shares(of pid: Int32) -> Int64? {
+  private func proportionalBytes(of pid: Int32) -> Int64? {
     let text = Files.text("\(root)/proc/\(pid)/smaps_rollup") ?? ""
     return Self.bytes("Pss_Anon:", in: text).map { $0 + (Self.bytes("Pss_Shmem:", in: text) ?? 0) }
   }

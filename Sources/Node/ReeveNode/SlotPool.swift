@@ -8,11 +8,11 @@ package struct SlotPool {
   private let directory: String
   private let archive: AttemptArchive
   /// Used from the end. The supervisor still has the files of the last slot open.
-  private var free: [Slot] = []
+  private var freeSlots: [Slot] = []
   private var unmade: [Slot] = []
   private var next = 0
   /// The user of the last task in each slot, by its number. Slots of an earlier agent are missing.
-  private var users: [Int: UInt32] = [:]
+  private var lastUserBySlot: [Int: UInt32] = [:]
   private let ownUser = geteuid()
 
   /// Finds the slots that earlier agents have left.
@@ -32,7 +32,7 @@ package struct SlotPool {
     for slot in existingSlots.subtracting(inUse).sorted(by: { $0.number > $1.number }) {
       archive.discard("\(directory)/\(slot.temporary)")
       if isClean(slot) {
-        free.append(slot)
+        freeSlots.append(slot)
       } else {
         try archive.takeOrphan(slot) { try moveAway(slot, to: $0) }
         unmade.append(slot)
@@ -65,21 +65,23 @@ package struct SlotPool {
     let slot = unmade.last ?? Slot(number: next)
     try make(slot)
     if unmade.popLast() == nil { next += 1 }
-    users[slot.number] = user
+    lastUserBySlot[slot.number] = user
     return slot
   }
 
   /// Prefers a slot of the same user, because it needs no new files.
   private mutating func takeFree(preferring user: UInt32) -> Slot? {
-    guard let index = free.lastIndex(where: { users[$0.number] == user }) else { return free.popLast() }
-    return free.remove(at: index)
+    guard let index = freeSlots.lastIndex(where: { lastUserBySlot[$0.number] == user }) else {
+      return freeSlots.popLast()
+    }
+    return freeSlots.remove(at: index)
   }
 
   private mutating func prepare(_ slot: Slot, for user: UInt32, isOwn: Bool) throws(FileError) {
-    guard users[slot.number] == user else {
+    guard lastUserBySlot[slot.number] == user else {
       try slot.replaceFiles(in: directory)
       archive.discard("\(directory)/\(slot.temporary)")
-      users[slot.number] = user
+      lastUserBySlot[slot.number] = user
       return
     }
     if isOwn { try slot.renew(in: directory) }
@@ -119,12 +121,12 @@ package struct SlotPool {
     _ changes: SlotChanges,
     of attempt: @autoclosure () -> ArchivedAttempt
   ) throws {
-    guard !changes.isEmpty else { return free.append(slot) }
+    guard !changes.isEmpty else { return freeSlots.append(slot) }
     let attempt = attempt()
     if !changes.contains(.work) || isWhole(slot) {
       do {
         try archive.store(attempt, from: "\(directory)/\(slot.path)", changes)
-        return free.append(slot)
+        return freeSlots.append(slot)
       } catch {
         // The disk may be full. Moving the slot needs no space.
       }

@@ -16,7 +16,7 @@ package enum TaskScope {
   )
   /// The subgroup of the supervisor itself, because only groups without processes can pass controllers on.
   /// hierarchies.c knows this name.
-  private static let leaf = "supervisor"
+  private static let supervisorGroupName = "supervisor"
 
   /// Whether systemd is stopping all units. A new supervisor would be stopped too late for its tasks.
   package static var isManagerStopping: Bool { ServiceManager.current?.isStopping ?? false }
@@ -59,8 +59,8 @@ package enum TaskScope {
     )
     let directory = "/sys/fs/cgroup\(group)"
     guard access("\(directory)/cgroup.controllers", F_OK) == 0 else { return }
-    mkdir("\(directory)/\(leaf)", 0o755)
-    try Files.writeSetting("\(pid)", to: "\(directory)/\(leaf)/cgroup.procs")
+    mkdir("\(directory)/\(supervisorGroupName)", 0o755)
+    try Files.writeSetting("\(pid)", to: "\(directory)/\(supervisorGroupName)/cgroup.procs")
   }
 
   /// The units of the file systems in an fstab. No target waits for those with the option `nofail`.

@@ -10,7 +10,7 @@ final class RackRuntime: Sendable {
   private let settings: RackSettings
   private let log: Logger
   private let launches = Metric.launches.counter
-  private let refused = Metric.refused.counter
+  private let refusalCounter = Metric.refused.counter
   let master = LockedDictionary<SessionNumber, Outbox<MasterMessage>>()
   let nodes = LockedDictionary<SessionNumber, Outbox<NodeMessage>>()
   /// The time at which the rack lost its master. `nil`: it has one.
@@ -71,7 +71,7 @@ final class RackRuntime: Sendable {
       if !commands.launches.isEmpty { launches.increment(by: commands.launches.count) }
       nodes[session]?.post(.orders(commands))
     case .refuse(let session, let node, let reason):
-      refused.increment()
+      refusalCounter.increment()
       log.warning("node rejected", metadata: ["node": "\(node)", "reason": "\(reason)"])
       nodes[session]?.post(.refused(reason))
     }

@@ -23,7 +23,7 @@ struct RackSessionClient: Sendable {
   private let runtime: RackRuntime
   private let log: Logger
   /// The rack that the master has assigned. `nil`: none yet.
-  private let assigned = LatestValue<RackAssignment>()
+  private let assignedRack = LatestValue<RackAssignment>()
   private let incarnation = UInt64.random(in: 1 ... .max)
 
   private static let heartbeatTimeout = TimeSpan.seconds(5)
@@ -39,7 +39,7 @@ struct RackSessionClient: Sendable {
   }
 
   /// The other end of the stream and the rack, for the log.
-  private var peer: String {
+  private var peerDescription: String {
     switch tenure {
     case .own(let name): "master (rack \(name))"
     case .standby: "master (no rack yet)"
@@ -49,17 +49,17 @@ struct RackSessionClient: Sendable {
   /// Runs until the task is cancelled, or until the master has assigned the rack to another process.
   @concurrent func runUntilCancelled() async {
     runtime.start()
-    await keepOpen(peer, log: log, timeout: Self.heartbeatTimeout) { timeout in
+    await keepOpen(peerDescription, log: log, timeout: Self.heartbeatTimeout) { timeout in
       do {
         try await options.masters.withChannel(credentials: Credentials(options.certificate)) { channel in
           try await open(on: channel, within: timeout)
         }
       } catch let error as RPCError where error.code == .aborted {
-        guard case .standby = tenure, assigned.value != nil else { throw error }
+        guard case .standby = tenure, assignedRack.value != nil else { throw error }
         throw SessionRevoked(reason: error.message)
       }
     }
-    if let rack = assigned.value?.rack { process.racks.end(runtime, rack) }
+    if let rack = assignedRack.value?.rack { process.racks.end(runtime, rack) }
     runtime.stop()
   }
 
@@ -98,7 +98,7 @@ struct RackSessionClient: Sendable {
     let (name, claim): (String, RackHello.Claim) =
       switch tenure {
       case .own(let name): (name, .own)
-      case .standby: assigned.value.map { ($0.name, .adopted) } ?? ("", .standby)
+      case .standby: assignedRack.value.map { ($0.name, .adopted) } ?? ("", .standby)
       }
     upMessage.hello = Reeve_V1_RackHello(
       RackHello(rack: name, claim: claim, address: address.description, incarnation: incarnation)
@@ -113,11 +113,11 @@ struct RackSessionClient: Sendable {
     case .assignment(let wire):
       let assignment = try RackAssignment(wire: wire)
       process.cluster.value = ClusterID(bytes: wire.cluster)
-      if case .standby(let adopted) = tenure, assigned.value == nil {
+      if case .standby(let adopted) = tenure, assignedRack.value == nil {
         log.notice("serving another rack", metadata: ["rack": "\(assignment.name)"])
         adopted()
       }
-      assigned.value = assignment
+      assignedRack.value = assignment
       runtime.orphanedSince.value = nil
       process.racks.begin(runtime, assignment)
       runtime.post(.masterConnected(session, assignment))

@@ -4,26 +4,26 @@ import ReeveModel
 struct EventRate: Sendable {
   private let window: TimeSpan
   private var windowEnd = Instant(microseconds: 0)
-  private var now = 0
+  private var currentCount = 0
   private var previousCount = 0
 
   init(per window: TimeSpan = .milliseconds(100)) { self.window = window }
 
   mutating func add(_ ends: Int, at time: Instant) {
-    roll(to: time)
-    now += ends
+    advanceWindow(to: time)
+    currentCount += ends
   }
 
   /// The number of events per window: the last full window or the current one, if that has more.
   mutating func current(at time: Instant) -> Int {
-    roll(to: time)
-    return max(previousCount, now)
+    advanceWindow(to: time)
+    return max(previousCount, currentCount)
   }
 
-  private mutating func roll(to time: Instant) {
+  private mutating func advanceWindow(to time: Instant) {
     guard time >= windowEnd else { return }
-    previousCount = time < windowEnd + window ? now : 0
-    now = 0
+    previousCount = time < windowEnd + window ? currentCount : 0
+    currentCount = 0
     windowEnd = time + window
   }
 }

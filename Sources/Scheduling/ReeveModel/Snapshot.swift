@@ -156,7 +156,7 @@ package struct SnapshotJob: Hashable, Sendable {
   /// Memory steps of tasks that ran out of memory.
   package var memorySteps: [RunLengthMap<UInt8>.ValueRun]
   /// Whether ended tasks of the job were retried.
-  package var wasReopened: Bool
+  package var hasRetriedEndedTasks: Bool
   package var lastEnd: LastEnd
   package var locality: LocalityCounts
 
@@ -169,7 +169,7 @@ package struct SnapshotJob: Hashable, Sendable {
     priorities: [RunLengthMap<Int32>.ValueRun] = [],
     unstartedEnds: [RunLengthMap<UnstartedEnd>.ValueRun] = [],
     memorySteps: [RunLengthMap<UInt8>.ValueRun] = [],
-    wasReopened: Bool = false,
+    hasRetriedEndedTasks: Bool = false,
     lastEnd: LastEnd = LastEnd(),
     locality: LocalityCounts = LocalityCounts()
   ) {
@@ -181,7 +181,7 @@ package struct SnapshotJob: Hashable, Sendable {
     self.priorities = priorities
     self.unstartedEnds = unstartedEnds
     self.memorySteps = memorySteps
-    self.wasReopened = wasReopened
+    self.hasRetriedEndedTasks = hasRetriedEndedTasks
     self.lastEnd = lastEnd
     self.locality = locality
   }

@@ -37,7 +37,7 @@ package enum BeginTime {
   package static func currentTime() -> WallTime { WallTime(microseconds: Int64(time(nil)) * 1_000_000) }
 
   /// Slurm's units. Without one, the delay is in seconds.
-  private static let units: [String: Int64] = [
+  private static let secondsByUnit: [String: Int64] = [
     "": 1, "second": 1, "minute": 60, "hour": 3_600, "day": 86_400, "week": 604_800,
   ]
 
@@ -49,7 +49,7 @@ package enum BeginTime {
     let digits = delay.prefix { $0.isASCII && $0.isNumber }
     var unit = delay.dropFirst(digits.count)
     if unit.count > 1, unit.last == "s" { unit.removeLast() }
-    guard let seconds = units[String(unit)] else {
+    guard let seconds = secondsByUnit[String(unit)] else {
       return (try? Quantity.duration(String(delay), field: "")).map { later(now, $0.microseconds) }
     }
     guard (1...9).contains(digits.count), let count = Int64(digits) else { return nil }

@@ -37,13 +37,13 @@ struct LocalTime {
   }
 
   /// Names that Slurm has for hours.
-  private static let hours: [String: Int32] = [
+  private static let hoursByName: [String: Int32] = [
     "midnight": 0, "elevenses": 11, "noon": 12, "fika": 15, "teatime": 16,
   ]
 
   /// Sets the time of day from `18:30`, `18:30:15`, `6:30pm` or `noon`. `false`: the text is none.
   mutating func setClock(_ text: String) -> Bool {
-    if let hour = Self.hours[text] {
+    if let hour = Self.hoursByName[text] {
       (fields.tm_hour, fields.tm_min, fields.tm_sec) = (hour, 0, 0)
       return true
     }

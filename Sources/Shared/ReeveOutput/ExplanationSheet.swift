@@ -84,12 +84,12 @@ package struct ExplanationSheet: Sendable {
     for ancestor in explanation.unmetDependencies {
       lines.append("  \(ancestor.selector)  \(ancestor.shown)")
     }
-    let omitted = Int(explanation.unmetDependencyCount) - explanation.unmetDependencies.count
-    if omitted > 0 {
-      lines.append("  … and \(omitted) more")
+    let omittedCount = Int(explanation.unmetDependencyCount) - explanation.unmetDependencies.count
+    if omittedCount > 0 {
+      lines.append("  … and \(omittedCount) more")
     }
     // A table isn't needed if the priority is the only term.
-    if explanation.rankTerms.contains(where: { $0.name != "priority" }) { lines.append(terms) }
+    if explanation.rankTerms.contains(where: { $0.name != "priority" }) { lines.append(priorityTermsTable) }
     let text = lines.joined(separator: "\n") + "\n"
     guard !explanation.racks.isEmpty else { return text }
     var table = Table(Self.columns)
@@ -97,7 +97,7 @@ package struct ExplanationSheet: Sendable {
   }
 
   /// A table of the terms and their sum.
-  private var terms: String {
+  private var priorityTermsTable: String {
     var table = Table([
       Table.Column("TERM"), Table.Column("VALUE", isNumber: true), Table.Column("WEIGHT", isNumber: true),
       Table.Column("POINTS", isNumber: true),

@@ -64,7 +64,8 @@ package struct Progress: Sendable {
   }
 
   private static func bar(done: Int, of total: Int, width: Int) -> String {
-    let filled = total == 0 ? width : done * width / total
-    return "[" + String(repeating: "#", count: filled) + String(repeating: "-", count: width - filled) + "]"
+    let filledWidth = total == 0 ? width : done * width / total
+    return "[" + String(repeating: "#", count: filledWidth)
+      + String(repeating: "-", count: width - filledWidth) + "]"
   }
 }

@@ -22,7 +22,7 @@ package enum Sheet {
     case .text(let text):
       let trimmed = text.last == "\n" ? String(text.dropLast()) : text
       return trimmed.isEmpty ? nil : trimmed
-    case .integer(let number) where sizes.contains(field.name): return Amounts.size(number)
+    case .integer(let number) where byteCountFields.contains(field.name): return Amounts.size(number)
     case .list(let values) where values.contains(where: \.isObject):
       return values.map(line).joined(separator: "\n")
     case .list(let values):
@@ -55,7 +55,7 @@ package enum Sheet {
   }
 
   /// Fields with numbers of bytes.
-  private static let sizes: Set<String> = [
+  private static let byteCountFields: Set<String> = [
     "memory", "memoryMax", "disk", "memoryPeak", "readBytes", "writeBytes", "memoryFree", "diskFree",
     "dataBytes",
     "dataCached", "dataLocal", "dataFetched", "dataServed", "remoteBytes",

@@ -99,8 +99,10 @@ package struct Summary: Sendable {
     add("time limit", details.hasTimeLimit ? Amounts.span(details.timeLimit.span) : "")
     // The container implies one constraint, which the user hasn't written.
     let container = ContainerSpec(image: details.image, driver: details.driver.isEmpty ? nil : details.driver)
-    let implied = details.hasContainer ? container.constraint.text : ""
-    fields.append(Field("constraints", .strings(details.constraints.map(\.text).filter { $0 != implied })))
+    let impliedConstraint = details.hasContainer ? container.constraint.text : ""
+    fields.append(
+      Field("constraints", .strings(details.constraints.map(\.text).filter { $0 != impliedConstraint }))
+    )
     add("priority", task.priority == 0 ? "" : "\(task.priority)")
     if !details.prioritySource.isEmpty {
       add("inherits", "priority \(details.inheritedPriority) from \(details.prioritySource)")

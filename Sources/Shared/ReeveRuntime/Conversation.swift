@@ -71,8 +71,9 @@ package func rpcError(for error: any Error) -> any Error {
           microseconds: max(slept.microseconds - pause.microseconds, lateness.microseconds * 3 / 4)
         )
         let silence = now - lastHeard.time
-        let tolerated = heartbeatTimeout + TimeSpan(microseconds: latenessFactor * lateness.microseconds)
-        if silence > tolerated { throw PeerTimeout(span: silence) }
+        let toleratedSilence =
+          heartbeatTimeout + TimeSpan(microseconds: latenessFactor * lateness.microseconds)
+        if silence > toleratedSilence { throw PeerTimeout(span: silence) }
       }
     }
     defer { group.cancelAll() }

@@ -11,7 +11,7 @@ package struct AttemptReader: Sendable {
   private let batch: String
   private let partBytes: Int64
   /// The last download. It often contains the next small files, too.
-  private var window: (key: String, start: Int64, bytes: [UInt8]) = ("", 0, [])
+  private var lastDownload: (key: String, start: Int64, bytes: [UInt8]) = ("", 0, [])
 
   private static let windowBytes: Int64 = 4 << 20
 
@@ -62,12 +62,16 @@ package struct AttemptReader: Sendable {
     async throws -> [UInt8]
   {
     let start = range.lowerBound
-    if window.key != key || !(window.start..<window.start + Int64(window.bytes.count)).contains(start) {
+    if lastDownload.key != key
+      || !(lastDownload.start..<lastDownload.start + Int64(lastDownload.bytes.count)).contains(start)
+    {
       let location = directory.appending(key)
-      window = (key, start, try await s3.get(location, range: start..<min(limit, start + Self.windowBytes)))
-      guard !window.bytes.isEmpty else { throw CloudError(.invalid, "\(location) is too short") }
+      lastDownload = (
+        key, start, try await s3.get(location, range: start..<min(limit, start + Self.windowBytes))
+      )
+      guard !lastDownload.bytes.isEmpty else { throw CloudError(.invalid, "\(location) is too short") }
     }
-    return Array(window.bytes[Int(start - window.start)...].prefix(min(count, range.count)))
+    return Array(lastDownload.bytes[Int(start - lastDownload.start)...].prefix(min(count, range.count)))
   }
 
   /// The position at which the last lines of a stream begin.

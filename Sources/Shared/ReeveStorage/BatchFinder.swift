@@ -21,7 +21,7 @@ package final class BatchFinder: Sendable {
   private let indexes = Mutex<[BatchIndex]>([])
 
   /// The limits of the cache. Decoded indexes take about ten times the size of their objects.
-  private static let cache = (count: 256, bytes: Int64(8 << 20))
+  private static let cacheLimits = (count: 256, bytes: Int64(8 << 20))
 
   package init(_ storage: JobStorage) { self.storage = storage }
 
@@ -61,7 +61,8 @@ package final class BatchFinder: Sendable {
     )
     indexes.withLock { indexes in
       while !indexes.isEmpty,
-        indexes.count >= Self.cache.count || indexes.reduce(index.bytes, { $0 + $1.bytes }) > Self.cache.bytes
+        indexes.count >= Self.cacheLimits.count
+          || indexes.reduce(index.bytes, { $0 + $1.bytes }) > Self.cacheLimits.bytes
       {
         indexes.removeFirst()
       }

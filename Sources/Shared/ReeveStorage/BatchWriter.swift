@@ -14,10 +14,10 @@ package struct BatchWriter: Sendable {
   private let id = String(UInt64.random(in: 0 ... .max), radix: 16)
   private var batch = Reeve_V1_StoredBatch()
   /// The parts that aren't stored yet. Only the last one may be incomplete.
-  private var parts: [[UInt8]] = []
+  private var unstoredParts: [[UInt8]] = []
   private var storedParts = 0
   /// The number of bytes in all parts.
-  private var position: Int64 = 0
+  private var totalBytes: Int64 = 0
   /// The number of attempts and files, which determines the size of the index.
   package private(set) var entries = 0
 
@@ -39,23 +39,23 @@ package struct BatchWriter: Sendable {
     async throws
   {
     if let last = content.extents.last, last.offset + last.count == offset,
-      last.position + last.count == position
+      last.position + last.count == totalBytes
     {
       content.extents[content.extents.count - 1].count += Int64(bytes.count)
     } else {
       var extent = Reeve_V1_StoredExtent()
-      (extent.offset, extent.position, extent.count) = (offset, position, Int64(bytes.count))
+      (extent.offset, extent.position, extent.count) = (offset, totalBytes, Int64(bytes.count))
       content.extents.append(extent)
     }
-    position += Int64(bytes.count)
+    totalBytes += Int64(bytes.count)
     var unwritten = bytes[...]
     while !unwritten.isEmpty {
-      if parts.last?.count ?? Self.partBytes == Self.partBytes {
-        if parts.count == Self.partsMax { try await storeParts() }
-        parts.append([])
+      if unstoredParts.last?.count ?? Self.partBytes == Self.partBytes {
+        if unstoredParts.count == Self.partsMax { try await storeParts() }
+        unstoredParts.append([])
       }
-      let room = Self.partBytes - parts[parts.count - 1].count
-      parts[parts.count - 1] += unwritten.prefix(room)
+      let room = Self.partBytes - unstoredParts[unstoredParts.count - 1].count
+      unstoredParts[unstoredParts.count - 1] += unwritten.prefix(room)
       unwritten = unwritten.dropFirst(room)
     }
   }
@@ -76,12 +76,12 @@ package struct BatchWriter: Sendable {
   }
 
   private mutating func storeParts() async throws {
-    try await Array(zip(storedParts..., parts)).concurrentMap(atMost: Self.partsMax) {
+    try await Array(zip(storedParts..., unstoredParts)).concurrentMap(atMost: Self.partsMax) {
       [s3, directory, id] in
       try await s3.put($0.1, to: directory.appending("parts/\(id)/\($0.0)"))
     }
-    storedParts += parts.count
-    parts = []
+    storedParts += unstoredParts.count
+    unstoredParts = []
   }
 }
 

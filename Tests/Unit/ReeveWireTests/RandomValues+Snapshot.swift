@@ -63,7 +63,7 @@ extension RandomValues {
         RunLengthMap.ValueRun(first: $0.u32(), count: $0.u32(), UnstartedEnd($0.reason(), at: $0.wall()))
       },
       memorySteps: list { RunLengthMap.ValueRun(first: $0.u32(), count: $0.u32(), UInt8($0.bits(8))) },
-      wasReopened: bits(1) == 1,
+      hasRetriedEndedTasks: bits(1) == 1,
       lastEnd: LastEnd(reason: reason(), status: i32()),
       locality: bool() ? locality() : LocalityCounts()
     )

@@ -36,7 +36,7 @@ enum ForeignWords {
   }
 
   /// Options of other programs, with an example of the task option here.
-  private static let options = [
+  private static let examplesByForeignOption = [
     "--mem": "--memory 4GiB", "--mem-per-cpu": "--memory SIZE for the whole task", "--ram": "--memory 4GiB",
     "--cpus-per-task": "--cpus 4", "--cores": "--cpus 4", "--threads": "--cpus 4",
     "--job-name": "--name NAME", "-n": "--name NAME for a name, or --array 1-4 for several tasks",
@@ -97,8 +97,9 @@ enum ForeignWords {
     let undashedName = String(name.drop { $0 == "-" })
     // The value can follow a short option at once, as in -pgpu.
     let foreign =
-      options[name]
-      ?? (name.hasPrefix("--") || optionNames.contains(undashedName) ? nil : options[String(name.prefix(2))])
+      examplesByForeignOption[name]
+      ?? (name.hasPrefix("--") || optionNames.contains(undashedName)
+        ? nil : examplesByForeignOption[String(name.prefix(2))])
     var hint = path.helpHint
     if ["run", "submit"].contains(path.names.last), let foreign {
       let remainingWords = words.drop { $0 != name && !$0.hasPrefix(name + "=") }

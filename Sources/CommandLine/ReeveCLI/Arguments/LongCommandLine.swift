@@ -82,14 +82,14 @@ enum LongCommandLine {
 /// The options of a task. Values of repeated options are packed.
 private struct TaskWords {
   /// The options of `TaskOptions` that can be repeated. `unpack` unpacks them.
-  private static let repeated: Set<Substring> = [
+  private static let repeatableOptions: Set<Substring> = [
     "--after", "--constraint", "--env", "--input", "--label", "--mount", "--output", "--resource",
   ]
 
   private var others: [String] = []
   private var lists: [String: [String]] = [:]
   /// An option whose value comes next.
-  private var open: String?
+  private var optionAwaitingValue: String?
   private let isPacking: Bool
   /// Whether the last word is a value that may not belong to an option.
   private(set) var endsWithValue = false
@@ -101,7 +101,7 @@ private struct TaskWords {
 
   mutating func addWord(_ word: String) {
     endsWithValue = false
-    if let option = open.take() {
+    if let option = optionAwaitingValue.take() {
       // A missing value is left to the parser, which has a message for it.
       if word.isValue { lists[option, default: []].append(word) } else { others += [option, word] }
       return
@@ -109,18 +109,22 @@ private struct TaskWords {
     let typedOption = word.prefix { $0 != "=" }
     // Both spellings share a list, because the order of the values counts.
     let name = typedOption == "-e" ? "--env" : typedOption
-    guard isPacking, Self.repeated.contains(name) else {
+    guard isPacking, Self.repeatableOptions.contains(name) else {
       others.append(word)
       endsWithValue = word.isValue
       return
     }
     let value = word[typedOption.endIndex...].dropFirst()
-    if value.isEmpty { open = String(name) } else { lists[String(name), default: []].append(String(value)) }
+    if value.isEmpty {
+      optionAwaitingValue = String(name)
+    } else {
+      lists[String(name), default: []].append(String(value))
+    }
   }
 
   var packed: [String] {
     lists.sorted { $0.key < $1.key }.flatMap { [$0.key, PackedWords.pack($0.value)] } + others
-      + (open.map { [$0] } ?? [])
+      + (optionAwaitingValue.map { [$0] } ?? [])
   }
 }
 

@@ -30,7 +30,7 @@ struct Down: Command {
   /// Exceeds the time that `reeve up` gives to its roles and then to its tasks.
   private static let stopTimeout = Duration.seconds(150)
   /// The time in which a new `reeve up` records its ID, and in which the masters of a killed one end.
-  private static let settling = Duration.seconds(2)
+  private static let settleTime = Duration.seconds(2)
 
   @concurrent func perform() async throws -> Int32 {
     let path = data ?? ClusterAddress.dataDirectory()
@@ -49,7 +49,7 @@ struct Down: Command {
   }
 
   private func stopCluster(in path: String) async throws {
-    _ = try await wait(for: Self.settling) {
+    _ = try await wait(for: Self.settleTime) {
       DataDirectory.holder(of: path) != nil || !DataDirectory.isHeld(path)
     }
     guard let pid = DataDirectory.holder(of: path), kill(pid, SIGTERM) == 0 else {
@@ -84,7 +84,7 @@ struct Down: Command {
         hint: "run `reeve down` as the user of the cluster"
       )
     }
-    let isFree = try await wait(for: Self.settling) { !DataDirectory.hasMaster(path) }
+    let isFree = try await wait(for: Self.settleTime) { !DataDirectory.hasMaster(path) }
     guard isFree, isKnown || !isService else {
       throw Refusal(
         .conflict,

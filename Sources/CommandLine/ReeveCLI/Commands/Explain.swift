@@ -84,8 +84,8 @@ struct Explain: Command {
       return name
     }
     do {
-      let pending = TaskSelector(job: job.jobID, state: ShownState.pending.rawValue)
-      return try await client.firstTasks(1, of: pending)[0].taskID
+      let pendingSelector = TaskSelector(job: job.jobID, state: ShownState.pending.rawValue)
+      return try await client.firstTasks(1, of: pendingSelector)[0].taskID
     } catch let refusal as Refusal where refusal.code == .notFound {
       return try await client.firstTasks(1, of: TaskSelector(job: job.jobID))[0].taskID
     }

@@ -43,7 +43,7 @@ struct GetFiles: Command {
   /// Tasks whose files are copied at the same time.
   private static let parallelMax = 8
   /// Tasks per page.
-  private static let page = 1_000
+  private static let tasksPerPage = 1_000
 
   func validate() throws {
     try selector.check()
@@ -80,7 +80,7 @@ struct GetFiles: Command {
   private func fetchAll(_ taskSelector: TaskSelector, with fetch: SandboxFetch, _ client: ClusterClient)
     async throws
   {
-    try await client.tasks(.init(taskSelector, pageSize: Self.page)) { tasks in
+    try await client.tasks(.init(taskSelector, pageSize: Self.tasksPerPage)) { tasks in
       try await withThrowingTaskGroup(of: Void.self) { group in
         for (i, task) in tasks.enumerated() {
           if i >= Self.parallelMax { try await group.next() }

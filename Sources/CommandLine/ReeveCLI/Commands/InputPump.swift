@@ -21,7 +21,7 @@ struct InputPump: Sendable {
   private static let chunksMax = 4
   private static let pieceBytes = 256 << 10
   /// How often to check whether another attempt needs the input again.
-  private static let interval = Duration.seconds(5)
+  private static let attemptCheckInterval = Duration.seconds(5)
 
   init(client: ClusterClient, job: JobID, task: String) {
     (self.client, self.job, self.task) = (client, job, task)
@@ -35,7 +35,7 @@ struct InputPump: Sendable {
     buffer.append(head.bytes)
     if head.isWhole { buffer.finish() } else { Task { await read() } }
     Task {
-      while (try? await Task.sleep(for: Self.interval)) != nil { events.post(.clock) }
+      while (try? await Task.sleep(for: Self.attemptCheckInterval)) != nil { events.post(.clock) }
     }
     var unsent = 0
     while true {

@@ -118,7 +118,7 @@ struct Ps: Command {
     let output = ListOutput<TaskRow>(list.format)
     let pending = Mutex<String?>(nil)
     if let node { try TaskName.validate(node, of: "node", field: "node") }
-    var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: Self.page)
+    var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: Self.tasksPerPage)
     (request.node, request.includeSettings) = (node ?? "", showsSettings)
     // With a node, the API rejects the states of ended tasks. Here, they give an empty list.
     if node != nil { request.states = [] }
@@ -141,7 +141,7 @@ struct Ps: Command {
   /// The limit of `GetQueue`.
   private static let queueMax = 10_000
   /// Tasks per page. A page has some hundred KiB.
-  private static let page = 5_000
+  private static let tasksPerPage = 5_000
 }
 
 /// The labels of jobs whose tasks are listed. Each job is queried only once.

@@ -13,9 +13,9 @@ final class DriverProcess {
     /// - Throws: `BrokenRule` if the status isn't one of `statuses`.
     @discardableResult func expect(status statuses: Int32...) throws(BrokenRule) -> Self {
       guard !statuses.contains(status) else { return self }
-      let expected = statuses.map(Self.describe).joined(separator: " or ")
+      let expectedStatuses = statuses.map(Self.describe).joined(separator: " or ")
       let message = errors.split(separator: "\n").last.map { ": \($0)" } ?? ""
-      throw BrokenRule("expected \(expected), got \(Self.describe(status))\(message)")
+      throw BrokenRule("expected \(expectedStatuses), got \(Self.describe(status))\(message)")
     }
 
     /// - Throws: `BrokenRule` if the call has failed, or has printed another text.
@@ -70,11 +70,11 @@ final class DriverProcess {
     case .signalled(let signal): status = -signal
     case .timedOut, .stopped, .printedTooMuch, .notStarted: throw lateness("the end of the driver")
     }
-    let reported = report.flatMap(FileManager.default.contents) ?? Data()
+    let errorReportBytes = report.flatMap(FileManager.default.contents) ?? Data()
     return CallResult(
       status: status,
       output: String(decoding: result.output, as: UTF8.self),
-      errors: String(decoding: result.errors + reported, as: UTF8.self)
+      errors: String(decoding: result.errors + errorReportBytes, as: UTF8.self)
     )
   }
 

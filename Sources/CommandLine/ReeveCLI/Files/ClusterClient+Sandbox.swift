@@ -13,8 +13,9 @@ extension ClusterClient {
     }
     if choice == nil, task.hasStartTime { return sandbox(task.attemptID) }
     guard task.hasRun else { throw task.reasonForNoFiles }
-    let detailed = task.hasDetails ? task : try await self.task(task.taskID, in: task.jobID)
-    let attemptView = try choice?.view(in: detailed) ?? detailed.details.attempts.last { $0.hasStartTime }
+    let detailedTask = task.hasDetails ? task : try await self.task(task.taskID, in: task.jobID)
+    let attemptView =
+      try choice?.view(in: detailedTask) ?? detailedTask.details.attempts.last { $0.hasStartTime }
     guard let attemptView, attemptView.hasStartTime else { throw task.reasonForNoFiles }
     return sandbox(attemptView.attemptID)
   }

@@ -63,12 +63,12 @@ struct CommandPage {
       return "\(path.name) \(configuration.defaultSubcommand == nil ? "<command>" : "[<command>]") [options]"
     }
     let options = parameters.filter { !$0.isPositional }
-    let required = options.filter { !$0.isOptional }.map { "--\($0.longName ?? "") \($0.value)" }
+    let requiredOptions = options.filter { !$0.isOptional }.map { "--\($0.longName ?? "") \($0.value)" }
     let arguments = parameters.filter(\.isPositional).map { argument in
       let text = argument.value + (argument.isRepeating ? "..." : "")
       return argument.isOptional ? "[\(text)]" : text
     }
-    return ([path.name] + (options.isEmpty ? [] : ["[options]"]) + required + arguments).joined(
+    return ([path.name] + (options.isEmpty ? [] : ["[options]"]) + requiredOptions + arguments).joined(
       separator: " "
     )
   }

@@ -10,7 +10,7 @@ struct HelpText {
   private let width: Int
 
   /// Longer lines are hard to read, and shorter ones leave no room next to the labels.
-  private static let widths = 60...100
+  private static let lineWidthRange = 60...100
   /// A longer label gets a line of its own.
   private static let labelMax = 26
   private static let closers: [Character: Character] = ["`": "`", "(": ")", "[": "]"]
@@ -19,7 +19,7 @@ struct HelpText {
     page = CommandPage(path)
     self.isShort = isShort
     let columns = ClusterAddress.variable("COLUMNS").flatMap { Int($0) } ?? StandardError.width
-    width = min(Self.widths.upperBound, max(Self.widths.lowerBound, columns))
+    width = min(Self.lineWidthRange.upperBound, max(Self.lineWidthRange.lowerBound, columns))
   }
 
   /// The output of `reeve help WORDS`.
@@ -61,7 +61,7 @@ struct HelpText {
         CommandPage.Item(label: $0, summary: $1)
       }
       return lines(of: [CommandPage.ItemGroup(title: "Learn more", items: items)])[0] + [
-        "", "Manual: \(Self.manual)",
+        "", "Manual: \(Self.manualLink)",
       ]
     }
     if !page.commands.isEmpty { return ["Run `\(name) <command> --help` for the options of a command."] }
@@ -69,7 +69,7 @@ struct HelpText {
   }
 
   /// A link to the manual that was installed with this program, or else its usual location.
-  private static var manual: String {
+  private static var manualLink: String {
     let page = "share/doc/reeve/manual/index.html"
     // The program is in PREFIX/bin, or in PREFIX/lib/reeve.
     for prefix in ["..", "../.."] {
@@ -102,24 +102,24 @@ struct HelpText {
   }
 
   /// Splits a text into words. A phrase of up to four words in backticks or brackets stays together.
-  private static func units(of text: String) -> [String] {
+  private static func unbreakablePhrases(in text: String) -> [String] {
     var remainingWords = text.split(separator: " ")[...]
-    var units: [String] = []
+    var phrases: [String] = []
     while let first = remainingWords.first {
       let closer = first.first.flatMap { closers[$0] }
       let isOpen = closer.map { !first.dropFirst().contains($0) } ?? false
       let end =
         isOpen ? remainingWords.dropFirst().prefix(3).firstIndex { $0.contains { $0 == closer } } : nil
       let words = remainingWords[...(end ?? remainingWords.startIndex)]
-      units.append(words.joined(separator: " "))
+      phrases.append(words.joined(separator: " "))
       remainingWords = remainingWords.dropFirst(words.count)
     }
-    return units
+    return phrases
   }
 
   private func wrap(_ text: String, width: Int) -> [String] {
     var lines: [String] = []
-    for word in Self.units(of: text) {
+    for word in Self.unbreakablePhrases(in: text) {
       if let last = lines.last, last.count + 1 + word.count <= width {
         lines[lines.count - 1] += " \(word)"
       } else {

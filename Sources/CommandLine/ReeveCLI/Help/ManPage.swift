@@ -51,11 +51,11 @@ private struct ManPage {
       let note = topic.note.split(separator: "\n").map { escaped(String($0)) }
       lines += section(topic.name.uppercased().replacing("-", with: " "), items + [".PP"] + note)
     }
-    return (lines + section("SEE ALSO", related)).joined(separator: "\n") + "\n"
+    return (lines + section("SEE ALSO", relatedPages)).joined(separator: "\n") + "\n"
   }
 
   /// The pages of the parents and of the subcommands.
-  private var related: [String] {
+  private var relatedPages: [String] {
     let names = page.path.names
     let relatedPaths =
       (1..<names.count).map { Array(names[..<$0]) } + page.path.children.filter(\.isShown).map(\.names)

@@ -62,7 +62,7 @@ struct OptionLayout {
   )
 
   func groups(of options: [ParserParameter]) -> [CommandPage.ItemGroup] {
-    var ungrouped = options
+    var ungroupedOptions = options
     let common = common.map { Set($0.split(separator: " ").map(String.init)) }
     func item(_ option: ParserParameter) -> CommandPage.Item {
       var item = option.item
@@ -72,11 +72,13 @@ struct OptionLayout {
     var groups: [CommandPage.ItemGroup] = []
     for (title, names) in titles {
       let items = names.split(separator: " ").compactMap { name in
-        ungrouped.firstIndex { $0.longName == String(name) }.map { item(ungrouped.remove(at: $0)) }
+        ungroupedOptions.firstIndex { $0.longName == String(name) }.map {
+          item(ungroupedOptions.remove(at: $0))
+        }
       }
       groups.append(CommandPage.ItemGroup(title: title, items: items))
     }
-    return (groups + [CommandPage.ItemGroup(title: "Options", items: ungrouped.map(item))]).filter {
+    return (groups + [CommandPage.ItemGroup(title: "Options", items: ungroupedOptions.map(item))]).filter {
       !$0.items.isEmpty
     }
   }

@@ -122,10 +122,10 @@ extension [Selector] {
     state: ShownState? = nil,
     user: String? = nil
   ) async throws -> [TaskSelector] {
-    var resolved: [TaskSelector] = []
+    var resolvedSelectors: [TaskSelector] = []
     for selector in unpacked {
-      resolved.append(try await selector.resolve(client, state: state, user: user))
+      resolvedSelectors.append(try await selector.resolve(client, state: state, user: user))
     }
-    return resolved
+    return resolvedSelectors
   }
 }

@@ -27,11 +27,11 @@ struct LogReader: Sendable {
   /// Tasks that are followed at the same time.
   private static let followedMax = 100
   /// The shortest time between two searches for new tasks.
-  private static let pause = Duration.milliseconds(300)
+  private static let taskSearchInterval = Duration.milliseconds(300)
   /// Searches start from the first page again after this time, because page tokens expire after a day.
   private static let tokenAgeMax = Duration.seconds(3_600)
   /// Tasks per page.
-  private static let page = 1_000
+  private static let tasksPerPage = 1_000
 
   init(client: ClusterClient, selector: TaskSelector, format: LogLines.Format, outagePolicy: OutagePolicy) {
     self.client = client
@@ -141,7 +141,7 @@ struct LogReader: Sendable {
         if search.isFull { summary.noticeLimit(Self.followedMax) }
         if search.isComplete, try await !isOpen { return }
         // Searching takes at most a tenth of the time.
-        try await Task.sleep(for: max(Self.pause, (ContinuousClock.now - start) * 9))
+        try await Task.sleep(for: max(Self.taskSearchInterval, (ContinuousClock.now - start) * 9))
       }
     }
   }
@@ -149,7 +149,7 @@ struct LogReader: Sendable {
   private func list(_ selector: TaskSelector, from token: String) async throws
     -> Reeve_Api_V1_ListTasksResponse
   {
-    var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: Self.page)
+    var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: Self.tasksPerPage)
     (request.pageToken, request.includeSettings) = (token, true)
     return try await client.page(request, outagePolicy: outagePolicy)
   }

@@ -10,7 +10,7 @@ struct Screen {
   private let isTerminal = StandardOutput.isTerminal
 
   /// The longest time between updates. Some changes, such as a new priority, don't appear in the overview.
-  private static let timeout = Duration.seconds(5)
+  private static let refreshIntervalMax = Duration.seconds(5)
 
   /// Shows the display now and after each change in the cluster, at most once a second.
   ///
@@ -34,7 +34,7 @@ struct Screen {
       }
       group.addTask {
         while true {
-          try await Task.sleep(for: Self.timeout)
+          try await Task.sleep(for: Self.refreshIntervalMax)
           if let overview = last.value { changeContinuation.yield(overview) }
         }
       }

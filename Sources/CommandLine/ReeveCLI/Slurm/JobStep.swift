@@ -51,7 +51,7 @@ struct JobStep {
 
   private mutating func runAll(_ program: String) throws -> Int32 {
     let signals = StepSignals()
-    var running: [Int32] = []
+    var runningProcesses: [Int32] = []
     var filters: Set<Int32> = []
     for number in 0..<options.processes {
       var files = try openFiles(of: number)
@@ -62,7 +62,7 @@ struct JobStep {
           if let file = files.updateValue(input, forKey: output) { close(file) }
         }
       }
-      running.append(
+      runningProcesses.append(
         try ProcessSpawn.start(
           options.command,
           program: program,
@@ -72,7 +72,7 @@ struct JobStep {
       )
       for file in files.values { close(file) }
     }
-    let status = signals.wait(for: running, endsTogether: options.endsTogether)
+    let status = signals.wait(for: runningProcesses, endsTogether: options.endsTogether)
     for filter in filters { while waitpid(filter, nil, 0) < 0, errno == EINTR {} }
     return status
   }
@@ -121,10 +121,12 @@ extension JobStep {
 
   /// Opens the files of `--output` and `--error`. Without `--error`, both streams go to the same file.
   private mutating func openFiles(of number: Int) throws -> [Int32: Int32] {
-    var opened: [Int32: Int32] = [:]
-    if let path = options.stdout { opened[STDOUT_FILENO] = try open(path, of: number) }
-    if let path = options.stderr ?? options.stdout { opened[STDERR_FILENO] = try open(path, of: number) }
-    return opened
+    var openedDescriptors: [Int32: Int32] = [:]
+    if let path = options.stdout { openedDescriptors[STDOUT_FILENO] = try open(path, of: number) }
+    if let path = options.stderr ?? options.stdout {
+      openedDescriptors[STDERR_FILENO] = try open(path, of: number)
+    }
+    return openedDescriptors
   }
 
   private mutating func open(_ pattern: String, of number: Int) throws -> Int32 {

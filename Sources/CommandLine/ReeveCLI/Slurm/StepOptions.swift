@@ -77,8 +77,8 @@ struct StepOptions {
   {
     let parts = word.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
     let name = String(parts.first ?? "")
-    let attached = parts.count > 1 ? String(parts[1]) : nil
-    try set(name, attached ?? (Self.flags.contains(name) ? nil : remainingWords.popFirst()))
+    let attachedValue = parts.count > 1 ? String(parts[1]) : nil
+    try set(name, attachedValue ?? (Self.flags.contains(name) ? nil : remainingWords.popFirst()))
   }
 
   /// Reads a word such as `-n4`, `-lu` or `-K1`.

@@ -28,12 +28,12 @@ enum StepSlots {
   }
 
   private static func lock(_ count: Int, of total: Int, in file: Int32) -> Bool {
-    var locked: [Int] = []
-    for cpu in 0..<total where locked.count < count {
-      if set(tryLock, F_WRLCK, cpu, of: file) { locked.append(cpu) }
+    var lockedSlots: [Int] = []
+    for cpu in 0..<total where lockedSlots.count < count {
+      if set(tryLock, F_WRLCK, cpu, of: file) { lockedSlots.append(cpu) }
     }
-    if locked.count == count { return true }
-    for cpu in locked { _ = set(tryLock, F_UNLCK, cpu, of: file) }
+    if lockedSlots.count == count { return true }
+    for cpu in lockedSlots { _ = set(tryLock, F_UNLCK, cpu, of: file) }
     return false
   }
 

@@ -37,7 +37,7 @@ final class RoleSupervisor: Sendable {
   /// Half of the time that roles may take to end after SIGTERM.
   private static let stopTimeout = TimeSpan.seconds(5)
   /// A role that ran this long had started properly, so its back-off is reset.
-  private static let settled = TimeSpan.seconds(10)
+  private static let backoffResetUptime = TimeSpan.seconds(10)
 
   /// - Parameters:
   ///   - logs: the directory of the roles' logs. `nil`: roles write to this process's standard error.
@@ -142,7 +142,7 @@ final class RoleSupervisor: Sendable {
       guard !state.isEnding else { continue }
       state.roles[i].deaths += 1
       let now = BootClock.boot()
-      if now - state.roles[i].started >= Self.settled { state.roles[i].backoff.reset() }
+      if now - state.roles[i].started >= Self.backoffResetUptime { state.roles[i].backoff.reset() }
       let pause = state.roles[i].backoff.delay()
       state.roles[i].due =
         now

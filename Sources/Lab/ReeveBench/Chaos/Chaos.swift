@@ -60,7 +60,7 @@ struct Trouble {
   private var turn = 0
 
   /// The range of delays, in milliseconds.
-  private static let delays = 0...20
+  private static let delayRangeMillis = 0...20
 
   init(of cluster: FragileCluster, client: ClusterClient, _ accounts: ProcessCosts) {
     (self.cluster, self.client, self.accounts) = (cluster, client, accounts)
@@ -110,7 +110,9 @@ struct Trouble {
     case .rack: victim = cluster.racks.randomElement(using: &random)
     case .nodes: victim = cluster.agents.randomElement(using: &random)
     case .delay:
-      for relay in cluster.relays { relay.hold(milliseconds: .random(in: Self.delays, using: &random)) }
+      for relay in cluster.relays {
+        relay.hold(milliseconds: .random(in: Self.delayRangeMillis, using: &random))
+      }
       counts[fault, default: 0] += 1
       return true
     }

@@ -10,16 +10,16 @@ struct Claims: Checker {
 
   private var nodes: [Int: [CustomResourceAmount]] = [:]
   /// The running attempts of each agent.
-  private var running: [Int: [AttemptID: AgentEffect.Spawn]] = [:]
+  private var runningAttemptsByAgent: [Int: [AttemptID: AgentEffect.Spawn]] = [:]
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .stated(let agent, let registration): nodes[agent] = registration.units
-    case .exited(let agent, let end): running[agent]?[end.attempt] = nil
-    case .nodeDied(let agent, _): running[agent] = nil
+    case .exited(let agent, let end): runningAttemptsByAgent[agent]?[end.attempt] = nil
+    case .nodeDied(let agent, _): runningAttemptsByAgent[agent] = nil
     case .spawned(let agent, let spawn, _, _, _):
-      running[agent, default: [:]][spawn.attempt] = spawn
-      let runningSpawns = Array(running[agent, default: [:]].values)
+      runningAttemptsByAgent[agent, default: [:]][spawn.attempt] = spawn
+      let runningSpawns = Array(runningAttemptsByAgent[agent, default: [:]].values)
       return violations(wrong: runningSpawns, on: agent, after: spawn)
     default: break
     }

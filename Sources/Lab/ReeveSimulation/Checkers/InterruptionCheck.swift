@@ -5,23 +5,23 @@ import ReeveModel
 struct InterruptionCheck: Checker {
   static let invariant =
     "an interruption uses no retry, counts as no loss, and doesn't overlap the next attempt"
-  private var running: [AttemptID: Int] = [:]
+  private var agentsByRunningAttempt: [AttemptID: Int] = [:]
   /// The node of each attempt whose start is in the journal.
-  private var nodes: [AttemptID: NodeNumber] = [:]
+  private var nodesByAttempt: [AttemptID: NodeNumber] = [:]
   /// The names of the nodes whose interruption is in the journal.
-  private var interrupted: Set<String> = []
+  private var interruptedNodeNames: Set<String> = []
   private var declaredLost: Set<String> = []
   /// The tasks that were requeued after an interruption.
-  private var requeued: Set<TaskNumber> = []
+  private var requeuedTasks: Set<TaskNumber> = []
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
-    case .spawned(let agent, let spawn, _, _, _): running[spawn.attempt] = agent
-    case .exited(_, let end): running[end.attempt] = nil
-    case .nodeDied(let agent, _): running = running.filter { $0.value != agent }
+    case .spawned(let agent, let spawn, _, _, _): agentsByRunningAttempt[spawn.attempt] = agent
+    case .exited(_, let end): agentsByRunningAttempt[end.attempt] = nil
+    case .nodeDied(let agent, _): agentsByRunningAttempt = agentsByRunningAttempt.filter { $0.value != agent }
     case .declaredLost(let node, _, _, _): declaredLost.insert(ledger.nodeNames[node] ?? "")
     case .durable(let entry): return observe(entry, ledger)
-    case .decided(let master, _): return requeued.sorted().compactMap { costs(of: $0, in: master.state) }
+    case .decided(let master, _): return requeuedTasks.sorted().compactMap { costs(of: $0, in: master.state) }
     default: break
     }
     return []
@@ -29,24 +29,30 @@ struct InterruptionCheck: Checker {
 
   private mutating func observe(_ entry: JournalEntry, _ ledger: ReferenceLedger) -> [String] {
     switch entry {
-    case .started(let starts): for start in starts { nodes[start.attempt] = start.node }
+    case .started(let starts): for start in starts { nodesByAttempt[start.attempt] = start.node }
     case .poolChanged(.machineSet(let machine)):
-      if machine.isInterrupted { interrupted.insert(machine.node) } else { interrupted.remove(machine.node) }
+      if machine.isInterrupted {
+        interruptedNodeNames.insert(machine.node)
+      } else {
+        interruptedNodeNames.remove(machine.node)
+      }
     case .lost(let attempts):
       return attempts.filter {
-        interrupted.contains(nodes[$0.attempt].flatMap { ledger.nodeNames[$0] } ?? "")
+        interruptedNodeNames.contains(nodesByAttempt[$0.attempt].flatMap { ledger.nodeNames[$0] } ?? "")
       }
       .map { "\($0.attempt) counts as lost, although its node was interrupted" }
     case .ended(let ends):
-      requeued.subtract(ends.map(\.task))
+      requeuedTasks.subtract(ends.map(\.task))
       return ends.filter { $0.reason == .interrupted }.map {
         "task \($0.task) ends with its interrupted attempt"
       }
     case .retried(let retriedEnds):
       let ends = retriedEnds.filter { $0.reason == .interrupted }
-      requeued.formUnion(ends.map(\.task))
+      requeuedTasks.formUnion(ends.map(\.task))
       return ends.compactMap { end in
-        guard let agent = running[end.attempt], !declaredLost.contains("n\(agent)") else { return nil }
+        guard let agent = agentsByRunningAttempt[end.attempt], !declaredLost.contains("n\(agent)") else {
+          return nil
+        }
         return "task \(end.task) is requeued while \(end.attempt) runs on node \(agent)"
       }
     default: break

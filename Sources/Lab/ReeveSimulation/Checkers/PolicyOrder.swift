@@ -8,18 +8,18 @@ struct PolicyOrder: Checker {
   static let invariant = "tasks of one shape are assigned in the order of the policy"
 
   /// Passed tasks with inputs, by index. They may follow at once, because such tasks are journaled by rack.
-  private var passed: [(index: Int, sentence: String)] = []
+  private var passedOverTasks: [(index: Int, sentence: String)] = []
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     guard case .durable(let entry) = event else { return [] }
     guard case .assigned(_, _, let tasks) = entry else {
-      defer { passed = [] }
+      defer { passedOverTasks = [] }
       if case .termBegan = entry { return [] }
-      return passed.map(\.sentence)
+      return passedOverTasks.map(\.sentence)
     }
     let assigned = tasks.map { $0.index - 1 }.filter { !ledger.tasks[$0].isOfFramework }
     let assignedTasks = Set(assigned)
-    passed.removeAll { assignedTasks.contains($0.index) }
+    passedOverTasks.removeAll { assignedTasks.contains($0.index) }
     for ready in ledger.competingTasks {
       let overtaker = assigned.last {
         ledger.areInterchangeable(ready, $0) && ledger.precedes(ready, $0)
@@ -29,7 +29,7 @@ struct PolicyOrder: Checker {
       let sentence =
         "task \(ready + 1) is ready, and task \(overtaker + 1) of its shape is assigned before it"
       guard ledger.tasks[ready].readsData else { return [sentence] }
-      passed.append((ready, sentence))
+      passedOverTasks.append((ready, sentence))
     }
     return []
   }

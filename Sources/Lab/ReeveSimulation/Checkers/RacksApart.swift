@@ -9,7 +9,7 @@ struct RacksApart: Checker {
 
   private var rackOf: [NodeNumber: RackNumber] = [:]
   /// The tasks that have an attempt, by the name of their anti-affinity.
-  private var locations: [String: [TaskNumber: AttemptLocation]] = [:]
+  private var locationsByAntiAffinity: [String: [TaskNumber: AttemptLocation]] = [:]
 
   private struct AttemptLocation: Sendable {
     var rack: RackNumber
@@ -24,7 +24,9 @@ struct RacksApart: Checker {
     case .assigned(let rack, _, let tasks): return tasks.compactMap { assign($0, to: rack, ledger) }
     case .started(let starts), .resumed(let starts):
       for start in starts {
-        if let name = name(of: start.task, ledger) { locations[name]?[start.task]?.node = start.node }
+        if let name = name(of: start.task, ledger) {
+          locationsByAntiAffinity[name]?[start.task]?.node = start.node
+        }
       }
     case .returned(let attempts), .lost(let attempts):
       for attempt in attempts { forget(attempt.task, ledger) }
@@ -39,14 +41,16 @@ struct RacksApart: Checker {
   }
 
   private mutating func forget(_ task: TaskNumber, _ ledger: ReferenceLedger) {
-    if let name = name(of: task, ledger) { locations[name]?[task] = nil }
+    if let name = name(of: task, ledger) { locationsByAntiAffinity[name]?[task] = nil }
   }
 
   private mutating func assign(_ task: TaskNumber, to rack: RackNumber, _ ledger: ReferenceLedger) -> String?
   {
     guard let name = name(of: task, ledger) else { return nil }
-    let other = locations[name]?.first { ($0.value.node.flatMap { rackOf[$0] } ?? $0.value.rack) == rack }
-    locations[name, default: [:]][task] = AttemptLocation(rack: rack)
+    let other = locationsByAntiAffinity[name]?.first {
+      ($0.value.node.flatMap { rackOf[$0] } ?? $0.value.rack) == rack
+    }
+    locationsByAntiAffinity[name, default: [:]][task] = AttemptLocation(rack: rack)
     return other.map { "task \(task) of \(name) goes to rack \(rack), which has \($0.key)" }
   }
 }

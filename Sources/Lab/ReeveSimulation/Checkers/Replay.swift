@@ -7,24 +7,24 @@ struct Replay: Checker {
   /// The number of turns between two checks.
   let interval: Int
   /// The state after all entries that the leader has recorded.
-  private var leading = ClusterState()
+  private var leaderState = ClusterState()
   /// The state after all durable entries.
-  private var durable = ClusterState()
+  private var durableState = ClusterState()
   private var turns = 0
 
   init(interval: Int) { self.interval = interval }
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
-    case .recorded(let entry): leading.apply(entry)
-    case .durable(let entry): durable.apply(entry)
-    case .crashed: leading = durable
+    case .recorded(let entry): leaderState.apply(entry)
+    case .durable(let entry): durableState.apply(entry)
+    case .crashed: leaderState = durableState
     case .replayed(let state):
-      if state != durable { return ["a new master has replayed something else"] }
+      if state != durableState { return ["a new master has replayed something else"] }
     case .decided(let core, _):
       turns += 1
       guard turns % interval == 0 else { return [] }
-      return core.violations() + (core.state == leading ? [] : ["the core is not what its records say"])
+      return core.violations() + (core.state == leaderState ? [] : ["the core is not what its records say"])
     default: break
     }
     return []

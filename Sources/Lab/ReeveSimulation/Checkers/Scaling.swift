@@ -6,7 +6,7 @@ struct MachineOrders: Checker {
   static let invariant = "machines are ordered within the limits, and each order has its own key"
   private var table = PoolTable()
   /// The size of each order that was ever made, by key.
-  private var counts: [String: Int] = [:]
+  private var orderSizesByKey: [String: Int] = [:]
   private var stopping: Set<String> = []
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
@@ -16,7 +16,7 @@ struct MachineOrders: Checker {
       switch call.operation {
       case .list: return []
       case .start(let count, let key):
-        return counts[key] == count
+        return orderSizesByKey[key] == count
           ? [] : ["\(count) machines are started with the key \(key) of no such order"]
       case .stop(let ids):
         return ids.filter { !stopping.contains($0) }.map { "machine \($0) is stopped without an entry" }
@@ -32,7 +32,7 @@ struct MachineOrders: Checker {
       return []
     }
     table.apply(change)
-    if counts.updateValue(machineOrder.count, forKey: machineOrder.key) != nil {
+    if orderSizesByKey.updateValue(machineOrder.count, forKey: machineOrder.key) != nil {
       return ["the key of \(machineOrder) is reused"]
     }
     guard let record = table[machineOrder.pool], !record.isRemoved else {
@@ -50,22 +50,23 @@ struct Shrinking: Checker {
   static let invariant = "shrinking loses no work and no outputs"
   /// The attempts that have started on machines that still have their disk.
   private var attempts: [AttemptID: (agent: Int, job: JobID, hasOutputs: Bool)] = [:]
-  private var succeeded: Set<AttemptID> = []
+  private var succeededAttempts: Set<AttemptID> = []
   /// Agents whose outputs Reeve can't keep, because their machine is taken away.
-  private var interrupted: Set<Int> = []
+  private var interruptedAgents: Set<Int> = []
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .spawned(let agent, let spawn, _, _, _):
       attempts[spawn.attempt] = (agent, spawn.job, !spawn.template.outputs.isEmpty)
     case .nodeDied(let agent, wiped: true): attempts = attempts.filter { $0.value.agent != agent }
-    case .interrupted(let agent): interrupted.insert(agent)
+    case .interrupted(let agent): interruptedAgents.insert(agent)
     case .filesSaved(let agent, let running):
       for (attempt, trackedAttempt) in attempts
       where trackedAttempt.agent == agent && !running.contains(attempt) {
         attempts[attempt]?.hasOutputs = false
       }
-    case .durable(.ended(let ends)): succeeded.formUnion(ends.filter { $0.reason == .none }.map(\.attempt))
+    case .durable(.ended(let ends)):
+      succeededAttempts.formUnion(ends.filter { $0.reason == .none }.map(\.attempt))
     case .durable(.nodeForgotten(let node)): return losses(with: ledger.nodeNames[node] ?? "", ledger)
     default: break
     }
@@ -80,8 +81,8 @@ struct Shrinking: Checker {
       let isUnfinished = TaskState.allCases.contains {
         !$0.isTerminal && ledger.count($0, of: trackedAttempt.job) > 0
       }
-      guard trackedAttempt.hasOutputs, succeeded.contains(attempt), isUnfinished,
-        !interrupted.contains(trackedAttempt.agent)
+      guard trackedAttempt.hasOutputs, succeededAttempts.contains(attempt), isUnfinished,
+        !interruptedAgents.contains(trackedAttempt.agent)
       else { return nil }
       return "node \(node) is removed with outputs of the unfinished job \(trackedAttempt.job)"
     }

@@ -5,18 +5,18 @@ import ReeveModel
 struct TrueEnds: Checker {
   static let invariant = "an end on record is the end of that very attempt"
   private var ends: [AttemptID: TaskEnd] = [:]
-  private var spawned: Set<AttemptID> = []
+  private var spawnedAttempts: Set<AttemptID> = []
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     if case .exited(_, let end) = event { ends[end.attempt] = end }
-    if case .spawned(_, let spawn, _, _, _) = event { spawned.insert(spawn.attempt) }
+    if case .spawned(_, let spawn, _, _, _) = event { spawnedAttempts.insert(spawn.attempt) }
     guard case .durable(.ended(let recorded)) = event else { return [] }
     return recorded.compactMap { end in
       switch end.reason {
       case .cancelled, .jobStopped, .nodeLost, .dependencyFailed, .notNeeded: return nil
       case .dataMissing, .dataUnavailable:
         // The inputs never arrived, so the attempt can't have started.
-        return spawned.contains(end.attempt)
+        return spawnedAttempts.contains(end.attempt)
           ? "task \(end.task) ends with \(end.reason), and \(end.attempt) was begun" : nil
       default: break
       }

@@ -7,18 +7,18 @@ struct UserOrder: Checker {
   static let invariant = "users are served by priority, and then by share"
 
   /// The first attempts of assignments that no reservation has influenced, until they are durable.
-  private var unreserved: Set<AttemptID> = []
+  private var unreservedAttempts: Set<AttemptID> = []
   /// The user of the last entry, if that was an assignment. A user's turn can take several entries.
   private var servedUser: String?
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
-    case .assignedWithoutReservations(let first): unreserved.insert(first)
-    case .crashed: unreserved = []
+    case .assignedWithoutReservations(let first): unreservedAttempts.insert(first)
+    case .crashed: unreservedAttempts = []
     case .durable(.assigned(_, let first, let tasks)):
       let index = tasks[0].index - 1
       defer { servedUser = ledger.tasks[index].user }
-      guard unreserved.remove(first) != nil, servedUser != ledger.tasks[index].user else { break }
+      guard unreservedAttempts.remove(first) != nil, servedUser != ledger.tasks[index].user else { break }
       return passedTask(by: index, ledger).map { ["task \(tasks[0]) is assigned before task \($0 + 1)"] }
         ?? []
     case .durable: servedUser = nil
@@ -32,14 +32,14 @@ struct UserOrder: Checker {
     guard ledger.ordersUsers, ledger.hasPlainCriteria, !task.isOfFramework, !task.readsData,
       let rank = ledger.rank(at: index)
     else { return nil }
-    var compared: Set = [task.user]
+    var comparedUsers: Set = [task.user]
     return ledger.competingTasks.first { other in
       guard ledger.areInterchangeable(other, index), let otherRank = ledger.rank(at: other) else {
         return false
       }
       // A task that could preempt others stays out of the backlogs.
       guard otherRank == rank else { return otherRank < rank && !ledger.policy.preempts }
-      return compared.insert(ledger.tasks[other].user).inserted
+      return comparedUsers.insert(ledger.tasks[other].user).inserted
         && isSmaller(ledger.usage(of: ledger.tasks[other].user), than: ledger.usage(of: task.user))
     }
   }

@@ -24,16 +24,18 @@ struct PreemptionCheck: Sendable {
     var isSuperseded = false
   }
 
-  private var open: [WatchedPreemption] = []
+  private var openPreemptions: [WatchedPreemption] = []
   /// Starts that no preemption has been credited with.
-  private var starts: [(shape: Shape, priority: Int32, time: Instant)] = []
+  private var uncreditedStarts: [(shape: Shape, priority: Int32, time: Instant)] = []
   /// The last time at which a rack refused a reservation, or a command changed the tasks.
   private var disturbedAt = Instant(microseconds: 0)
 
   mutating func noteRequest(_ request: ReservationRequest, for shape: Shape, at now: Instant) {
     guard let priority = request.preemption?.below else { return }
-    for index in open.indices where open[index].priority < priority { open[index].isSuperseded = true }
-    open.append(
+    for index in openPreemptions.indices where openPreemptions[index].priority < priority {
+      openPreemptions[index].isSuperseded = true
+    }
+    openPreemptions.append(
       WatchedPreemption(
         request: request,
         shape: shape,
@@ -45,16 +47,20 @@ struct PreemptionCheck: Sendable {
   }
 
   mutating func noteStart(of index: Int, _ ledger: ReferenceLedger, at now: Instant) {
-    if !open.isEmpty { starts.append((ledger.tasks[index].shape, ledger.urgencies[index], now)) }
+    if !openPreemptions.isEmpty {
+      uncreditedStarts.append((ledger.tasks[index].shape, ledger.urgencies[index], now))
+    }
   }
 
   mutating func noteCommand(at now: Instant) {
     disturbedAt = now
-    for index in open.indices { open[index].isSuperseded = true }
+    for index in openPreemptions.indices { openPreemptions[index].isSuperseded = true }
   }
 
   /// The master doesn't ask a rack again for a while after a refusal.
-  mutating func noteRefusal(at now: Instant) { disturbedAt = now + MasterCore.Settings().preemptAgain }
+  mutating func noteRefusal(at now: Instant) {
+    disturbedAt = now + MasterCore.Settings().preemptionRetryDelay
+  }
 
   /// Compares the victims that a rack has just chosen with those of all other nodes.
   mutating func noteVictims(
@@ -62,13 +68,13 @@ struct PreemptionCheck: Sendable {
     in cluster: SettledCluster,
     _ tally: inout CoverageTally
   ) {
-    for index in open.indices {
-      let victims = preempted.filter { $0.reservation == open[index].request.id }.map(\.attempt)
+    for index in openPreemptions.indices {
+      let victims = preempted.filter { $0.reservation == openPreemptions[index].request.id }.map(\.attempt)
       let priorities = victims.compactMap(cluster.ledger.task(of:)).map {
         cluster.ledger.urgencies[$0.index - 1]
       }
-      let preemption = open[index]
-      open[index].victims += victims
+      let preemption = openPreemptions[index]
+      openPreemptions[index].victims += victims
       // A preemption that has begun stays on its node.
       guard let highest = priorities.max(), preemption.victims.isEmpty,
         disturbedAt + Self.reportTime < cluster.now,
@@ -78,8 +84,10 @@ struct PreemptionCheck: Sendable {
         canFree(preemption.shape, on: $0, below: preemption.priority, cluster.ledger)
       }
       if Set(nodes.map(\.rack)).count > 1 { tally[.victimsComparedOverRacks] += 1 }
-      open[index].cheaper = nodes.filter { canFree(preemption.shape, on: $0, below: highest, cluster.ledger) }
-        .map { ($0.number, $0.startCount) }
+      openPreemptions[index].cheaper = nodes.filter {
+        canFree(preemption.shape, on: $0, below: highest, cluster.ledger)
+      }
+      .map { ($0.number, $0.startCount) }
     }
   }
 
@@ -88,7 +96,7 @@ struct PreemptionCheck: Sendable {
     cluster.suitableNodes(for: preemption.shape).filter { node in
       !node.hasLaunches && !node.isReserved && node.changedAt + Self.reportTime < cluster.now
         && node.processes.allSatisfy { $0.kill == .none && $0.spawn.template.memoryMax == nil }
-        && !open.contains {
+        && !openPreemptions.contains {
           $0.request.id != preemption.request.id && $0.request.suggestedNode == node.number
         }
     }
@@ -109,16 +117,16 @@ struct PreemptionCheck: Sendable {
     invariant: String, sentence: String
   )? {
     var finishedReservations: Set<ReservationID> = []
-    for (index, preemption) in open.enumerated() where preemption.requestedAt + Self.reportTime < cluster.now
-    {
+    for (index, preemption) in openPreemptions.enumerated()
+    where preemption.requestedAt + Self.reportTime < cluster.now {
       for node in cluster.nodes
       where !node.hasLaunches && preemption.cheaper.contains(where: { $0 == (node.number, node.startCount) })
       {
         return (Self.victimInvariant, "\(node.name) has cheaper victims than \(preemption.victims)")
       }
-      open[index].cheaper = []
+      openPreemptions[index].cheaper = []
       if preemption.victims.contains(where: cluster.running.contains) {
-        open[index].victimsRanAt = cluster.now
+        openPreemptions[index].victimsRanAt = cluster.now
       } else if preemption.victims.isEmpty || preemption.isSuperseded {
         finishedReservations.insert(preemption.request.id)
       } else if takeStart(for: preemption) {
@@ -128,16 +136,16 @@ struct PreemptionCheck: Sendable {
         return (Self.startInvariant, "\(preemption.victims) were preempted for nothing")
       }
     }
-    open.removeAll { finishedReservations.contains($0.request.id) }
-    if open.isEmpty { starts = [] }
+    openPreemptions.removeAll { finishedReservations.contains($0.request.id) }
+    if openPreemptions.isEmpty { uncreditedStarts = [] }
     return nil
   }
 
   private mutating func takeStart(for preemption: WatchedPreemption) -> Bool {
-    let index = starts.firstIndex {
+    let index = uncreditedStarts.firstIndex {
       $0.time > preemption.requestedAt && $0.priority >= preemption.priority && $0.shape == preemption.shape
     }
-    if let index { starts.remove(at: index) }
+    if let index { uncreditedStarts.remove(at: index) }
     return index != nil
   }
 }

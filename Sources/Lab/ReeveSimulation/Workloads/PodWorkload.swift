@@ -15,9 +15,9 @@ package struct PodWorkload: MeasuredWorkload {
 
   private static let requestedPercent: Int64 = 130
   /// The time between two arrivals. It is long enough for a pod to start before the next one arrives.
-  private static let interval = TimeSpan.milliseconds(250)
+  private static let arrivalInterval = TimeSpan.milliseconds(250)
   /// The time after the last arrival, in which reservations that lead nowhere can end.
-  private static let settling = TimeSpan.seconds(600)
+  private static let settleTime = TimeSpan.seconds(600)
   /// The most arrivals. Tiny requests would otherwise fill the memory before they fill the GPUs.
   private static let arrivalsMax = 200_000
   private static let gpu = CustomResourceAmount.gpuName
@@ -29,14 +29,16 @@ package struct PodWorkload: MeasuredWorkload {
     let cluster = VirtualCluster(try nodes.inRacks(racks), policy: policy)
     for (i, pod) in arrivals.enumerated() {
       cluster.submit(JobSpec("\(i)", of: pod))
-      cluster.run(for: Self.interval)
+      cluster.run(for: Self.arrivalInterval)
     }
-    cluster.run(for: Self.settling)
+    cluster.run(for: Self.settleTime)
     let (running, total) = (cluster.running, nodes.total)
     let usedResources = running.reduce(ResourceSet.zero) { $0 + $1.amounts }
     return WorkloadResult(
       cluster,
-      waits: running.map { $0.start.seconds - (Double($0.spawn.job.text) ?? 0) * Self.interval.seconds },
+      waits: running.map {
+        $0.start.seconds - (Double($0.spawn.job.text) ?? 0) * Self.arrivalInterval.seconds
+      },
       countsGPUs: true,
       figures: [
         ("gpus_in_use", Double(usedResources[Self.gpu]) / Double(total[Self.gpu])),

@@ -54,15 +54,15 @@ extension JobTrace {
   /// The work that is submitted from some time on can only be done after that time. Jobs that are wider than
   /// half of the machine never run at the same time.
   package func lowerBound(cores: Int) -> Double {
-    var best = jobs.map { $0.submit.seconds + $0.run.seconds }.max() ?? 0
+    var earliestPossibleEnd = jobs.map { $0.submit.seconds + $0.run.seconds }.max() ?? 0
     var (work, wide) = (0.0, 0.0)
-    let ordered = jobs.sorted { $0.submit > $1.submit }
-    for (i, job) in ordered.enumerated() {
+    let jobsNewestFirst = jobs.sorted { $0.submit > $1.submit }
+    for (i, job) in jobsNewestFirst.enumerated() {
       work += job.run.seconds * Double(job.cores)
       if 2 * job.cores > cores { wide += job.run.seconds }
-      guard i + 1 == ordered.count || ordered[i + 1].submit < job.submit else { continue }
-      best = max(best, job.submit.seconds + max(work / Double(cores), wide))
+      guard i + 1 == jobsNewestFirst.count || jobsNewestFirst[i + 1].submit < job.submit else { continue }
+      earliestPossibleEnd = max(earliestPossibleEnd, job.submit.seconds + max(work / Double(cores), wide))
     }
-    return best - firstSubmit
+    return earliestPossibleEnd - firstSubmit
   }
 }

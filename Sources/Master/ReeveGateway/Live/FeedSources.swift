@@ -5,7 +5,7 @@ struct FeedSources: Sendable {
   let cluster: any ClusterAPI
 
   /// At most five events per second.
-  private static let interval = Duration.milliseconds(200)
+  private static let eventInterval = Duration.milliseconds(200)
   /// The topic is checked again after this time, because an ended job may be retried.
   private static let recheckInterval = Duration.seconds(3)
   /// How often the resource usage of a running task is measured.
@@ -23,7 +23,7 @@ struct FeedSources: Sendable {
           overview.at = .none
           tell(.cluster(overview))
         }
-        try? await Task.sleep(for: Self.interval)
+        try? await Task.sleep(for: Self.eventInterval)
       case .job(let job): await run(job, tell)
       case .task(let task): await run(task, tell)
       }
@@ -34,7 +34,7 @@ struct FeedSources: Sendable {
     do throws(Refusal) {
       try await cluster.watch(job) { progress in
         publish(.job(progress))
-        try? await Task.sleep(for: Self.interval)
+        try? await Task.sleep(for: Self.eventInterval)
       }
     } catch { publish(.problem(error)) }
     try? await Task.sleep(for: Self.recheckInterval)
@@ -64,7 +64,7 @@ struct FeedSources: Sendable {
       group.addTask {
         for await _ in changes {
           await publishUsage(at: task, publish)
-          try? await Task.sleep(for: Self.interval)
+          try? await Task.sleep(for: Self.eventInterval)
         }
       }
       await group.next()

@@ -71,7 +71,7 @@ extension APISchema {
       }
       do { try check(wireField, as: field) } catch {
         var error = error
-        let step = self.step(to: wireField, as: field, in: bytes)
+        let step = self.pathComponent(to: wireField, as: field, in: bytes)
         // The path ends at a map's entry, because its field `value` isn't visible to users.
         if field.isMap, error.field.hasPrefix("value") {
           error.field = step + error.field.dropFirst("value".count)
@@ -125,7 +125,9 @@ extension APISchema {
   }
 
   /// Names a field in a path, with the index of a repeated message or the key of a map's entry.
-  private func step(to wireField: WireField, as field: FieldSchema, in bytes: ArraySlice<UInt8>) -> String {
+  private func pathComponent(to wireField: WireField, as field: FieldSchema, in bytes: ArraySlice<UInt8>)
+    -> String
+  {
     if field.isMap {
       let key = WireFields(unread: wireField.payload).first { $0.number == 1 }?.payload ?? []
       return "\(field.name)[\(String(decoding: key, as: UTF8.self).quoted)]"

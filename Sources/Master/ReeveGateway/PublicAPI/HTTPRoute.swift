@@ -9,7 +9,7 @@ struct HTTPRoute: Sendable {
   /// The field that the body sets. `*`: all fields. Empty: the request has no body.
   let body: String
   /// The parts between the slashes, without the verb.
-  private let segments: [Substring]
+  private let pathSegments: [Substring]
   /// The end of the path, such as `:cancel`. Empty: there is none.
   let verb: Substring
 
@@ -24,20 +24,22 @@ struct HTTPRoute: Sendable {
     }
     body = rule.body
     verb = path.drop { $0 != ":" }
-    segments = path.dropLast(verb.count).split(separator: "/", omittingEmptySubsequences: false)
+    pathSegments = path.dropLast(verb.count).split(separator: "/", omittingEmptySubsequences: false)
   }
 
   /// The fields that the path sets.
-  var variables: [String] { segments.filter { $0.hasPrefix("{") }.map { String($0.dropFirst().dropLast()) } }
+  var variables: [String] {
+    pathSegments.filter { $0.hasPrefix("{") }.map { String($0.dropFirst().dropLast()) }
+  }
 
   /// Compares a request's path with the template.
   /// - Returns: The values of `variables`, still percent-encoded. `nil`: the path doesn't match.
   func match(_ requested: String) -> [Substring]? {
     guard requested.hasSuffix(verb) else { return nil }
     let parts = requested.dropLast(verb.count).split(separator: "/", omittingEmptySubsequences: false)
-    guard parts.count == segments.count,
-      zip(segments, parts).allSatisfy({ $0.hasPrefix("{") ? !$1.isEmpty : $0 == $1 })
+    guard parts.count == pathSegments.count,
+      zip(pathSegments, parts).allSatisfy({ $0.hasPrefix("{") ? !$1.isEmpty : $0 == $1 })
     else { return nil }
-    return zip(segments, parts).filter { $0.0.hasPrefix("{") }.map(\.1)
+    return zip(pathSegments, parts).filter { $0.0.hasPrefix("{") }.map(\.1)
   }
 }

@@ -6,16 +6,16 @@ import ReeveModel
 package struct PlainOutput: Sendable {
   private var attempt = ""
   /// The number of bytes of each stream of the attempt that were written or skipped.
-  private var offsets: [Reeve_Api_V1_LogStream: Int64] = [:]
+  private var offsetsByStream: [Reeve_Api_V1_LogStream: Int64] = [:]
 
   package init() {}
 
   package mutating func text(of message: Reeve_Api_V1_StreamLogsResponse) -> [UInt8] {
     guard message.warning.isEmpty else { return Self.remark(message.warning) }
     guard !message.data.isEmpty else { return [] }
-    if message.attemptID != attempt { (attempt, offsets) = (message.attemptID, [:]) }
-    let gap = message.offset - offsets[message.stream, default: 0]
-    offsets[message.stream] = message.offset + Int64(message.data.count)
+    if message.attemptID != attempt { (attempt, offsetsByStream) = (message.attemptID, [:]) }
+    let gap = message.offset - offsetsByStream[message.stream, default: 0]
+    offsetsByStream[message.stream] = message.offset + Int64(message.data.count)
     return (gap > 0 ? Self.remark("\(Amounts.size(gap)) of output omitted") : []) + Array(message.data)
   }
 

@@ -174,13 +174,13 @@ struct Compaction: Sendable {
     if base < position {
       try snapshots.removeOlder(than: base)
       try journal.trim(through: base)
-      try replica?.storeSnapshot(newSnapshot, of: snapshots, needless: base, digest: Self.ends)
+      try replica?.storeSnapshot(newSnapshot, of: snapshots, needless: base, digest: Self.extractTaskEnds)
     }
     return newSnapshot
   }
 
   /// Extracts the results of tasks from journal entries, because snapshots don't contain them.
-  private static let ends: @Sendable (_ payloads: [[UInt8]]) throws -> [UInt8]? = { payloads in
+  private static let extractTaskEnds: @Sendable (_ payloads: [[UInt8]]) throws -> [UInt8]? = { payloads in
     var (ends, last) = ([TaskEnd](), WallTime.none)
     for payload in payloads {
       let group = try decodeGroup(payload)

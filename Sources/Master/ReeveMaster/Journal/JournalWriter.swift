@@ -12,7 +12,7 @@ import Synchronization
 /// the core decides the next turn, and waits if it finishes first. Encoding, compression and the sync run on
 /// the writer's thread.
 final class JournalWriter: Sendable {
-  private let slot = Mutex<[MasterEffect]>([])
+  private let pendingEffects = Mutex<[MasterEffect]>([])
   private let isFree = MonotonicSemaphore(1)
   private let isFull = MonotonicSemaphore()
   private let writes = Atomic<Bool>(false)
@@ -79,8 +79,8 @@ final class JournalWriter: Sendable {
     isFree.wait()
     if effects.contains(where: \.isRecord) {
       var effects = effects
-      performIfLeading(effects.takeEarly())
-      slot.withLock { $0 = effects }
+      performIfLeading(effects.takeEarlyEffects())
+      pendingEffects.withLock { $0 = effects }
       isFull.signal()
     } else {
       // No write is under way, so all earlier decisions are durable.
@@ -112,9 +112,9 @@ final class JournalWriter: Sendable {
   }
 
   private func writeNext(to files: MasterFiles) {
-    let effects = slot.withLock { slot in
-      defer { slot = [] }
-      return slot
+    let effects = pendingEffects.withLock { pendingEffects in
+      defer { pendingEffects = [] }
+      return pendingEffects
     }
     do {
       let entries = effects.compactMap { effect -> JournalEntry? in

@@ -24,7 +24,7 @@ struct OrderedParallelMap<Piece: Sendable>: ~Copyable {
   }
 
   /// Pieces in progress, or finished and not yet taken. The oldest comes first.
-  private var slots: [(slot: ResultSlot, bytes: Int)] = []
+  private var pendingResults: [(slot: ResultSlot, bytes: Int)] = []
   private var bytes = 0
   /// The limit for the input of all slots. A result can take ten times as much memory.
   private static var bytesMax: Int { 8 << 20 }
@@ -40,18 +40,20 @@ struct OrderedParallelMap<Piece: Sendable>: ~Copyable {
     let slot = ResultSlot()
     // These threads aren't from Swift's pool, which may all be waiting here.
     DispatchQueue.global(qos: .userInitiated).async { slot.work(work) }
-    slots.append((slot, size))
+    pendingResults.append((slot, size))
     bytes += size
-    while slots.count > 1, bytes > Self.bytesMax || slots.count > Self.countMax { try takeOldest(take) }
+    while pendingResults.count > 1, bytes > Self.bytesMax || pendingResults.count > Self.countMax {
+      try takeOldest(take)
+    }
   }
 
   /// Takes all remaining results.
   mutating func finish(take: (Piece) throws -> Void) throws {
-    while !slots.isEmpty { try takeOldest(take) }
+    while !pendingResults.isEmpty { try takeOldest(take) }
   }
 
   private mutating func takeOldest(_ take: (Piece) throws -> Void) throws {
-    let (slot, size) = slots.removeFirst()
+    let (slot, size) = pendingResults.removeFirst()
     bytes -= size
     try take(slot.wait())
   }

@@ -12,8 +12,8 @@ package struct RestoredState: Sendable {
   /// The time of the last included entry.
   private(set) var wall = WallTime.none
   /// The results of tasks in the last groups. The arrays are shared with the entries, so nothing is copied.
-  private var ends: [[[TaskEnd]]] = []
-  /// The number of groups in `ends`. A turn is usually one group, and several if it has large jobs.
+  private var recentTaskEnds: [[[TaskEnd]]] = []
+  /// The number of groups in `recentTaskEnds`. A turn is usually one group, and several if it has large jobs.
   private static let endsKept = 8
   /// Bytes of the journal that were applied after the snapshot.
   private(set) var journalBytes = 0
@@ -94,7 +94,7 @@ package struct RestoredState: Sendable {
   }
 
   /// The results of tasks in the last groups.
-  var lastEnds: [TaskEnd] { ends.joined().flatMap(\.self) }
+  var lastEnds: [TaskEnd] { recentTaskEnds.joined().flatMap(\.self) }
 
   /// Applies the journal up to a position, and passes the entries of each position to `note`.
   /// - Throws: `JournalError`, or the reason why a payload can't be decoded.
@@ -126,10 +126,10 @@ package struct RestoredState: Sendable {
     for entry in entries { state.apply(entry) }
     (self.position, self.wall) = (position, max(self.wall, wall))
     journalBytes += bytes
-    ends.append(
+    recentTaskEnds.append(
       entries.compactMap { entry -> [TaskEnd]? in if case .ended(let ends) = entry { ends } else { nil } }
     )
-    if ends.count > Self.endsKept { ends.removeFirst() }
+    if recentTaskEnds.count > Self.endsKept { recentTaskEnds.removeFirst() }
   }
 }
 

@@ -58,7 +58,7 @@ struct LeaderEntrances: Sendable {
       active: runtime.activeCredentials,
       log: runtime.log,
       onRejection: { [gate] in gate.record($0) },
-      allowed: { Self.clients[$0.fullyQualifiedMethod] ?? [.user] }
+      allowed: { Self.allowedClientsByMethod[$0.fullyQualifiedMethod] ?? [.user] }
     )
     let users = LeaderGate(leader, feed: feed, gate: gate)
     return makeListener(
@@ -76,7 +76,7 @@ struct LeaderEntrances: Sendable {
   }
 
   /// The clients that may call each method. All other methods are for users.
-  private static let clients: [String: Set<Peer.Category>] = {
+  private static let allowedClientsByMethod: [String: Set<Peer.Category>] = {
     let rules: [([MethodDescriptor], Set<Peer.Category>)] = [
       (Reeve_V1_RackSession.Method.descriptors, [.process(.rack)]),
       (Reeve_V1_Directory.Method.descriptors, [.process(.node)]),

@@ -77,13 +77,13 @@ struct LeaderProxies: Sendable {
     let ownAddress = calls.address
     web = try await firstFree(of: options.httpAddresses(beside: ownAddress)) { address in
       try await LeaderProxy(at: address) {
-        findLeader().flatMap { Self.page(of: $0, from: ownAddress, options) }
+        findLeader().flatMap { Self.webPage(of: $0, from: ownAddress, options) }
       }
     }
   }
 
   /// Finds the leader's web page. A loopback address of another machine would lead to a wrong local port.
-  private static func page(of leader: MasterRecord, from ownAddress: Address, _ options: MasterOptions)
+  private static func webPage(of leader: MasterRecord, from ownAddress: Address, _ options: MasterOptions)
     -> LeaderProxy.Upstream?
   {
     guard let http = try? Address(parsing: leader.http), let calls = try? Address(parsing: leader.address)

@@ -19,7 +19,7 @@ final class LeaseKeeper: Sendable {
   private let log: Logger
 
   /// Runs calls that may take longer than the lease lasts.
-  private let queue = DispatchQueue(label: "reeve.lease")
+  private let slowCallQueue = DispatchQueue(label: "reeve.lease")
   private let isPublishing = Atomic<Bool>(false)
   private let isOver = LatestValue<Bool>()
 
@@ -43,7 +43,7 @@ final class LeaseKeeper: Sendable {
   /// Publishes the addresses on which this master now listens.
   func listens(at address: Address, http: Address) {
     ownAddresses.value = (address, http)
-    queue.async { [self] in
+    slowCallQueue.async { [self] in
       lease.listens(at: "\(address)", http: "\(http)")
       publishAddresses(address, http)
     }
@@ -65,7 +65,7 @@ final class LeaseKeeper: Sendable {
       }
       Thread.sleep(forTimeInterval: Self.interval)
       if let ownAddress = ownAddresses.value, !isPublishing.exchange(true, ordering: .relaxed) {
-        queue.async { [self] in
+        slowCallQueue.async { [self] in
           publishAddresses(ownAddress.address, ownAddress.http)
           isPublishing.store(false, ordering: .relaxed)
         }

@@ -31,7 +31,7 @@ struct Standby: Sendable {
   let isEnding: LatestValue<Bool>
 
   /// The interval of checks for the lease and for new entries.
-  private static let pause = Duration.milliseconds(20)
+  private static let pollInterval = Duration.milliseconds(20)
   /// The time after which a standby kills a leader whose core has stopped deciding.
   private static let lease = Duration.seconds(3)
   /// The pause before the standby reads the journal.
@@ -61,7 +61,7 @@ struct Standby: Sendable {
     let ownAddress = "\(proxies.address)"
     let record = try StandbyRecord(in: directory, at: ownAddress, http: "\(proxies.http)")
     var follower: Follower?
-    var watch = Self.newWatch
+    var leaderLiveness = Self.newWatch
     var last = ContinuousClock.now
     // This process may be the restarted leader. The new leader needs the CPU more, so this one waits before
     // it reads.
@@ -83,9 +83,9 @@ struct Standby: Sendable {
           proxies: proxies
         )
       }
-      if watch.check(holder, after: now - last), let holder {
+      if leaderLiveness.check(holder, after: now - last), let holder {
         end(holder)
-        watch = Self.newWatch
+        leaderLiveness = Self.newWatch
       }
       last = now
       if now >= resumesAt {
@@ -98,12 +98,12 @@ struct Standby: Sendable {
           (follower, resumesAt) = (nil, now + Self.restorePause)
         }
       }
-      Thread.sleep(forTimeInterval: Self.pause / .seconds(1))
+      Thread.sleep(forTimeInterval: Self.pollInterval / .seconds(1))
     }
     return nil
   }
 
-  private static var newWatch: LivenessCheck { LivenessCheck(lease: lease, checkGapMax: pause * 2) }
+  private static var newWatch: LivenessCheck { LivenessCheck(lease: lease, checkGapMax: pollInterval * 2) }
 
   /// Whether the current or last leader chose another standby as its successor.
   static func isForAnother(_ holder: MasterRecord?, than ownAddress: String, in directory: String) -> Bool {

@@ -17,7 +17,7 @@ extension MachinePool {
       name=${REEVE_NODE_NAME:-$(uname -n | cut -d . -f 1)}
       \(machineOptions.joined(separator: "\n"))
       mkdir -p "$data"
-      \(packageURL.isEmpty ? "reeve=reeve" : download)
+      \(packageURL.isEmpty ? "reeve=reeve" : downloadScript)
       \(defaults.joined())export REEVE_JOIN=\(invitation.shellWord)
       exec "$reeve" agent --name "$name" --data "$data" \(options.map(\.shellWord).joined(separator: " ")) "$@"
 
@@ -25,7 +25,7 @@ extension MachinePool {
   }
 
   /// It tries several times, because the network of a new machine may not be ready.
-  private var download: String {
+  private var downloadScript: String {
     """
     url=\(packageURL.shellWord)
     download() {

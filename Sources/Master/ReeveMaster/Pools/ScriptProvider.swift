@@ -65,7 +65,7 @@ package struct ScriptProvider: MachineProvider {
     if let (problem, _) = Self.problem(ofScript: pool.provider) { throw ProviderFailure(.invalid, problem) }
     var script = HelperProgram(
       [pool.provider] + words,
-      variables: variables,
+      variables: scriptEnvironment,
       input: Array(input.utf8),
       timeLimit: .total(timeout),
       outputLimit: .whole(bytes: ScriptAnswer.bytesMax)
@@ -76,7 +76,7 @@ package struct ScriptProvider: MachineProvider {
   }
 
   /// The script needs the master's variables for its credentials. Those of Reeve can contain the master's own.
-  private var variables: [String: String] {
+  private var scriptEnvironment: [String: String] {
     ProcessInfo.processInfo.environment.filter { !$0.key.hasPrefix("REEVE_") }.merging([
       "REEVE_POOL": pool.name,
       "REEVE_POOL_TAG": tag,

@@ -86,7 +86,7 @@ struct LogRelay: Sendable {
       switch last {
       case .refused(let refusal): throw refusal
       case .changed(let changedTask, let address):
-        let source = try await source(runtime.complete(changedTask), address)
+        let source = try await findAttempt(runtime.complete(changedTask), address)
         if try await relayAvailable(source, &relayed) { return }
         guard source.hasStarted, !relayed.isWhole else { continue }
         // This also fails if the client has disconnected.
@@ -100,7 +100,7 @@ struct LogRelay: Sendable {
   }
 
   /// Finds the wanted attempt. The address is that of the current attempt's node.
-  private func source(_ task: TaskView, _ address: String) async throws(Refusal) -> SourceAttempt {
+  private func findAttempt(_ task: TaskView, _ address: String) async throws(Refusal) -> SourceAttempt {
     var source = SourceAttempt(
       task: task,
       attempt: task.attempt,
@@ -218,7 +218,7 @@ struct LogRelay: Sendable {
     offset: UInt64,
     _ tail: LogTail
   ) async -> StreamResult {
-    let problem = replacement(of: stream, in: source)
+    let problem = overwriteNotice(of: stream, in: source)
     guard problem.isEmpty else {
       return StreamResult(stream: stream, offset: offset, isWhole: true, problem: problem)
     }
@@ -253,7 +253,7 @@ struct LogRelay: Sendable {
   }
 
   /// Says that the file of an earlier attempt has the output of the latest one. Empty: it hasn't.
-  private func replacement(of stream: Int, in source: SourceAttempt) -> String {
+  private func overwriteNotice(of stream: Int, in source: SourceAttempt) -> String {
     let (task, isStderr) = (source.task, stream == 1)
     guard source.attempt != task.attempt, task.started != .none, !task.outputFiles.appends,
       let file = task.outputFile(isStderr: isStderr, of: source.attempt, on: source.node),

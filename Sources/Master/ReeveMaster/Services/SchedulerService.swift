@@ -10,7 +10,7 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
   let gate: LeaderGate
 
   /// The maximum number of unanswered requests per stream.
-  private static let window = 64
+  private static let unansweredRequestsMax = 64
 
   @concurrent func submit(request: Reeve_V1_SubmitRequest, context: ServerContext) async throws
     -> Reeve_V1_SubmitReply
@@ -53,7 +53,7 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     let call = try gate.enter(context, for: .submit)
     // Requests are read up to the window, and answered in order.
     let pendingAnswers = Outbox<Promise<Result<Submission, Refusal>>>()
-    let room = FlowWindow(Self.window)
+    let room = FlowWindow(Self.unansweredRequestsMax)
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask {
         defer { pendingAnswers.close() }

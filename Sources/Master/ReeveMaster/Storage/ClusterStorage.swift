@@ -16,7 +16,7 @@ final class ClusterStorage: Sendable {
   private let session = AWSSession(checkCommand: FileTrust.check(credentialProcess:))
 
   /// The intervals between two checks.
-  private static let interval = (failed: Duration.seconds(5), passed: Duration.seconds(300))
+  private static let checkIntervals = (failed: Duration.seconds(5), passed: Duration.seconds(300))
 
   /// - Throws: `CloudError` if the URL is invalid.
   init(_ url: String, of cluster: ClusterID) throws {
@@ -42,7 +42,9 @@ final class ClusterStorage: Sendable {
         }
         problem.value = "\(error)"
       }
-    } while (try? await Task.sleep(for: problem.value == nil ? Self.interval.passed : Self.interval.failed))
+    } while (try? await Task.sleep(
+      for: problem.value == nil ? Self.checkIntervals.passed : Self.checkIntervals.failed
+    ))
       != nil
   }
 

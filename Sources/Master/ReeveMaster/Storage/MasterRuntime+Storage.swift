@@ -79,8 +79,8 @@ extension MasterRuntime {
 
   private func removeExpired(_ jobs: [JobID], from storage: ClusterStorage) async throws {
     // Each job is checked again, because users may retry it while others are deleted.
-    for job in await unneeded(among: jobs).jobs {
-      let (jobs, unknownJobs) = await unneeded(among: [job])
+    for job in await jobsWithUnneededFiles(among: jobs).jobs {
+      let (jobs, unknownJobs) = await jobsWithUnneededFiles(among: [job])
       guard !jobs.isEmpty else { continue }
       if unknownJobs.contains(job) {
         guard let storedAt = try await storage.files.lastChange(of: job),
@@ -93,7 +93,7 @@ extension MasterRuntime {
   }
 
   /// The jobs that don't need their files, and those among them that the core doesn't know.
-  private func unneeded(among jobs: [JobID]) async -> (jobs: [JobID], unknown: [JobID]) {
+  private func jobsWithUnneededFiles(among jobs: [JobID]) async -> (jobs: [JobID], unknown: [JobID]) {
     guard case .fileNeeds(let needs) = await answer(.fileNeeds(jobs, withInputs: true)) else {
       return ([], [])
     }

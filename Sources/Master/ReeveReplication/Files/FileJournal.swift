@@ -23,7 +23,7 @@ package final class FileJournal: Journal {
   private let compressor = ChunkCompressor()
   private var writer: FrameWriter
   /// The segment that is being written.
-  private var last: Segment
+  private var activeSegment: Segment
   private let files: JournalFiles
   private let after: UInt64
   private var file: Descriptor
@@ -63,7 +63,7 @@ package final class FileJournal: Journal {
     try opening.readSegments(warn: warn)
     let capacity = min(Self.firstSegmentBytes, self.segmentBytes)
     nextPosition = opening.nextPosition
-    last =
+    activeSegment =
       try opening.last
       ?? preparer.segment(
         cluster: expected.cluster,
@@ -71,8 +71,8 @@ package final class FileJournal: Journal {
         atLeast: capacity,
         otherwise: capacity
       )
-    file = try Descriptor(opening: last.path, flags: O_RDWR)
-    room.written(last)
+    file = try Descriptor(opening: activeSegment.path, flags: O_RDWR)
+    room.written(activeSegment)
   }
 
   /// The length of the first segment. It is small, because a new cluster waits until it is filled (about 10
@@ -129,11 +129,11 @@ package final class FileJournal: Journal {
       )
     }
     try writer.load(payload)
-    if !last.hasRoom(for: writer.count) { try continueInNextSegment() }
-    writer.stamp(position: nextPosition, seed: last.seed)
-    try writer.write(to: file, at: last.end)
-    last.end += writer.count
-    room.written(last)
+    if !activeSegment.hasRoom(for: writer.count) { try continueInNextSegment() }
+    writer.stamp(position: nextPosition, seed: activeSegment.seed)
+    try writer.write(to: file, at: activeSegment.end)
+    activeSegment.end += writer.count
+    room.written(activeSegment)
   }
 
   /// Starts a new segment for the frame in `writer`, and then marks the full one as continued.
@@ -141,7 +141,7 @@ package final class FileJournal: Journal {
   /// The mark shows if the new segment is lost later. It is written last, because a crash in between would
   /// otherwise look like such a loss.
   private func continueInNextSegment() throws {
-    let fullSegment = last
+    let fullSegment = activeSegment
     let next = try preparer.segment(
       cluster: fullSegment.header.cluster,
       firstPosition: nextPosition,
@@ -157,16 +157,16 @@ package final class FileJournal: Journal {
       try mark.write(to: file, at: fullSegment.end)
     }
     file = try Descriptor(opening: next.path, flags: O_RDWR)
-    last = next
+    activeSegment = next
   }
 
   /// The length of the next segment. It doubles from at least 4 MiB, because on a full disk the last one may
   /// be very short.
   private var nextCapacity: Int {
-    min(segmentBytes, 2 * max(last.header.capacity, Self.firstSegmentBytes))
+    min(segmentBytes, 2 * max(activeSegment.header.capacity, Self.firstSegmentBytes))
   }
 
   private func prepareNext() {
-    if last.end > last.header.capacity / 2 { preparer.prepare(capacity: nextCapacity) }
+    if activeSegment.end > activeSegment.header.capacity / 2 { preparer.prepare(capacity: nextCapacity) }
   }
 }

@@ -50,7 +50,7 @@ package final class FileLease: Lease {
     var ownRecord = MasterRecord()
     if claim != nil { (ownRecord.machine, ownRecord.host) = (ThisMachine.id, ThisMachine.name) }
     record = Mutex(ownRecord)
-    change { _ in }
+    updateLeaderRecord { _ in }
     // A master on another machine may have written its record at the same moment. The later record wins.
     guard let claim, former?.machine != ownRecord.machine else { return }
     claim.settle()
@@ -91,27 +91,27 @@ package final class FileLease: Lease {
   }
 
   package func renew() {
-    guard let claim else { return change { $0.count += 1 } }
+    guard let claim else { return updateLeaderRecord { $0.count += 1 } }
     guard claim.isDue else { return }
     let start = ContinuousClock.now
     // If the file server doesn't answer, the claim expires.
     guard let currentHolder = Self.holder(of: directory) else { return }
     let ownRecord = record.withLock { $0 }
     let isOwn = currentHolder.process == ownRecord.process && currentHolder.machine == ownRecord.machine
-    if isOwn { change { $0.count += 1 } }
+    if isOwn { updateLeaderRecord { $0.count += 1 } }
     claim.renewed(at: start, isOwn: isOwn)
   }
 
   /// On one machine, the leader holds the lock until its process ends.
   package var isHeld: Bool { claim?.isHeld ?? true }
   package func listens(at address: String, http: String) {
-    change { ($0.address, $0.http) = (address, http) }
+    updateLeaderRecord { ($0.address, $0.http) = (address, http) }
   }
-  package func handOver(to successor: String) { change { $0.successor = successor } }
+  package func handOver(to successor: String) { updateLeaderRecord { $0.successor = successor } }
   /// The lock itself stays until the process ends, because its threads may still write. Masters on other
   /// machines needn't wait.
   package func release() {
-    if claim?.isHeld ?? false { change { ($0.address, $0.machine, $0.host) = ("", "", "") } }
+    if claim?.isHeld ?? false { updateLeaderRecord { ($0.address, $0.machine, $0.host) = ("", "", "") } }
   }
 
   package func masters() -> [MasterRecord] {
@@ -120,7 +120,7 @@ package final class FileLease: Lease {
 
   /// Changes the leader's record. It is overwritten in place, which also works on a full disk. If the write
   /// fails, others see the old record.
-  private func change(_ body: (inout MasterRecord) -> Void) {
+  private func updateLeaderRecord(_ body: (inout MasterRecord) -> Void) {
     record.withLock { record in
       body(&record)
       try? file.write(record.encoded[...], at: 0)

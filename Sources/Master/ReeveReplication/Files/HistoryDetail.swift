@@ -12,7 +12,7 @@ enum HistoryDetail {
   private static let valuesMark: UInt32 = 1 << 31
   private static let imagesMark: UInt32 = 1 << 30
   /// The maximum length in bytes. All details are shorter.
-  private static let longest = 1 << 20
+  private static let detailBytesMax = 1 << 20
 
   static func encode(_ detail: TaskEnd.Detail, of task: TaskNumber) -> [UInt8] {
     var body: [UInt8] = []
@@ -38,7 +38,7 @@ enum HistoryDetail {
   static func length(_ head: [UInt8], of task: TaskNumber) -> Int? {
     guard head.count == headBytes, number(head, 8, UInt64.self) == task.rawValue else { return nil }
     let length = Int(number(head, 0, UInt32.self))
-    return (headBytes + 12...longest).contains(length) ? length : nil
+    return (headBytes + 12...detailBytesMax).contains(length) ? length : nil
   }
 
   static func decode(_ bytes: [UInt8]) -> TaskEnd.Detail? {
@@ -60,7 +60,7 @@ enum HistoryDetail {
       message: String(decoding: texts[0], as: UTF8.self),
       stdoutTail: texts[1],
       stderrTail: texts[2],
-      pastAttempts: attempts(bytes[offset...]),
+      pastAttempts: decodePastAttempts(bytes[offset...]),
       outputs: hasValues ? outputs(texts[3]) : TaskOutputs()
     )
     if hasImages { addImages(texts[texts.count - 1], to: &detail) }
@@ -114,7 +114,7 @@ enum HistoryDetail {
   }
 
   /// Decodes the earlier attempts. Old files contain none.
-  private static func attempts(_ slice: ArraySlice<UInt8>) -> [PastAttempt] {
+  private static func decodePastAttempts(_ slice: ArraySlice<UInt8>) -> [PastAttempt] {
     let bytes = Array(slice)
     return stride(from: 0, through: bytes.count - attemptBytes, by: attemptBytes).map { i in
       PastAttempt(

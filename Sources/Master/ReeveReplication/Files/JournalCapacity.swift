@@ -23,7 +23,7 @@ package final class JournalCapacity: Sendable {
   package static var payloadBytesMax: Int { Frame.payloadBytesMax - 32 << 20 }
 
   /// Additional bytes for headers and for other entries.
-  private static let margin = 1 << 20
+  private static let marginBytes = 1 << 20
 
   /// Reserves capacity for a payload.
   /// - Parameter bytes: The maximum size of the payload.
@@ -50,6 +50,6 @@ package final class JournalCapacity: Sendable {
   /// empty when the next is needed.
   private func fitsOnDisk(_ bytes: Int) -> Bool {
     guard let free = preparer.freeBytes else { return true }
-    return free >= UInt(2 * bytes + Self.margin)
+    return free >= UInt(2 * bytes + Self.marginBytes)
   }
 }

@@ -27,24 +27,24 @@ struct JournalRecovery {
   }
 
   /// The last position that a snapshot contains.
-  private var after: UInt64 { expected.after }
+  private var snapshotPosition: UInt64 { expected.after }
 
   /// - Throws: `JournalError`. Nothing has been changed then.
   mutating func readSegments(warn: (String) -> Void) throws {
     if !isDry { try Directory.sync(files.directory) }
     let segmentStarts = try files.firstPositions()
     guard let oldest = segmentStarts.first else {
-      guard after == expected.lastPositionMin else { throw endsEarly }
+      guard snapshotPosition == expected.lastPositionMin else { throw endsEarly }
       // The last segment is never deleted, even if a snapshot contains it.
       if let termRecord = expected.termRecord, termRecord.position > 0 {
-        throw JournalError.behind(after, termRecord, in: root, hasJournal: false)
+        throw JournalError.behind(snapshotPosition, termRecord, in: masterDirectory, hasJournal: false)
       }
-      if after > 0 { warn(Self.emptiness(files.directory, after: after)) }
+      if snapshotPosition > 0 { warn(Self.emptiness(files.directory, after: snapshotPosition)) }
       return
     }
-    guard let start = segmentStarts.lastIndex(where: { $0 <= after + 1 }) else {
-      let path = files.path(of: after + 1)
-      throw JournalError.missing(path, before: oldest, after: after, in: files.directory)
+    guard let start = segmentStarts.lastIndex(where: { $0 <= snapshotPosition + 1 }) else {
+      let path = files.path(of: snapshotPosition + 1)
+      throw JournalError.missing(path, before: oldest, after: snapshotPosition, in: files.directory)
     }
     let positions = segmentStarts[start...]
     nextPosition = segmentStarts[start]
@@ -55,7 +55,7 @@ struct JournalRecovery {
   }
 
   /// The directory of the master's files.
-  private var root: String { String(files.directory.dropLast("/journal".count)) }
+  private var masterDirectory: String { String(files.directory.dropLast("/journal".count)) }
 
   private var endsEarly: JournalError {
     .endsEarly(files.directory, position: nextPosition - 1, expected)
@@ -86,7 +86,7 @@ struct JournalRecovery {
     successor: UInt64,
     warn: (String) -> Void
   ) throws {
-    let (image, walk) = try follow(path, first: first, limit: successor)
+    let (image, walk) = try readFrames(path, first: first, limit: successor)
     if walk.position < successor {
       guard walk.isContinued || image.lastWritten(from: walk.end) == nil else {
         throw JournalError.damaged(
@@ -115,7 +115,7 @@ struct JournalRecovery {
     // The sync comes before the read. Otherwise the journal could contain frames that are only in the page
     // cache.
     if !isDry { try Descriptor(opening: path, flags: O_RDWR).sync() }
-    let (image, walk) = try follow(path, first: first, limit: .max)
+    let (image, walk) = try readFrames(path, first: first, limit: .max)
     if walk.isContinued {
       throw JournalError.lastMissing(
         self.path(of: walk.position),
@@ -138,12 +138,17 @@ struct JournalRecovery {
     nextPosition = walk.position
     guard walk.position > expected.lastPositionMin else { throw endsEarly }
     if let termRecord = expected.termRecord, walk.position <= termRecord.position {
-      throw JournalError.behind(walk.position - 1, termRecord, in: root)
+      throw JournalError.behind(walk.position - 1, termRecord, in: masterDirectory)
     }
     keep(image, path, walk, warn: warn)
     let torn = image.lastWritten(from: walk.end)
     if !isDry, torn != nil || image.count != image.header.capacity {
-      try Self.cut(path, from: walk.end, capacity: image.header.capacity, length: image.count)
+      try Self.eraseIncompleteAppend(
+        path,
+        from: walk.end,
+        capacity: image.header.capacity,
+        length: image.count
+      )
     }
     if let torn {
       warn(
@@ -159,7 +164,7 @@ struct JournalRecovery {
       warn(
         "\(path) is damaged from byte \(hole.bytes.lowerBound) to \(hole.bytes.upperBound - 1) "
           + "(positions \(hole.positions.lowerBound) to \(hole.positions.upperBound - 1)); the snapshot "
-          + "at position \(after) has these entries, but the disk may be failing"
+          + "at position \(snapshotPosition) has these entries, but the disk may be failing"
       )
     }
     last = Segment(path: path, header: image.header, seed: image.seed, end: walk.end)
@@ -180,7 +185,7 @@ struct JournalRecovery {
 
   /// Reads the frames of a segment up to `limit`. It ends at the first invalid one that the snapshot doesn't
   /// contain.
-  private func follow(_ path: String, first: UInt64, limit: UInt64) throws -> (SegmentImage, Walk) {
+  private func readFrames(_ path: String, first: UInt64, limit: UInt64) throws -> (SegmentImage, Walk) {
     guard first == nextPosition else {
       throw JournalError.missing(self.path(of: nextPosition), nextPosition..<first, files.directory)
     }
@@ -196,7 +201,7 @@ struct JournalRecovery {
       let (offset, frame) = image.frame(
         at: walk.end,
         position: walk.position,
-        steppingOverThrough: after + 1
+        steppingOverThrough: snapshotPosition + 1
       )
     {
       if offset > walk.end {
@@ -215,7 +220,9 @@ struct JournalRecovery {
   }
 
   /// Overwrites an incomplete append with zeroes, and restores the length of the file.
-  private static func cut(_ path: String, from offset: Int, capacity: Int, length: Int) throws {
+  private static func eraseIncompleteAppend(_ path: String, from offset: Int, capacity: Int, length: Int)
+    throws
+  {
     let file = try Descriptor(opening: path, flags: O_RDWR)
     try file.zero(min(offset, capacity)..<capacity)
     if length > capacity { try file.truncate(to: capacity) }

@@ -19,13 +19,13 @@ final class SegmentPreparer: Sendable {
   /// The number of bytes per write. It is small, because an append may have to wait for one of these writes.
   private static let pieceBytes = 256 << 10
   /// The pause after a failure. Otherwise a full disk would be filled and emptied all the time.
-  private static let pause = Duration.seconds(1)
+  private static let retryPause = Duration.seconds(1)
 
   private let directory: String
   /// The temporary path of the next segment.
   private let path: String
   private let state = Mutex(State.none)
-  private let stopping = Atomic(false)
+  private let isStopping = Atomic(false)
   private let queue = DispatchQueue(label: "reeve.journal.segment")
 
   init(directory: String) {
@@ -91,7 +91,7 @@ final class SegmentPreparer: Sendable {
 
   /// Stops the preparation, and deletes the prepared file. Nothing is written afterwards.
   func stop() {
-    stopping.store(true, ordering: .relaxed)
+    isStopping.store(true, ordering: .relaxed)
     queue.sync {}
     discard()
   }
@@ -113,7 +113,7 @@ final class SegmentPreparer: Sendable {
       queue.sync { finish(capacity) }
     }
     // The failure remains, because there is still no space for a segment of the usual length.
-    state.withLock { $0 = .failed(shortage, retryFrom: .now + Self.pause) }
+    state.withLock { $0 = .failed(shortage, retryFrom: .now + Self.retryPause) }
     return capacity
   }
 
@@ -132,7 +132,7 @@ final class SegmentPreparer: Sendable {
     } catch {
       // An incomplete segment is useless, and takes space on a full disk.
       discard()
-      state.withLock { $0 = .failed(error, retryFrom: .now + Self.pause) }
+      state.withLock { $0 = .failed(error, retryFrom: .now + Self.retryPause) }
     }
   }
 
@@ -144,7 +144,7 @@ final class SegmentPreparer: Sendable {
       throw .system(ENOSPC, "prepare", path)
     }
     let file = try Descriptor(opening: path, flags: O_RDWR | O_CREAT | O_TRUNC)
-    try file.zero(0..<capacity, piece: Self.pieceBytes) { stopping.load(ordering: .relaxed) }
+    try file.zero(0..<capacity, piece: Self.pieceBytes) { isStopping.load(ordering: .relaxed) }
     try file.sync()
   }
 }

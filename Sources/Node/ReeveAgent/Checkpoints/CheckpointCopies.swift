@@ -26,13 +26,13 @@ final class CheckpointCopies: Sendable {
   private let lastHolders = LockedDictionary<TaskNumber, [Reeve_V1_CheckpointHolder]>()
   private let membership: AgentMembership
   private let fence: FencingRecord
-  private let incoming: String
+  private let incomingDirectory: String
   private let log: Logger
 
   /// The maximum number of nodes that are asked, one after the other, to take a copy.
-  private static let tries = 3
+  private static let receiversMax = 3
   /// The time to wait for a node that doesn't answer. If it has failed, the master knows that by then.
-  private static let timeout = Duration.seconds(30)
+  private static let nodeReplyTimeout = Duration.seconds(30)
   /// The time during which a failed transfer of an existing checkpoint is repeated.
   private static let transferRetryTime = Duration.seconds(300)
   private static let pause = Duration.seconds(1)
@@ -52,7 +52,7 @@ final class CheckpointCopies: Sendable {
     log: Logger
   ) {
     self.store = store
-    self.incoming = incoming
+    self.incomingDirectory = incoming
     self.membership = membership
     self.fence = fence
     self.log = log
@@ -107,7 +107,7 @@ final class CheckpointCopies: Sendable {
       var options = callOptions
       options.timeout = FetchTimeouts.time(for: try store.reader(of: checkpoint, task: "\(task)").size)
       let (nodeRequest, limits) = (request, options)
-      for holder in try await receivers(for: task).filter({ !$0.address.isEmpty }).prefix(Self.tries) {
+      for holder in try await receivers(for: task).filter({ !$0.address.isEmpty }).prefix(Self.receiversMax) {
         do {
           _ = try await call(holder.address) { try await $0.copy(nodeRequest, options: limits) }
           return nil
@@ -213,7 +213,9 @@ final class CheckpointCopies: Sendable {
         let checkpointHolders = try await holders(of: task)
         guard checkpointHolders.tried else { return Found() }
         let locatedCopies = await ask(checkpointHolders.holders, for: task)
-        if locatedCopies.silent.isEmpty || ContinuousClock.now - start > Self.timeout { return locatedCopies }
+        if locatedCopies.silent.isEmpty || ContinuousClock.now - start > Self.nodeReplyTimeout {
+          return locatedCopies
+        }
       } catch { log.info("checkpoint locations unavailable", metadata: ["reason": "\(Self.words(error))"]) }
       try await Task.sleep(for: Self.pause)
     }
@@ -259,11 +261,11 @@ final class CheckpointCopies: Sendable {
     async throws
   {
     try FileManager.default.createDirectory(
-      atPath: incoming,
+      atPath: incomingDirectory,
       withIntermediateDirectories: true,
       attributes: [.posixPermissions: 0o700]
     )
-    let part = "\(incoming)/\(UUID().uuidString)"
+    let part = "\(incomingDirectory)/\(UUID().uuidString)"
     defer { unlink(part) }
     try await receive(Reeve_V1_Checkpoint(checkpoint, of: task), from: address, into: part)
     try CheckpointArchive.check(part)

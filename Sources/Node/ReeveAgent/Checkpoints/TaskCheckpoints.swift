@@ -49,7 +49,7 @@ final class TaskCheckpoints: Sendable {
 
   /// How often packing is tried if the directory changes meanwhile. After that, the attempt is paused while
   /// its directory is copied.
-  private static let tries = 3
+  private static let packingTriesMax = 3
 
   /// - Parameters:
   ///   - store: The store for checkpoints, on this node or shared by all.
@@ -249,13 +249,13 @@ final class TaskCheckpoints: Sendable {
     rows.withLock { rows in
       guard let row = rows[attempt], row.copying == nil, let last = row.uncopied else { return }
       rows[attempt]?.copying = Task(name: "checkpoint copy") {
-        self.copied(last, of: attempt, problem: await remoteCopies.send(last, of: row.task))
+        self.handleCopyEnd(last, of: attempt, problem: await remoteCopies.send(last, of: row.task))
       }
     }
   }
 
   /// Handles the end of a transfer. `problem` says why no node has taken the copy.
-  private func copied(_ checkpoint: Checkpoint, of attempt: AttemptID, problem: String?) {
+  private func handleCopyEnd(_ checkpoint: Checkpoint, of attempt: AttemptID, problem: String?) {
     let retryDelay = rows.withLock { rows -> Duration? in
       guard var row = rows[attempt] else { return nil }
       row.copying = nil
@@ -286,7 +286,7 @@ final class TaskCheckpoints: Sendable {
     with archive: CheckpointArchive
   ) throws(DataError) -> DirectoryStamp {
     var stamp = first
-    for _ in 0..<Self.tries {
+    for _ in 0..<Self.packingTriesMax {
       let result = Result { () throws(DataError) in try archive.pack(directory, into: path) }
       let stampAfter = DirectoryStamp(of: directory)
       if stampAfter == stamp {

@@ -4,14 +4,14 @@ import ReeveRuntime
 /// Timeouts for fetching a file from another agent.
 enum FetchTimeouts {
   /// The lowest speed in bytes per second. Slower transfers are cancelled.
-  private static let slowest: Int64 = 1 << 20
+  private static let bytesPerSecondMin: Int64 = 1 << 20
   /// The minimum time for any file.
   private static let leastTime = Duration.seconds(10)
   /// The silence after which a transfer is cancelled.
   private static let heartbeatTimeout = TimeSpan.seconds(10)
 
   /// The time limit for a file of this size.
-  static func time(for bytes: Int64) -> Duration { leastTime + .seconds(bytes / slowest) }
+  static func time(for bytes: Int64) -> Duration { leastTime + .seconds(bytes / bytesPerSecondMin) }
 
   /// Cancels `body` after too much silence, because a failed machine doesn't close its connections.
   /// - Parameter body: Stores the time of each message in its argument.

@@ -37,9 +37,9 @@ final class PendingOutputs: Sendable {
   }
 
   func forget(_ attempts: [AttemptID]) {
-    let removedRows = rows.withLock { rows in
+    let forgottenAttempts = rows.withLock { rows in
       rows.isEmpty ? [] : attempts.filter { rows.removeValue(forKey: $0) != nil }
     }
-    if !removedRows.isEmpty { files.remove(removedRows) }
+    if !forgottenAttempts.isEmpty { files.remove(forgottenAttempts) }
   }
 }

@@ -14,7 +14,9 @@ import ReeveRuntime
 final class TaskData: Sendable {
   let store: DataStore
   /// The attempts that were told to stop, and the time at which the reading of their outputs ends.
-  private let stops = LockedDictionary<AttemptID, (reason: FailureReason, at: ContinuousClock.Instant)>()
+  private let stoppingAttempts = LockedDictionary<
+    AttemptID, (reason: FailureReason, at: ContinuousClock.Instant)
+  >()
   /// Outputs that tasks have set for their dependents.
   let outputs: PendingOutputs
   let objects: ObjectFetcher
@@ -117,12 +119,15 @@ final class TaskData: Sendable {
 
   /// Ends the reading of an attempt's outputs after its grace period, or at once if it is cancelled.
   func stop(_ attempt: AttemptID, _ reason: FailureReason, grace: TimeSpan) {
-    stops.insert((reason, .now + .microseconds(reason == .cancelled ? 0 : grace.microseconds)), for: attempt)
+    stoppingAttempts.insert(
+      (reason, .now + .microseconds(reason == .cancelled ? 0 : grace.microseconds)),
+      for: attempt
+    )
   }
 
   /// The reason why the outputs of an attempt are no longer read. `nil`: they are.
   func stopReason(of attempt: AttemptID) -> FailureReason? {
-    stops[attempt].flatMap { $0.at <= .now ? $0.reason : nil }
+    stoppingAttempts[attempt].flatMap { $0.at <= .now ? $0.reason : nil }
   }
 
   private func limit(of attempt: AttemptID) -> ReadingLimit {
@@ -180,7 +185,7 @@ final class TaskData: Sendable {
 
   func forget(_ attempts: [AttemptID]) {
     manifests.remove(attempts)
-    if !stops.isEmpty { for attempt in attempts { stops.remove(attempt) } }
+    if !stoppingAttempts.isEmpty { for attempt in attempts { stoppingAttempts.remove(attempt) } }
     outputs.forget(attempts)
   }
 }

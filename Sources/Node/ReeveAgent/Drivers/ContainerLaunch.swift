@@ -21,7 +21,7 @@ struct ContainerLaunch {
     "VIRTUAL_ENV", "PERL5LIB=", "R_LIBS", "R_HOME=", "JAVA_HOME=", "NODE_PATH=",
   ]
   /// The variables for which the agent only has defaults.
-  private static let defaults: Set<String> = ["PATH", "LANG", "TZ", "USER", "LOGNAME"]
+  private static let defaultVariableNames: Set<String> = ["PATH", "LANG", "TZ", "USER", "LOGNAME"]
   private static let agentUser = NSUserName()
 
   func apply(to request: inout SpawnRequest) throws {
@@ -127,7 +127,8 @@ struct ContainerLaunch {
       }
       let value = String(decoding: variable.utf8.dropFirst(bytes.count + 1), as: UTF8.self)
       let directory = explicitNames.contains(name) ? nil : privateDirectory(name, onNode: value, with: mounts)
-      if !explicitNames.contains(name), Self.defaults.contains(name) || inherited.contains(variable),
+      if !explicitNames.contains(name),
+        Self.defaultVariableNames.contains(name) || inherited.contains(variable),
         name != "PWD",
         directory == nil,
         !name.hasPrefix("REEVE_"), !name.hasSuffix("_VISIBLE_DEVICES")

@@ -77,7 +77,7 @@ final class DriverAttempts: Sendable {
   func scratchBytes(of attempt: AttemptID) -> Int64 {
     var attemptToMeasure: DriverAttempt?
     var bytes: Int64 = 0
-    change(attempt) { row in
+    updateAttempt(attempt) { row in
       bytes = row.scratchBytes
       guard let next = row.nextSizeAt, next <= .now, !row.isClean, !row.needsCleaning else { return }
       row.nextSizeAt = nil
@@ -103,7 +103,7 @@ final class DriverAttempts: Sendable {
     } catch {
       log.debug("container not measured", metadata: ["attempt": "\(attempt)", "reason": "\(error)"])
     }
-    change(attempt) { row in
+    updateAttempt(attempt) { row in
       if let bytes, Limits.amounts.contains(bytes) { row.scratchBytes = bytes }
       row.nextSizeAt = .now + start.duration(to: .now) * Self.sizePauseFactor
     }
@@ -115,12 +115,12 @@ final class DriverAttempts: Sendable {
   }
 
   /// Notes that the driver was never started for an attempt.
-  func discard(_ attempt: AttemptID) { change(attempt) { $0.isClean = true } }
+  func discard(_ attempt: AttemptID) { updateAttempt(attempt) { $0.isClean = true } }
 
   /// Notes that the master has stored these results.
   func forget(_ attempts: [AttemptID]) {
     guard !rows.withLock({ $0.isEmpty }) else { return }
-    for attempt in attempts { change(attempt) { $0.isAcknowledged = true } }
+    for attempt in attempts { updateAttempt(attempt) { $0.isAcknowledged = true } }
   }
 
   /// Lets the driver remove the remains of an ended attempt, and waits for that.
@@ -134,7 +134,7 @@ final class DriverAttempts: Sendable {
         metadata: ["driver": "\(row.driver)", "attempt": "\(attempt)", "reason": "\(problem)"]
       )
     }
-    change(attempt) { ($0.needsCleaning, $0.isClean) = (problem != nil, problem == nil) }
+    updateAttempt(attempt) { ($0.needsCleaning, $0.isClean) = (problem != nil, problem == nil) }
     return problem
   }
 
@@ -180,7 +180,7 @@ final class DriverAttempts: Sendable {
   }
 
   /// Changes a row, and deletes it if nothing is left to do.
-  private func change(_ attempt: AttemptID, _ body: (inout DriverAttempt) -> Void) {
+  private func updateAttempt(_ attempt: AttemptID, _ body: (inout DriverAttempt) -> Void) {
     let finishedAttempt: DriverAttempt? = rows.withLock { rows in
       guard var row = rows[attempt] else { return nil }
       body(&row)

@@ -13,7 +13,7 @@ struct DriverCaller: Sendable {
   let timeout: TimeSpan
   private let node: String
   /// Tells the containers of this node from those of other clusters that use the same engine.
-  private let suffix: String
+  private let containerNameSuffix: String
   private let variables = ProcessInfo.processInfo.environment
 
   private static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -33,15 +33,15 @@ struct DriverCaller: Sendable {
   ) {
     (self.programs, self.files, self.accounts, self.timeout) = (programs, files, accounts, timeout)
     self.builtIn = builtIn
-    suffix = String(UInt32(truncatingIfNeeded: incarnation), radix: 16)
+    containerNameSuffix = String(UInt32(truncatingIfNeeded: incarnation), radix: 16)
     // Labels of Kubernetes have at most 63 characters.
-    self.node = "\(node.prefix(50))-\(suffix)"
+    self.node = "\(node.prefix(50))-\(containerNameSuffix)"
   }
 
   func program(_ name: String) -> DriverProgram? { programs.first { $0.name == name } }
 
   /// The name under which drivers know an attempt.
-  func name(of attempt: AttemptID) -> String { "\(attempt)-\(suffix)" }
+  func name(of attempt: AttemptID) -> String { "\(attempt)-\(containerNameSuffix)" }
 
   /// Runs a command of a driver, and waits for it. `account` is the task's user. `nil`: the agent's.
   func call(_ program: DriverProgram, _ arguments: String..., for account: Account?) -> DriverCall.Reply {

@@ -5,7 +5,7 @@ package import ReeveModel
 /// The operator's settings for drivers and images.
 package struct DriverOptions: Sendable {
   /// The drivers of `--driver`.
-  private var named: [DriverProgram]
+  private var explicitDrivers: [DriverProgram]
   /// The path of `reeve-driver`.
   var builtIn: String
   /// A fetch fails after this time without output.
@@ -31,7 +31,7 @@ package struct DriverOptions: Sendable {
     imageLifetime: TimeSpan?,
     imageBytes: Int64?
   ) {
-    named = programs.map { DriverProgram(name: $0.name, command: [$0.path], isBuiltIn: false) }
+    explicitDrivers = programs.map { DriverProgram(name: $0.name, command: [$0.path], isBuiltIn: false) }
     self.builtIn = builtIn
     self.fetchTimeout = fetchTimeout ?? .seconds(300)
     self.imageLifetime = imageLifetime ?? DriverSettings.defaultImageLifetime
@@ -48,7 +48,7 @@ package struct DriverOptions: Sendable {
       DriverProgram(name: $0, command: [builtIn, $0], isBuiltIn: true)
     }
     var names: Set<String> = []
-    return (named + site + (access(builtIn, X_OK) == 0 ? builtInPrograms : [])).filter {
+    return (explicitDrivers + site + (access(builtIn, X_OK) == 0 ? builtInPrograms : [])).filter {
       names.insert($0.name).inserted
     }
   }

@@ -11,7 +11,7 @@ final class ImageFetcher: Sendable {
   private let monitor: DriverMonitor
   /// A fetch fails after this time without output.
   private let timeout: TimeSpan
-  private let running = LockedDictionary<ImageKey, DriverCall>()
+  private let runningFetches = LockedDictionary<ImageKey, DriverCall>()
   private let writer = DispatchQueue(label: "reeve.images")
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
@@ -35,7 +35,7 @@ final class ImageFetcher: Sendable {
   func perform(_ effect: DriverEffect) {
     switch effect {
     case .fetch(let key, let user, let pull): fetch(key, for: user, pull)
-    case .stopFetch(let key): running[key]?.stop()
+    case .stopFetch(let key): runningFetches[key]?.stop()
     case .remove(let key): Thread.detachNewThread { [self] in post(.driver(remove(key))) }
     case .store(let images): writer.async { [self] in store(images) }
     }
@@ -52,10 +52,10 @@ final class ImageFetcher: Sendable {
       let account = try caller.accounts.account(of: user)
       let silenceTimeout = DriverCall.Timeout.silence(.microseconds(timeout.microseconds))
       let call = try caller.prepare(program, ["fetch", key.name], for: account, pull: pull, silenceTimeout)
-      running.insert(call, for: key)
+      runningFetches.insert(call, for: key)
       Thread.detachNewThread { [self] in
         let reply = call.run()
-        running.remove(key)
+        runningFetches.remove(key)
         guard !reply.hasSucceeded else {
           return post(.driver(.fetched(key, FetchedImage(parsing: reply.output))))
         }

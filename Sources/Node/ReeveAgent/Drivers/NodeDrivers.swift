@@ -89,7 +89,7 @@ struct DriverVerdict: Sendable {
   /// The exit code with which a driver says that it has failed itself.
   private static let ownFailure: Int32 = 125
   /// The reasons that a driver may report. Its user can write the file, and others would give free retries.
-  private static let reportable: [FailureReason] = [
+  private static let reportableReasons: [FailureReason] = [
     .imageMissing, .driverFailed, .couldNotStart, .outOfMemory, .outOfDisk, .exitUnknown, .exitCode,
   ]
 
@@ -107,7 +107,7 @@ struct DriverVerdict: Sendable {
     }
     let word = report.prefix { $0 != " " }
     let parsedReason = FailureReason(code: String(word)).map { $0 == .nodeLost ? .exitUnknown : $0 }
-    let reason = parsedReason.flatMap { Self.reportable.contains($0) ? $0 : nil }
+    let reason = parsedReason.flatMap { Self.reportableReasons.contains($0) ? $0 : nil }
     let text = reason == nil ? report : String(report.dropFirst(word.count + 1))
     if reason != .exitCode { end.reason = reason ?? .driverFailed }
     guard !text.isEmpty else { return }

@@ -23,24 +23,24 @@ final class InterruptionWatch: Sendable {
   private let plannedEnd: (drain: WallTime, deadline: WallTime)?
   private let file: String
   /// Each new notice wakes the hand-over.
-  private let notices = Outbox<Void>()
+  private let handOverWakeups = Outbox<Void>()
   /// Given when a notice ends the agent.
-  private let ending = Promise<Void>()
+  private let agentShutdown = Promise<Void>()
   private let supervision: SupervisorWatch
   private let checkpoints: TaskCheckpoints
   private let copies: CheckpointCopies?
   private let saver: FileSaver?
   /// The node's data, if the master may ask for its transfer to another node. It does so for nodes of pools.
-  private let transferable: DataStore?
+  private let transferableStore: DataStore?
   /// The number of such transfers that are under way.
-  private let transfers = Mutex(0)
+  private let activeTransferCount = Mutex(0)
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
 
   /// Azure recommends this interval, because its shortest notice is 30 seconds.
   private static let pollInterval = Duration.seconds(1)
   /// The pauses between two rounds of copies, after a complete one and after a failure.
-  private static let pause = (done: Duration.milliseconds(100), failed: Duration.seconds(1))
+  private static let copyPauses = (done: Duration.milliseconds(100), failed: Duration.seconds(1))
   /// The time for the last report to leave.
   private static let reportWait = Duration.milliseconds(100)
   /// The time for the master to ask for a transfer of data. It looks at its nodes once a second.
@@ -69,7 +69,7 @@ final class InterruptionWatch: Sendable {
     self.copies = copies
     self.saver = saver
     let isOfPool = options.membership.attributes.contains { $0.name == MachinePool.attribute }
-    transferable = isOfPool && saver == nil ? store : nil
+    transferableStore = isOfPool && saver == nil ? store : nil
     self.log = log
     self.post = post
   }
@@ -95,11 +95,11 @@ final class InterruptionWatch: Sendable {
       state.notice = notice
       if notice.endsAgent {
         supervision.expectDisconnect()
-        ending.fulfill(())
+        agentShutdown.fulfill(())
       }
       post(.interrupted(cause: notice.text, within: notice.timeLeft))
       copies?.isInterrupted.value = true
-      notices.post(())
+      handOverWakeups.post(())
       if earlierNotice == nil { log.warning("node interrupted", metadata: ["reason": "\(notice.text)"]) }
       do { try notice.write(to: file) } catch {
         log.warning("interruption not recorded", metadata: ["reason": "\(error)"])
@@ -161,7 +161,7 @@ final class InterruptionWatch: Sendable {
         }
       }
       group.addTask { await self.awaitPlannedEnd() }
-      while await notices.next() != nil { await handOverUntilWithdrawn() }
+      while await handOverWakeups.next() != nil { await handOverUntilWithdrawn() }
     }
   }
 
@@ -178,7 +178,9 @@ final class InterruptionWatch: Sendable {
         if isDone, !state.isHandedOver { post(.handedOver) }
         state.isHandedOver = isDone
       }
-      do { try await Task.sleep(for: isDone ? Self.pause.done : Self.pause.failed) } catch { return }
+      do { try await Task.sleep(for: isDone ? Self.copyPauses.done : Self.copyPauses.failed) } catch {
+        return
+      }
     }
   }
 
@@ -192,8 +194,8 @@ final class InterruptionWatch: Sendable {
 
   /// Keeps an interrupted agent from exiting while it transfers its data to another node.
   func delayExit(during transfer: () async throws -> Void) async rethrows {
-    transfers.withLock { $0 += 1 }
-    defer { transfers.withLock { $0 -= 1 } }
+    activeTransferCount.withLock { $0 += 1 }
+    defer { activeTransferCount.withLock { $0 -= 1 } }
     try await transfer()
   }
 
@@ -207,9 +209,9 @@ final class InterruptionWatch: Sendable {
       group.addTask { await waitForTermination() }
       group.addTask {
         await withTaskCancellationHandler {
-          await self.ending.value
+          await self.agentShutdown.value
         } onCancel: {
-          self.ending.fulfill(())
+          self.agentShutdown.fulfill(())
         }
       }
       await group.next()
@@ -236,10 +238,11 @@ final class InterruptionWatch: Sendable {
     var completeSince: ContinuousClock.Instant?
     while state.withLock({ $0.notice?.timeLeft ?? .zero }) > Self.exitTime {
       let isComplete =
-        state.withLock { $0.isHandedOver } && supervision.areResultsStored && transfers.withLock { $0 == 0 }
+        state.withLock { $0.isHandedOver } && supervision.areResultsStored
+        && activeTransferCount.withLock { $0 == 0 }
       completeSince = isComplete ? completeSince ?? .now : nil
       if let completeSince {
-        let wait = transferable?.originals.isEmpty == false ? Self.requestWait : Self.reportWait
+        let wait = transferableStore?.originals.isEmpty == false ? Self.requestWait : Self.reportWait
         if .now - completeSince >= wait { return true }
       }
       do { try await Task.sleep(for: Self.reportWait) } catch { break }

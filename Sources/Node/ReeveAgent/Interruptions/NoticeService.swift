@@ -12,7 +12,7 @@ final class NoticeService: Sendable {
   private let azureName = LatestValue<String>()
 
   /// The address of the service in all three clouds.
-  private static let host = "169.254.169.254"
+  private static let metadataHost = "169.254.169.254"
   private static let timeout = Duration.seconds(1)
   /// The shortest time that a notice gives, in seconds. The clock of a new machine may be ahead.
   private static let timeMin = 5.0
@@ -79,7 +79,7 @@ final class NoticeService: Sendable {
 
   /// See "Spot VMs" in the manual of Compute Engine. The machine has 30 seconds, of which a poll takes some.
   private func googleNotice() async throws -> InterruptionNotice? {
-    let host = environment["GCE_METADATA_HOST"] ?? Self.host
+    let host = environment["GCE_METADATA_HOST"] ?? Self.metadataHost
     let url = "http://\(host)/computeMetadata/v1/instance/preempted"
     switch try await get(url, headers: ["metadata-flavor": "Google"]) {
     case "FALSE": return nil
@@ -95,7 +95,8 @@ final class NoticeService: Sendable {
   /// See "Scheduled Events for Linux VMs" in Azure's manual. Evictions come 30 seconds ahead, deletions up to
   /// 15 minutes. The machine survives all other events.
   private func azureNotice() async throws -> InterruptionNotice? {
-    let base = (environment["AZURE_POD_IDENTITY_AUTHORITY_HOST"] ?? "http://\(Self.host)") + "/metadata"
+    let base =
+      (environment["AZURE_POD_IDENTITY_AUTHORITY_HOST"] ?? "http://\(Self.metadataHost)") + "/metadata"
     let headers = ["metadata": "true"]
     if azureName.value == nil {
       let url = "\(base)/instance/compute/name?api-version=2021-02-01&format=text"

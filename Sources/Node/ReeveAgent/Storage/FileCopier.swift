@@ -70,11 +70,11 @@ struct FileCopier: Sendable {
     into content: inout Reeve_V1_StoredContent,
     _ writer: inout BatchWriter
   ) async throws {
-    let (output, location) = (
+    let (output, sourceLocation) = (
       sandboxes.output, OutputLog.Location.kept(task: attempt.task, attempt: attempt.id)
     )
     let streamSize: UInt64? = try retryingOnce {
-      let size = output.size(of: stream, at: location)
+      let size = output.size(of: stream, at: sourceLocation)
       return size > 0 ? size : nil
     }
     guard let size = streamSize else { return }
@@ -86,7 +86,7 @@ struct FileCopier: Sendable {
         piece = try retryingOnce {
           let piece = try output.read(
             stream,
-            at: location,
+            at: sourceLocation,
             from: offset,
             atMost: min(Self.chunk, Int(size - offset))
           )

@@ -25,14 +25,14 @@ final class FileSaver: Sendable {
   private let s3: S3Client
   private let fence: FencingRecord
   private let node: String
-  private let unsaved: UnsavedFiles
+  private let unsavedFiles: UnsavedFiles
   private let state = Mutex(State())
   /// Requests for a pass. `true`: it includes attempts.
-  private let requests = Outbox<Bool>()
+  private let passRequests = Outbox<Bool>()
   private let log: Logger
 
   /// The interval between two batches of a job, unless a flush needs one earlier.
-  private static let interval = Duration.seconds(30)
+  private static let batchInterval = Duration.seconds(30)
   private static let pauseAfterFailure = Duration.seconds(1)
   /// The number of jobs or files that are copied at the same time.
   private static let copiesMax = 4
@@ -42,7 +42,7 @@ final class FileSaver: Sendable {
   init?(_ options: AgentOptions, fence: FencingRecord, log: Logger) throws {
     guard let storage = options.storage else { return nil }
     location = try S3Location(storage)
-    unsaved = try UnsavedFiles(directory: options.data)
+    unsavedFiles = try UnsavedFiles(directory: options.data)
     (s3, node, self.fence, self.log) = (options.s3, options.membership.node, fence, log)
   }
 
@@ -50,21 +50,21 @@ final class FileSaver: Sendable {
   var storage: JobStorage? { fence.cluster.map { JobStorage(location, of: "\($0)", with: s3) } }
 
   /// Notes an attempt whose files are in the archive. The master must not hear of its end earlier.
-  func add(_ attempt: ArchivedAttempt, ended: WallTime) { unsaved.add(.attempt(attempt, ended)) }
+  func add(_ attempt: ArchivedAttempt, ended: WallTime) { unsavedFiles.add(.attempt(attempt, ended)) }
 
   /// Notes files of the node's store.
   func add(_ names: [DataName]) {
-    for name in names { unsaved.add(.data(name)) }
-    requests.post(false)
+    for name in names { unsavedFiles.add(.data(name)) }
+    passRequests.post(false)
   }
 
   /// Copies all files that were added so far, without waiting for more.
   /// - Returns: whether they are stored. `false` after an error, or if the caller is cancelled.
   @concurrent func flush() async -> Bool {
-    guard let last = unsaved.serials?.upperBound else { return true }
+    guard let last = unsavedFiles.serials?.upperBound else { return true }
     let failures = state.withLock { $0.failures }
-    requests.post(true)
-    while let first = unsaved.serials?.lowerBound, first <= last {
+    passRequests.post(true)
+    while let first = unsavedFiles.serials?.lowerBound, first <= last {
       guard state.withLock({ $0.failures }) == failures else { return false }
       do { try await Task.sleep(for: .milliseconds(20)) } catch { return false }
     }
@@ -82,20 +82,20 @@ final class FileSaver: Sendable {
 
   /// Stops copying the files of a job, so that the master can delete them from the storage.
   @concurrent func forget(_ job: JobID) async {
-    unsaved.remove { $0.item.job == job }
+    unsavedFiles.remove { $0.item.job == job }
     guard let pass = state.withLock({ $0.pass }), pass.jobs.contains(job) else { return }
     pass.task.cancel()
     await pass.task.value
-    requests.post(true)
+    passRequests.post(true)
   }
 
   /// Copies files until cancelled.
   @concurrent func runUntilCancelled(from sandboxes: Sandboxes, _ store: DataStore) async {
     let clock = Task {
-      repeat { requests.post(true) } while (try? await Task.sleep(for: Self.interval)) != nil
+      repeat { passRequests.post(true) } while (try? await Task.sleep(for: Self.batchInterval)) != nil
     }
     defer { clock.cancel() }
-    while let request = await requests.next() {
+    while let request = await passRequests.next() {
       guard let storage else { continue }
       let copier = FileCopier(node: node, sandboxes: sandboxes, store: store, storage: storage)
       guard let pass = startPass(withAttempts: request.contains(true), copier) else { continue }
@@ -112,7 +112,7 @@ final class FileSaver: Sendable {
   private func startPass(withAttempts: Bool, _ copier: FileCopier) -> Task<Void, Never>? {
     // The lock makes sure that `forget` either removes items first, or sees the pass.
     state.withLock { state in
-      let items = unsaved.items.filter { withAttempts || $0.item.data != nil }
+      let items = unsavedFiles.items.filter { withAttempts || $0.item.data != nil }
       guard !items.isEmpty else { return nil }
       let task = Task(name: "save files", executorPreference: FileThreads.shared) {
         await self.run(items, copier)
@@ -127,7 +127,7 @@ final class FileSaver: Sendable {
     var problem = ""
     do { try await copy(items, copier, savedSerials) } catch { problem = Task.isCancelled ? "" : "\(error)" }
     let serials = savedSerials.all.withLock { $0 }
-    unsaved.remove { serials.contains($0.serial) }
+    unsavedFiles.remove { serials.contains($0.serial) }
     let before = state.withLock { state in
       if !problem.isEmpty { state.failures += 1 }
       return exchange(&state.problem, with: problem)

@@ -8,13 +8,13 @@ struct ResizeRequests: Sendable {
   let usageSampler: UsageSampler
   let post: @Sendable (AgentEvent) -> Void
   private let tickets = SequenceGenerator()
-  private let waiting = LockedDictionary<UInt64, Promise<Result<Resources, Refusal>>>()
+  private let pendingReplies = LockedDictionary<UInt64, Promise<Result<Resources, Refusal>>>()
 
   /// - Returns: The new resources of the attempt, after its limits have changed.
   func resize(_ attempt: AttemptID, _ change: ResourceChange) async throws(Refusal) -> Resources {
     let ticket = tickets.next()
     let reply = Promise<Result<Resources, Refusal>>()
-    waiting.insert(reply, for: ticket)
+    pendingReplies.insert(reply, for: ticket)
     let usedBytes = await memoryUsed(by: attempt, before: change)
     post(.resizeAsked(ResizeRequest(ticket: ticket, attempt: attempt, change: change, memoryUsed: usedBytes)))
     let resources = try await reply.value.get()
@@ -36,6 +36,6 @@ struct ResizeRequests: Sendable {
   }
 
   func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) {
-    waiting.remove(ticket)?.fulfill(result)
+    pendingReplies.remove(ticket)?.fulfill(result)
   }
 }

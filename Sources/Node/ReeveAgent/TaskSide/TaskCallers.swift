@@ -18,7 +18,7 @@ struct TaskCaller: Sendable {
 
 /// Identifies the tasks that connect to the node's socket, and limits their connections.
 final class TaskCallers: Sendable {
-  private let running: LockedDictionary<AttemptID, AttemptMetadata>
+  private let runningAttempts: LockedDictionary<AttemptID, AttemptMetadata>
   private let connections = Mutex<[String: Int]>([:])
 
   /// Connections per task. Each process of a parallel program may wait for a warning.
@@ -26,22 +26,22 @@ final class TaskCallers: Sendable {
   /// Connections of all tasks. Many systems allow a process only 1,024 descriptors.
   private static let nodeMax = 512
   /// Connections that each task gets beyond `nodeMax`, so that a few tasks can't lock the others out.
-  private static let guaranteed = 2
+  private static let guaranteedConnections = 2
 
-  init(_ running: LockedDictionary<AttemptID, AttemptMetadata>) { self.running = running }
+  init(_ running: LockedDictionary<AttemptID, AttemptMetadata>) { self.runningAttempts = running }
 
   /// Counts a new connection of a process. Call `release` when it is closed.
   /// - Returns: `nil` if there are too many connections.
   func admit(_ pid: Int32) -> TaskCaller? {
     let origin = ProcessOrigin(of: pid)
-    let attempt = origin.task(among: running.all.compactMapValues(\.pid)) ?? AttemptID.none
+    let attempt = origin.task(among: runningAttempts.all.compactMapValues(\.pid)) ?? AttemptID.none
     let caller = TaskCaller(
       origin: origin,
       attempt: attempt,
       user: attempt == .none ? Self.user(of: pid) : nil
     )
     return connections.withLock { counts in
-      let limit = counts.values.reduce(0, +) < Self.nodeMax ? Self.taskMax : Self.guaranteed
+      let limit = counts.values.reduce(0, +) < Self.nodeMax ? Self.taskMax : Self.guaranteedConnections
       guard counts[caller.account, default: 0] < limit else { return nil }
       counts[caller.account, default: 0] += 1
       return caller
@@ -60,7 +60,8 @@ final class TaskCallers: Sendable {
   /// - Throws: `notFound` if the attempt doesn't run here, `denied` if the caller doesn't belong to it.
   func verify(_ caller: TaskCaller, names name: String) async throws(Refusal) -> (AttemptID, AttemptMetadata)
   {
-    guard let attempt = AttemptID(text: name), let metadata = await started(attempt), let pid = metadata.pid
+    guard let attempt = AttemptID(text: name), let metadata = await waitForStart(attempt),
+      let pid = metadata.pid
     else {
       throw Refusal(
         .notFound,
@@ -85,17 +86,17 @@ final class TaskCallers: Sendable {
 
   /// Finds the attempt of a caller. `nil`: the process belongs to none.
   func task(of caller: TaskCaller) async -> (AttemptID, AttemptMetadata)? {
-    if let metadata = running[caller.attempt] { return (caller.attempt, metadata) }
-    for attempt in running.all.keys {
-      guard let metadata = await started(attempt), let pid = metadata.pid else { continue }
+    if let metadata = runningAttempts[caller.attempt] { return (caller.attempt, metadata) }
+    for attempt in runningAttempts.all.keys {
+      guard let metadata = await waitForStart(attempt), let pid = metadata.pid else { continue }
       if caller.origin.task(among: [attempt: pid]) != nil { return (attempt, metadata) }
     }
     return nil
   }
 
   /// Waits for the report of an attempt's start, because its first request can arrive earlier.
-  private func started(_ attempt: AttemptID) async -> AttemptMetadata? {
-    while let metadata = running[attempt], !Task.isCancelled {
+  private func waitForStart(_ attempt: AttemptID) async -> AttemptMetadata? {
+    while let metadata = runningAttempts[attempt], !Task.isCancelled {
       if metadata.pid != nil { return metadata }
       await MonotonicTimer.shared.sleep(for: Duration.milliseconds(5))
     }

@@ -18,8 +18,8 @@ final class TaskRequestHandler: Sendable {
 
   let callers: TaskCallers
   private let rows = Mutex<[AttemptID: AttemptRequests]>([:])
-  private let running: LockedDictionary<AttemptID, AttemptMetadata>
-  private let resizing: ResizeRequests
+  private let runningAttempts: LockedDictionary<AttemptID, AttemptMetadata>
+  private let resizeRequests: ResizeRequests
   private let data: TaskData
   private let sandboxes: Sandboxes
   private let post: @Sendable (AgentEvent) -> Void
@@ -32,8 +32,8 @@ final class TaskRequestHandler: Sendable {
     post: @escaping @Sendable (AgentEvent) -> Void
   ) {
     callers = TaskCallers(running)
-    self.running = running
-    self.resizing = resizing
+    self.runningAttempts = running
+    self.resizeRequests = resizing
     self.data = data
     self.sandboxes = sandboxes
     self.post = post
@@ -96,7 +96,7 @@ final class TaskRequestHandler: Sendable {
     do throws(WireError) { change = try ResourceChange(wire: wire) } catch {
       throw Refusal(.invalid, field: "resize", "\(error)")
     }
-    return try await resizing.resize(attempt, change)
+    return try await resizeRequests.resize(attempt, change)
   }
 
   private func warning(of attempt: AttemptID) async throws(Refusal) -> Reeve_V1_TaskWarning {
@@ -111,7 +111,7 @@ final class TaskRequestHandler: Sendable {
     about attempt: AttemptID
   ) async throws(Refusal) -> Answer {
     // The attempt may have ended before the request was registered.
-    if running[attempt] == nil { ended(attempt) }
+    if runningAttempts[attempt] == nil { ended(attempt) }
     guard let answer = await outbox.next()?.first else {
       throw Refusal(.unavailable, "the task has ended")
     }

@@ -84,7 +84,7 @@ struct TaskSocket: Sendable {
 /// Messages with a prefix of four bytes, their length in little-endian order.
 enum TaskFrames {
   /// The maximum length of a request, in bytes.
-  private static let longest = 1 << 20
+  private static let requestBytesMax = 1 << 20
 
   struct TooLong: Error {}
 
@@ -96,7 +96,7 @@ enum TaskFrames {
       else {
         return .needMoreData
       }
-      guard length <= longest else { throw TooLong() }
+      guard length <= requestBytesMax else { throw TooLong() }
       guard buffer.readableBytes >= 4 + Int(length) else { return .needMoreData }
       buffer.moveReaderIndex(forwardBy: 4)
       if let message = buffer.readSlice(length: Int(length)) {

@@ -37,7 +37,7 @@ import ReeveWire
     check: PeerCheck(agentVariables: log)
   )
   try await serve(listener, reachedAt: options.reach) { ownAddress in
-    loop.start("agent cores", core: options.fleet(at: ownAddress, clock.now())) { effects in
+    loop.start("agent cores", core: options.makeFleet(at: ownAddress, clock.now())) { effects in
       for effect in effects {
         switch effect {
         case .agent(let index, let effect): runtimes[index].perform(effect)
@@ -61,7 +61,7 @@ import ReeveWire
 
 extension VirtualAgentsOptions {
   /// Creates the cores of all nodes.
-  fileprivate func fleet(at ownAddress: Address, _ now: Now) -> AgentFleet {
+  fileprivate func makeFleet(at ownAddress: Address, _ now: Now) -> AgentFleet {
     let agents = memberships.map { membership in
       AgentCore(
         name: membership.node,

@@ -8,7 +8,7 @@ struct VirtualNodeSessions: Sendable {
   private let switches = Outbox<Switch>()
   /// The maximum number of nodes that connect at the same time. If a thousand connected at once, each would
   /// take too long.
-  private let connecting = AsyncSemaphore(32)
+  private let connectPermits = AsyncSemaphore(32)
 
   private struct Switch: Sendable {
     let index: Int
@@ -28,11 +28,11 @@ struct VirtualNodeSessions: Sendable {
 
   /// Keeps the streams open. All nodes are connected at first.
   @concurrent func runUntilCancelled() async {
-    var lines = runtimes.map { line(of: $0) }
+    var lines = runtimes.map { openStream(of: $0) }
     while let switches = await switches.next() {
       for sessionSwitch in switches {
         if sessionSwitch.isOn {
-          lines[sessionSwitch.index] = line(
+          lines[sessionSwitch.index] = openStream(
             of: runtimes[sessionSwitch.index],
             after: lines[sessionSwitch.index]
           )
@@ -46,7 +46,7 @@ struct VirtualNodeSessions: Sendable {
   }
 
   /// Opens a node's stream after its last one has ended, so that messages can't overlap.
-  private func line(
+  private func openStream(
     of runtime: AgentRuntime<VirtualExecutor.NodeExecutor>,
     after last: Task<Void, Never>? = nil
   )
@@ -54,7 +54,7 @@ struct VirtualNodeSessions: Sendable {
   {
     Task {
       await last?.value
-      await NodeSessionClient(runtime: runtime, log: log, connecting: connecting).runUntilCancelled()
+      await NodeSessionClient(runtime: runtime, log: log, connecting: connectPermits).runUntilCancelled()
     }
   }
 }

@@ -67,7 +67,7 @@ extension AttemptArchive {
   package func absence(of attempt: ArchivedAttempt, ended: WallTime) -> Absence? {
     guard ended != .none else { return nil }
     return state.withLock { state in
-      let job = Self.job(of: attempt.task)
+      let job = Self.jobDirectoryName(of: attempt.task)
       for group in paths(with: job, in: &state) {
         if let deleted = timeOfDeletion("\(group)/output/\(job)"), ended <= deleted { return .deleted }
       }

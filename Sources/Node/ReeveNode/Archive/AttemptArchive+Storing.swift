@@ -54,7 +54,7 @@ extension AttemptArchive {
   /// - Throws: if something is left in the slot.
   func store(_ attempt: ArchivedAttempt, from slot: String, _ changes: SlotChanges) throws {
     try state.withLock { state in
-      let job = Self.job(of: attempt.task)
+      let job = Self.jobDirectoryName(of: attempt.task)
       var group: String?
       func openGroup() throws -> String {
         if let group { return group }
@@ -92,7 +92,7 @@ extension AttemptArchive {
 
   /// Takes a whole slot that an attempt has damaged. `move` moves it to the given path.
   func takeSlot(of attempt: ArchivedAttempt, _ move: (String) throws -> Void) throws {
-    let name = "files/\(Self.job(of: attempt.task))/\(attempt.id).slot"
+    let name = "files/\(Self.jobDirectoryName(of: attempt.task))/\(attempt.id).slot"
     do { try archiveFiles(name, hasFailed: attempt.hasFailed, move) } catch {
       // There may be no space for directories. Then the slot becomes a group of its own. Otherwise its files
       // would fill the disk until the next start of the agent.

@@ -123,7 +123,7 @@ package final class AttemptArchive: Sendable {
   /// Finds an output stream. `nil`: it is empty or was removed.
   func source(of stream: OutputLog.Stream, task: String, attempt: AttemptID) -> StoredStream? {
     state.withLock { state in
-      let job = Self.job(of: task)
+      let job = Self.jobDirectoryName(of: task)
       for group in paths(with: job, in: &state) {
         let files = "\(group)/files/\(job)"
         if Files.size("\(files)/\(attempt).\(stream)") != nil {
@@ -145,7 +145,7 @@ package final class AttemptArchive: Sendable {
   /// The directory with the files that an attempt has left. `nil`: there are none.
   package func workDirectory(task: String, attempt: AttemptID) -> String? {
     state.withLock { state in
-      let job = Self.job(of: task)
+      let job = Self.jobDirectoryName(of: task)
       for group in paths(with: job, in: &state) {
         let path = "\(group)/files/\(job)/\(attempt)"
         for path in [path, "\(path).slot/work"] where access(path, F_OK) == 0 { return path }
@@ -154,7 +154,7 @@ package final class AttemptArchive: Sendable {
     }
   }
 
-  static func job(of task: String) -> String {
+  static func jobDirectoryName(of task: String) -> String {
     KeptAttempt.directoryName(String(task.prefix { $0 != "/" }))
   }
 

@@ -22,7 +22,7 @@ enum DirectoryRemoval {
     let parent: Int32
     /// The names of directories that were moved up.
     var deep: [String] = []
-    private var moved = 0
+    private var movedCount = 0
 
     init(parent: Int32) { self.parent = parent }
 
@@ -31,8 +31,8 @@ enum DirectoryRemoval {
       // A mount point is busy. Its files aren't the task's, and their server may not answer.
       guard unlinkat(directory, name, AT_REMOVEDIR) != 0, errno != EBUSY else { return }
       if depth == depthMax {
-        moved += 1
-        let target = "deep-\(getpid())-\(moved)"
+        movedCount += 1
+        let target = "deep-\(getpid())-\(movedCount)"
         if renameat(directory, name, parent, target) == 0 { deep.append(target) }
         return
       }

@@ -29,7 +29,7 @@ enum OutputPack {
   struct Index {
     private var offsets: [AttemptID: UInt64] = [:]
     /// The end of the last complete record that was read.
-    private var end: UInt64 = 0
+    private var lastRecordEnd: UInt64 = 0
 
     var count: Int { offsets.count }
 
@@ -38,10 +38,12 @@ enum OutputPack {
       var fileStatus = stat()
       guard fstat(file, &fileStatus) == 0 else { return }
       var window = Window(file: file)
-      while let header = window.header(at: end), end + header.bytes <= UInt64(fileStatus.st_size) {
+      while let header = window.header(at: lastRecordEnd),
+        lastRecordEnd + header.bytes <= UInt64(fileStatus.st_size)
+      {
         // If an agent was killed while it emptied a slot, a second record has only what was left there.
-        if offsets[header.attempt] == nil { offsets[header.attempt] = end }
-        end += header.bytes
+        if offsets[header.attempt] == nil { offsets[header.attempt] = lastRecordEnd }
+        lastRecordEnd += header.bytes
       }
     }
 

@@ -11,7 +11,7 @@ package struct CheckpointArchive: Sendable {
   static let timeout = Duration.seconds(60)
 
   /// Prints a dot for every 10 MiB as a sign of progress.
-  private static let tar = "tar --checkpoint=1024 --checkpoint-action=dot"
+  private static let tarCommand = "tar --checkpoint=1024 --checkpoint-action=dot"
 
   private let account: Account?
   private let wrapper: String
@@ -59,7 +59,7 @@ package struct CheckpointArchive: Sendable {
     _ variables: [String: String]
   ) throws(DataError) {
     let line = """
-      cd "$DIRECTORY" && find . \\( -type f -o -type d -o -type l \\) -print0 | \(Self.tar) --create --file=- \
+      cd "$DIRECTORY" && find . \\( -type f -o -type d -o -type l \\) -print0 | \(Self.tarCommand) --create --file=- \
       --format=posix --sparse --null --no-recursion --files-from=- --warning=no-file-changed \
       --use-compress-program='zstd --quiet \(threads)'
       """
@@ -77,7 +77,7 @@ package struct CheckpointArchive: Sendable {
   /// Unpacks into an empty directory.
   /// - Throws: `.damaged` if the archive is incomplete or corrupt.
   package func unpack(_ archive: String, into directory: String) throws(DataError) {
-    let line = "\(Self.tar) --extract --file=- --directory=\"$DIRECTORY\" --use-compress-program=zstd"
+    let line = "\(Self.tarCommand) --extract --file=- --directory=\"$DIRECTORY\" --use-compress-program=zstd"
     let status = try run(line, in: directory, "< \"$ARCHIVE\"", extraVariables: ["ARCHIVE": archive])
     guard status.code != 0 else { return }
     try Self.check(archive)
@@ -87,18 +87,18 @@ package struct CheckpointArchive: Sendable {
   /// Unpacks uploaded files. They aren't compressed, so that nodes without `zstd` can use them.
   package func unpack(upload archive: String, into directory: String) throws(DataError) {
     // The user opens the archive, because it is in the sandbox, where a task could replace it with a link.
-    let line = "\(Self.tar) --extract --file=- --directory=\"$DIRECTORY\" < \"$ARCHIVE\""
-    try perform(line, in: directory, extraVariables: ["ARCHIVE": archive])
+    let line = "\(Self.tarCommand) --extract --file=- --directory=\"$DIRECTORY\" < \"$ARCHIVE\""
+    try runOrThrow(line, in: directory, extraVariables: ["ARCHIVE": archive])
   }
 
   /// Creates a directory and its missing parents.
   package func make(_ directory: String) throws(DataError) {
-    try perform("mkdir -p \"$DIRECTORY\"", in: directory)
+    try runOrThrow("mkdir -p \"$DIRECTORY\"", in: directory)
   }
 
   /// Removes a directory and its content.
   package func remove(_ directory: String) throws(DataError) {
-    try perform("rm -rf \"$DIRECTORY\"", in: directory)
+    try runOrThrow("rm -rf \"$DIRECTORY\"", in: directory)
   }
 
   /// Reads the whole archive and verifies its checksum.
@@ -122,11 +122,11 @@ package struct CheckpointArchive: Sendable {
   /// Copies a directory. Copy-on-write is used if the file system supports it.
   package func copy(_ directory: String, to copy: String) throws(DataError) {
     let line = "rm -rf \"$COPY\" && cp --archive --reflink=auto \"$DIRECTORY\" \"$COPY\""
-    try perform(line, in: directory, extraVariables: ["COPY": copy])
+    try runOrThrow(line, in: directory, extraVariables: ["COPY": copy])
   }
 
   /// Runs a shell line, and throws if its exit code isn't 0.
-  private func perform(
+  private func runOrThrow(
     _ line: String,
     in directory: String,
     _ redirection: String = "",
@@ -177,8 +177,8 @@ package struct CheckpointArchive: Sendable {
       gracePeriod: DriverCall.gracePeriod
     )
     switch command.run() {
-    case .ended(.code(let code), let output): return (code, message(in: output))
-    case .ended(.signal(let signal), let output): return (128 + signal, message(in: output))
+    case .ended(.code(let code), let output): return (code, firstErrorLine(in: output))
+    case .ended(.signal(let signal), let output): return (128 + signal, firstErrorLine(in: output))
     case .late: throw DataError(.system, "no progress for \(timeout.components.seconds) s")
     case .stuck(let group): throw DataError(.system, "can't stop process \(group)")
     case .notStarted(let error): throw DataError(.system, "\(error)")
@@ -186,7 +186,7 @@ package struct CheckpointArchive: Sendable {
   }
 
   /// Returns the first line with text. Later lines only name consequences of the first error.
-  private static func message(in output: [UInt8]) -> String {
+  private static func firstErrorLine(in output: [UInt8]) -> String {
     let lines = String(decoding: output, as: UTF8.self).split(whereSeparator: \.isNewline)
     return lines.map { $0.drop { $0 == "." } }.first { !$0.isEmpty }.map(String.init)
       ?? "tar or zstd failed without a message"

@@ -9,15 +9,15 @@ package struct CheckpointDirectory: CheckpointStore {
 
   /// Marks the directory. If this file is missing, the file system isn't mounted, and the directory only
   /// looks empty.
-  private static let mark = ".reeve-checkpoints"
-  private static let ending = Checkpoint.fileEnding
+  private static let markerFileName = ".reeve-checkpoints"
+  private static let fileEnding = Checkpoint.fileEnding
   /// Extension of incomplete files. They may remain if an agent dies.
-  private static let partEnding = ending + ".part"
+  private static let partEnding = fileEnding + ".part"
 
   /// - Throws: if the directory is missing or read-only.
   package init(_ root: String) throws {
     self.root = root
-    try Files.makeEmptyFile("\(root)/\(Self.mark)")
+    try Files.makeEmptyFile("\(root)/\(Self.markerFileName)")
     GroupSync.shared.syncParents(of: root)
   }
 
@@ -26,17 +26,20 @@ package struct CheckpointDirectory: CheckpointStore {
   private func path(
     _ checkpoint: Checkpoint,
     of task: String,
-    ending: String = ending
+    ending: String = fileEnding
   ) -> String { "\(directory(of: task))/\(checkpoint)\(ending)" }
 
   private func checkExists() throws(DataError) {
-    guard access("\(root)/\(Self.mark)", F_OK) != 0 else { return }
-    throw DataError(.system, "\(Self.mark) is missing in \(root); check that the file system is mounted")
+    guard access("\(root)/\(Self.markerFileName)", F_OK) != 0 else { return }
+    throw DataError(
+      .system,
+      "\(Self.markerFileName) is missing in \(root); check that the file system is mounted"
+    )
   }
 
   package func list(_ task: String) throws(DataError) -> [Checkpoint] {
     try checkExists()
-    return try list(task, ending: Self.ending)
+    return try list(task, ending: Self.fileEnding)
   }
 
   private func list(_ task: String, ending: String) throws(DataError) -> [Checkpoint] {
@@ -77,7 +80,7 @@ package struct CheckpointDirectory: CheckpointStore {
       throw DataError(.system, "can't rename \(part): \(String(cString: strerror(errno)))")
     }
     try sync(directory, "\(root)/.")
-    try remove(Self.ending, of: task, after: Checkpoint.keptPerTask) { $0 <= checkpoint }
+    try remove(Self.fileEnding, of: task, after: Checkpoint.keptPerTask) { $0 <= checkpoint }
   }
 
   /// Removes the matching checkpoints of a task, except the newest `keptCount` ones.
@@ -128,7 +131,7 @@ package struct CheckpointDirectory: CheckpointStore {
 
   package func drop(_ task: String, upTo attempt: AttemptID) throws(DataError) {
     try checkExists()
-    for ending in [Self.ending, Self.partEnding] {
+    for ending in [Self.fileEnding, Self.partEnding] {
       try remove(ending, of: task, after: 0) { $0.attempt <= attempt }
     }
     // Fails if the directory isn't empty.

@@ -17,12 +17,12 @@ struct SandboxFiles {
     var matchingPaths: [String] = []
     let parts = pattern.rawPathParts.filter { !$0.isEmpty }
     guard let directory = openRoot().asDescriptor else { return [] }
-    try collect(parts[...], in: directory, below: "", into: &matchingPaths)
+    try collectFiles(parts[...], in: directory, below: "", into: &matchingPaths)
     return matchingPaths.sorted()
   }
 
   /// Closes `directory`.
-  private func collect(
+  private func collectFiles(
     _ parts: ArraySlice<String>,
     in directory: Int32,
     below path: String,
@@ -38,7 +38,7 @@ struct SandboxFiles {
           fstatat(directory, name, &status, AT_SYMLINK_NOFOLLOW) == 0 && status.st_mode & S_IFMT == S_IFREG
         if isFile { matchingPaths.append(entryPath) }
       } else if let next = openat(directory, name, Self.directoryFlags).asDescriptor {
-        try collect(parts.dropFirst(), in: next, below: entryPath, into: &matchingPaths)
+        try collectFiles(parts.dropFirst(), in: next, below: entryPath, into: &matchingPaths)
       }
     }
   }

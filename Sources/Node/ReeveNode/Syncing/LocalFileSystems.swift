@@ -16,7 +16,7 @@ package final class LocalFileSystems: Sendable {
   private let commands = Mutex<[String: ShellCommand]>([:])
 
   /// A file system is given up after this time. Otherwise no task of the node would ever count as synced.
-  private static let timeout = Duration.seconds(300)
+  private static let syncTimeout = Duration.seconds(300)
   /// Local types that `/proc/filesystems` lists without a device.
   private static let typesWithoutDevice: Set<Substring> = ["zfs", "ubifs", "virtiofs"]
 
@@ -50,7 +50,7 @@ package final class LocalFileSystems: Sendable {
         ?? ShellCommand(
           "[ ! -r \"$MOUNT\" ] || exec sync -f \"$MOUNT\"",
           environment: ["MOUNT": path],
-          timeout: Self.timeout
+          timeout: Self.syncTimeout
         )
       commands[path] = command
       return command

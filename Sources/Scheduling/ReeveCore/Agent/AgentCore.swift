@@ -82,18 +82,18 @@ package struct AgentCore: Core {
 
   package mutating func handle(_ event: AgentEvent, at now: Now, into effects: inout [AgentEffect]) {
     switch event {
-    case .placed(let number): placed(number, at: now, into: &effects)
+    case .placed(let number): adoptNodeNumber(number, at: now, into: &effects)
     case .rackConnected(let session):
       rack.open(session)
-      state(at: now, into: &effects)
+      sendRegistration(at: now, into: &effects)
     case .rackWelcomed(let session, let generation):
-      if session == rack.session { welcomed(session, generation, into: &effects) }
+      if session == rack.session { handleWelcome(session, generation, into: &effects) }
     case .rackOrdered(let session, let commands):
       if session == rack.session, rack.isWelcomed { apply(commands, at: now) }
     case .rackDisconnected(let session):
       if session == rack.session { rack.close() }
-    case .started(let attempt, let wall): started(attempt, wall, at: now.boot)
-    case .ended(let end): ended(end, at: now)
+    case .started(let attempt, let wall): recordStart(attempt, wall, at: now.boot)
+    case .ended(let end): recordEnd(end, at: now)
     case .stored(let data): for heldData in data { stored(heldData) }
     case .fetched(let item): fetched(item)
     case .fetchFailed(let item, let address, let problem, let isBusy):
@@ -103,7 +103,7 @@ package struct AgentCore: Core {
     case .storageFailed(let names, let problem): files.staging.storageFailed(names, problem)
     case .dataLost(let names): lost(names, at: now.boot)
     case .inputsLost(let spawn): prepareAgain(spawn, at: now)
-    case .checkpointAsked(let attempt): checkpoints.ask(attempt, at: now.boot)
+    case .checkpointAsked(let attempt): checkpoints.saveNow(attempt, at: now.boot)
     case .checkpointMade(let attempt): checkpoints.saved(attempt, at: now.boot)
     case .resizeAsked(let request): resize(request, at: now, into: &effects)
     case .usesMemory(let attempt, let bytes): growMemory(to: attempt, using: bytes, into: &effects)
@@ -145,7 +145,7 @@ package struct AgentCore: Core {
     turn = Turn()
     reportTimeLeft(at: now.boot)
     syncWrites(at: now.boot, into: &effects)
-    report(at: now.boot, into: &effects)
+    sendDueReport(at: now.boot, into: &effects)
     assert(violations().isEmpty, "\(violations())")
   }
 
@@ -176,7 +176,8 @@ package struct AgentCore: Core {
 
 // Sessions and commands of the rack scheduler.
 extension AgentCore {
-  private mutating func placed(_ number: NodeNumber, at now: Now, into effects: inout [AgentEffect]) {
+  private mutating func adoptNodeNumber(_ number: NodeNumber, at now: Now, into effects: inout [AgentEffect])
+  {
     let previousNode = identity.node
     identity.node = number
     if let session = rack.session, rack.isSynchronized, previousNode != number {
@@ -185,11 +186,11 @@ extension AgentCore {
         .disconnect(session, "the node has the new number \(number) and must register again")
       )
     }
-    if !rack.isSynchronized { state(at: now, into: &effects) }
+    if !rack.isSynchronized { sendRegistration(at: now, into: &effects) }
   }
 
   /// Sends a registration once there is a session and the node has its number.
-  private mutating func state(at now: Now, into effects: inout [AgentEffect]) {
+  private mutating func sendRegistration(at now: Now, into effects: inout [AgentEffect]) {
     guard let session = rack.session, let node = identity.node else { return }
     rack.synchronized()
     _ = outbox.takeReport(at: nil)
@@ -217,7 +218,7 @@ extension AgentCore {
     if attempts.usableDisk != attempts.total.disk { outbox.enqueue(usableDisk: attempts.usableDisk) }
   }
 
-  private mutating func welcomed(
+  private mutating func handleWelcome(
     _ session: SessionNumber,
     _ generation: Generation,
     into effects: inout [AgentEffect]
@@ -316,7 +317,7 @@ extension AgentCore {
   }
 
   /// Sends a report if one is due. If there is too much news about data, it sends several.
-  private mutating func report(at now: Instant, into effects: inout [AgentEffect]) {
+  private mutating func sendDueReport(at now: Instant, into effects: inout [AgentEffect]) {
     guard let session = rack.session, rack.isSynchronized, let dueAt = reportDue, dueAt <= now else { return }
     var report = outbox.takeReport(at: now)
     report.data = files.takeReport(at: now)
@@ -335,20 +336,20 @@ extension AgentCore {
   /// Ends wait only while at least as many launches are queued here. When the rack hears of the free
   /// resources, enough of these launches are then left to use the node.
   private var reportDue: Instant? {
-    let hasEnough = !queue.isEmpty && queue.count >= outbox.unreportedEnds
-    let updates = outbox.reportDue(
-      startsWait: hasEnough ? settings.batchInterval : settings.startsWait,
+    let hasEnoughQueued = !queue.isEmpty && queue.count >= outbox.unreportedEnds
+    let updatesDue = outbox.reportDue(
+      startsWait: hasEnoughQueued ? settings.batchInterval : settings.startsWait,
       startsInterval: settings.startsInterval,
-      endsWait: hasEnough ? settings.batchInterval : .zero
+      endsWait: hasEnoughQueued ? settings.batchInterval : .zero
     )
     let data = files.reportDue(figuresInterval: settings.dataFiguresInterval)
-    return [updates, data].compactMap(\.self).min()
+    return [updatesDue, data].compactMap(\.self).min()
   }
 }
 
 // Events of the supervisor.
 extension AgentCore {
-  private mutating func started(_ attempt: AttemptID, _ wall: WallTime, at now: Instant) {
+  private mutating func recordStart(_ attempt: AttemptID, _ wall: WallTime, at now: Instant) {
     guard let task = attempts.start(attempt, wall, at: now) else { return }
     if let rule = attempts[attempt]?.checkpoint { checkpoints.start(attempt, rule, at: now) }
     let start = TaskStart(attempt: attempt, task: task, node: identity.node ?? NodeNumber(0), started: wall)
@@ -357,7 +358,7 @@ extension AgentCore {
 
   /// Keeps the result of an attempt. Results of unknown attempts are kept, too, because there may be no other
   /// trace of them.
-  private mutating func ended(_ end: TaskEnd, at now: Now) {
+  private mutating func recordEnd(_ end: TaskEnd, at now: Now) {
     guard !outbox.has(end.attempt) else { return }
     _ = attempts.end(end.attempt)
     checkpoints.end(end.attempt)

@@ -19,9 +19,10 @@ struct AgentIdentity: Sendable {
   /// The attributes with the remaining time and those of the healthy drivers, as far as the limit allows.
   var announced: [TaskTemplate.Variable] {
     var allAttributes = attributes
-    let changing = (timeLeft.map { [$0.attribute] } ?? []) + drivers.attributes
-    for added in changing where allAttributes.count < Limits.attributes && !allAttributes.contains(added) {
-      allAttributes.append(added)
+    let dynamicAttributes = (timeLeft.map { [$0.attribute] } ?? []) + drivers.attributes
+    for dynamicAttribute in dynamicAttributes
+    where allAttributes.count < Limits.attributes && !allAttributes.contains(dynamicAttribute) {
+      allAttributes.append(dynamicAttribute)
     }
     return allAttributes.count == attributes.count ? attributes : allAttributes.normalisedAttributes
   }

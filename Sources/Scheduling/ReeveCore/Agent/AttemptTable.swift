@@ -10,11 +10,11 @@ package struct AttemptTable: Sendable {
   package private(set) var units: CustomResourcePool
   /// The number of attempts that have the node for themselves. More than one is possible only after a
   /// recovery.
-  private var exclusives = 0
+  private var exclusiveCount = 0
   /// The ends of the time limits of started attempts.
-  private var limits = AttemptDeadlines()
+  private var timeLimitDeadlines = AttemptDeadlines()
   /// The times at which started attempts get a warning.
-  private var warnings = AttemptDeadlines()
+  private var warningDeadlines = AttemptDeadlines()
 
   package struct Attempt: Hashable, Sendable {
     package var task: TaskNumber
@@ -76,12 +76,12 @@ package struct AttemptTable: Sendable {
   /// All attempts, sorted.
   package var names: [AttemptID] { rows.keys.sorted() }
   /// The number of time limits in the heap, including those of some ended attempts.
-  package var watched: Int { limits.count }
+  package var watched: Int { timeLimitDeadlines.count }
 
   package mutating func hold(_ attempt: AttemptID, _ row: Attempt) {
     rows[attempt] = row
     free -= row.resources
-    if row.isExclusive { exclusives += 1 }
+    if row.isExclusive { exclusiveCount += 1 }
   }
 
   /// Adds an attempt with custom resources, exclusive use or anti-affinity.
@@ -98,13 +98,13 @@ package struct AttemptTable: Sendable {
   /// Whether an attempt with this template could start now. This takes a reference, because copying the
   /// template for each launch would be slow.
   package func hasRoom(for sharedTemplate: SharedTemplate) -> Bool {
-    guard exclusives == 0, sharedTemplate.template.resources.fits(in: free) else { return false }
+    guard exclusiveCount == 0, sharedTemplate.template.resources.fits(in: free) else { return false }
     guard sharedTemplate.template.placement.claims else { return true }
     let request = sharedTemplate.template.placement
     return units.hasFree(request.units) && (!request.isExclusive || rows.isEmpty)
   }
 
-  private var usable: Resources {
+  private var usableResources: Resources {
     Resources(cpuMillis: total.cpuMillis, memory: total.memory, disk: usableDisk)
   }
 
@@ -119,7 +119,7 @@ package struct AttemptTable: Sendable {
 
   /// Whether an attempt with this template fits on the empty node.
   package func mayFit(_ sharedTemplate: SharedTemplate) -> Bool {
-    sharedTemplate.template.resources.fits(in: usable)
+    sharedTemplate.template.resources.fits(in: usableResources)
       && sharedTemplate.template.placement.units.fits(in: units.total)
   }
 
@@ -143,7 +143,11 @@ package struct AttemptTable: Sendable {
     hold(recovered.start.attempt, row)
     units.recover(recovered.units, of: recovered.start.attempt)
     let elapsed = max(0, now.wall.microseconds - recovered.start.started.microseconds)
-    limit(recovered.start.attempt, row, from: Instant(microseconds: now.boot.microseconds - elapsed))
+    scheduleTimeLimit(
+      recovered.start.attempt,
+      row,
+      from: Instant(microseconds: now.boot.microseconds - elapsed)
+    )
   }
 
   /// Marks an attempt as started.
@@ -151,7 +155,7 @@ package struct AttemptTable: Sendable {
   package mutating func start(_ attempt: AttemptID, _ started: WallTime, at now: Instant) -> TaskNumber? {
     guard let index = rows.index(forKey: attempt), let (task, isLimited) = rows.values[index].start(started)
     else { return nil }
-    if isLimited { limit(attempt, rows.values[index], from: now) }
+    if isLimited { scheduleTimeLimit(attempt, rows.values[index], from: now) }
     return task
   }
 
@@ -167,10 +171,10 @@ package struct AttemptTable: Sendable {
   package mutating func end(_ attempt: AttemptID) -> Bool {
     guard let row = rows.removeValue(forKey: attempt) else { return false }
     free += row.resources
-    if row.isExclusive { exclusives -= 1 }
+    if row.isExclusive { exclusiveCount -= 1 }
     units.release(attempt)
-    limits.prune(rows.count) { rows[$0] != nil }
-    warnings.prune(rows.count) { rows[$0] != nil }
+    timeLimitDeadlines.prune(rows.count) { rows[$0] != nil }
+    warningDeadlines.prune(rows.count) { rows[$0] != nil }
     return true
   }
 
@@ -184,19 +188,19 @@ package struct AttemptTable: Sendable {
 
   /// Removes and returns the attempts that have reached their time limit, the earliest first.
   package mutating func takeOverdue(at now: Instant) -> [AttemptID] {
-    limits.takeDue(at: now) { rows[$0]?.mayRunOn ?? false }
+    timeLimitDeadlines.takeDue(at: now) { rows[$0]?.mayRunOn ?? false }
   }
 
   /// Removes and returns the attempts that get a warning now, with its signal.
   package mutating func takeWarnings(at now: Instant) -> [(attempt: AttemptID, signal: Int32)] {
-    warnings.takeDue(at: now) { rows[$0]?.mayRunOn ?? false }.compactMap { attempt in
+    warningDeadlines.takeDue(at: now) { rows[$0]?.mayRunOn ?? false }.compactMap { attempt in
       rows[attempt]?.warning.map { (attempt, $0.signal) }
     }
   }
 
   /// The next time limit or warning. It may belong to an ended attempt.
   package var nextDeadline: Instant? {
-    [limits.next, warnings.next].compactMap(\.self).min()
+    [timeLimitDeadlines.next, warningDeadlines.next].compactMap(\.self).min()
   }
 
   /// All attempts for a registration, sorted.
@@ -216,24 +220,26 @@ package struct AttemptTable: Sendable {
     }
   }
 
-  private mutating func limit(_ attempt: AttemptID, _ row: Attempt, from start: Instant) {
+  private mutating func scheduleTimeLimit(_ attempt: AttemptID, _ row: Attempt, from start: Instant) {
     guard let limit = row.timeLimit else { return }
-    limits.insert(attempt, at: start + limit)
+    timeLimitDeadlines.insert(attempt, at: start + limit)
     guard let warning = row.warning else { return }
     let warningDelay = TimeSpan(microseconds: max(0, limit.microseconds - warning.before.microseconds))
-    warnings.insert(attempt, at: start + warningDelay)
+    warningDeadlines.insert(attempt, at: start + warningDelay)
   }
 
   package func violations() -> [String] {
     var violations: [String] = []
     let usedResources = rows.values.reduce(Resources.zero) { $0 + $1.resources }
-    if free + usedResources != usable {
-      violations.append("\(free) free and \(usedResources) held are not \(usable)")
+    if free + usedResources != usableResources {
+      violations.append("\(free) free and \(usedResources) held are not \(usableResources)")
     }
     violations += units.violations()
-    let limited = limits.attempts
+    let attemptsWithDeadline = timeLimitDeadlines.attempts
     for (attempt, row) in rows.sorted(by: { $0.key < $1.key })
-    where row.isStarted && row.timeLimit != nil && row.kill == .none && !limited.contains(attempt) {
+    where row.isStarted && row.timeLimit != nil && row.kill == .none
+      && !attemptsWithDeadline.contains(attempt)
+    {
       violations.append("attempt \(attempt) has a time limit that nobody watches")
     }
     return violations

@@ -59,11 +59,11 @@ package struct CustomResourcePool: Sendable {
   /// Describes each ID of which attempts use more than the whole. Empty: there is none.
   package func violations() -> [String] {
     total.flatMap { totalUnits in
-      var loads: [String: Int64] = [:]
+      var usedMillis: [String: Int64] = [:]
       for unit in grants.values.compactMap({ $0[totalUnits.name] }) {
-        for id in unit.ids { loads[id, default: 0] += unit.millisPerUnit }
+        for id in unit.ids { usedMillis[id, default: 0] += unit.millisPerUnit }
       }
-      return loads.filter { $0.value > 1_000 }.keys.sorted().map {
+      return usedMillis.filter { $0.value > 1_000 }.keys.sorted().map {
         "\(totalUnits.name) \($0) is overcommitted"
       }
     }
@@ -74,12 +74,12 @@ package struct CustomResourcePool: Sendable {
 private struct UnitStock: Sendable {
   /// The IDs that the node offers. Empty: the units have none.
   private let ids: [String]
-  /// The index of each ID in `loads`.
+  /// The index of each ID in `usedMillis`.
   private(set) var indices: [String: Int]
   /// Thousandths in use of each unit with an ID.
-  private var loads: [Int64]
+  private var usedMillis: [Int64]
   /// The offered units that are partly used.
-  private var shared: Set<Int> = []
+  private var partlyUsedIndices: Set<Int> = []
   /// All units before this index are used.
   private var firstUnused = 0
   /// Negative if the agent has restarted with fewer units than its attempts still use.
@@ -89,7 +89,7 @@ private struct UnitStock: Sendable {
     let needsNumbers = total.ids.isEmpty && total.name == CustomResourceAmount.gpuName
     ids = needsNumbers ? (0..<total.count).map { "\($0)" } : total.ids
     indices = Dictionary(zip(ids, ids.indices)) { first, _ in first }
-    loads = Array(repeating: 0, count: ids.count)
+    usedMillis = Array(repeating: 0, count: ids.count)
     unusedCount = total.count
   }
 
@@ -100,7 +100,7 @@ private struct UnitStock: Sendable {
   func chooseIDs(for requestedUnits: CustomResourceAmount) -> [String] {
     if let index = fullestShared(for: requestedUnits) { return [ids[index]] }
     var chosenIDs: [String] = []
-    for index in firstUnused..<ids.count where loads[index] == 0 {
+    for index in firstUnused..<ids.count where usedMillis[index] == 0 {
       chosenIDs.append(ids[index])
       if chosenIDs.count >= requestedUnits.count { break }
     }
@@ -108,8 +108,8 @@ private struct UnitStock: Sendable {
   }
 
   private func fullestShared(for requestedUnits: CustomResourceAmount) -> Int? {
-    shared.lazy.filter { loads[$0] + requestedUnits.millisPerUnit <= 1_000 }.min {
-      (loads[$1], $0) < (loads[$0], $1)
+    partlyUsedIndices.lazy.filter { usedMillis[$0] + requestedUnits.millisPerUnit <= 1_000 }.min {
+      (usedMillis[$1], $0) < (usedMillis[$0], $1)
     }
   }
 
@@ -117,20 +117,20 @@ private struct UnitStock: Sendable {
   mutating func addUse(_ unit: CustomResourceAmount, times sign: Int64) {
     if unit.ids.isEmpty { unusedCount -= unit.count * sign }
     for id in unit.ids {
-      let index = indices[id] ?? loads.count
-      if index == loads.count {
+      let index = indices[id] ?? usedMillis.count
+      if index == usedMillis.count {
         indices[id] = index
-        loads.append(0)
+        usedMillis.append(0)
       }
-      if loads[index] == 0 { unusedCount -= 1 }
-      loads[index] += unit.millisPerUnit * sign
-      if loads[index] == 0 { (unusedCount, firstUnused) = (unusedCount + 1, min(firstUnused, index)) }
-      if index < ids.count, (1..<1_000).contains(loads[index]) {
-        shared.insert(index)
+      if usedMillis[index] == 0 { unusedCount -= 1 }
+      usedMillis[index] += unit.millisPerUnit * sign
+      if usedMillis[index] == 0 { (unusedCount, firstUnused) = (unusedCount + 1, min(firstUnused, index)) }
+      if index < ids.count, (1..<1_000).contains(usedMillis[index]) {
+        partlyUsedIndices.insert(index)
       } else {
-        shared.remove(index)
+        partlyUsedIndices.remove(index)
       }
     }
-    while firstUnused < ids.count, loads[firstUnused] > 0 { firstUnused += 1 }
+    while firstUnused < ids.count, usedMillis[firstUnused] > 0 { firstUnused += 1 }
   }
 }

@@ -24,11 +24,11 @@ package enum HealthCheck: UInt8, Sendable, CaseIterable {
 /// then. A check that has never passed makes the node unhealthy at its first failure.
 package struct HealthTracker: Sendable {
   private var streaks = HealthCheck.allCases.map { _ in Streak() }
-  private var checked = NodeHealth.healthy
+  private var healthFromChecks = NodeHealth.healthy
   /// Set while the machine is about to be taken away. The checks don't matter then.
   var interruption: InterruptionSchedule?
 
-  package var health: NodeHealth { interruption?.health ?? checked }
+  package var health: NodeHealth { interruption?.health ?? healthFromChecks }
 
   private struct Streak: Sendable {
     var failures = 0
@@ -63,7 +63,7 @@ package struct HealthTracker: Sendable {
     }
     streaks[Int(check.rawValue)] = streak
     let previousHealth = health
-    checked = NodeHealth(problem: streaks.first(where: \.isFailing)?.problem ?? "")
+    healthFromChecks = NodeHealth(problem: streaks.first(where: \.isFailing)?.problem ?? "")
     return health != previousHealth
   }
 }

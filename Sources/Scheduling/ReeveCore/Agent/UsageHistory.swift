@@ -37,8 +37,8 @@ package struct UsageHistory: Sendable {
 
   /// Adds samples of all running attempts. Attempts without a sample have ended and are removed.
   package mutating func recordSamples(_ counterSamples: [CounterSample], at now: Instant) {
-    var next: [AttemptID: AttemptSamples] = [:]
-    next.reserveCapacity(counterSamples.count)
+    var updatedRows: [AttemptID: AttemptSamples] = [:]
+    updatedRows.reserveCapacity(counterSamples.count)
     for sample in counterSamples {
       var row =
         rows[sample.attempt]
@@ -58,9 +58,9 @@ package struct UsageHistory: Sendable {
       row.usage.live.processes = sample.processes
       row.usage.total = sample.total
       row.sampledAt = now
-      next[sample.attempt] = row
+      updatedRows[sample.attempt] = row
     }
-    rows = next
+    rows = updatedRows
   }
 
   private static func append(_ value: Int64, to values: inout [Int64]) {

@@ -8,13 +8,13 @@ extension MasterCore {
   /// - Complexity: O(*n*), where *n* is the size of the whole state.
   package func violations() -> [String] {
     var problems: [String] = []
-    var waiting = [Int](repeating: 0, count: cluster.state.registry.racks.count)
-    var running = waiting
-    var assigned = [Resources](repeating: .zero, count: waiting.count)
+    var waitingCounts = [Int](repeating: 0, count: cluster.state.registry.racks.count)
+    var runningCounts = waitingCounts
+    var assigned = [Resources](repeating: .zero, count: waitingCounts.count)
     var usageByUser: [UserNumber: ResourceSet] = [:]
     for (task, attempt) in cluster.state.active {
       let rack = attempt.rack.index - 1
-      if attempt.hasStarted { running[rack] += 1 } else { waiting[rack] += 1 }
+      if attempt.hasStarted { runningCounts[rack] += 1 } else { waitingCounts[rack] += 1 }
       assigned[rack] += cluster.state.templates[attempt.template.index].resources
       let user = cluster.state.jobs.user(of: attempt.job)
       usageByUser[user, default: .zero] += cluster.state.templates[attempt.template.index].shape.amounts
@@ -47,8 +47,12 @@ extension MasterCore {
       problems.append("\(active) tasks are active, \(cluster.state.active.count) are known")
     }
     for (i, rack) in cluster.state.registry.racks.enumerated()
-    where rack.waitingCount != waiting[i] || rack.runningCount != running[i] || rack.assigned != assigned[i] {
-      problems.append("rack \(rack.name) counts \(rack), has \(waiting[i]) waiting, \(running[i]) running")
+    where rack.waitingCount != waitingCounts[i] || rack.runningCount != runningCounts[i]
+      || rack.assigned != assigned[i]
+    {
+      problems.append(
+        "rack \(rack.name) counts \(rack), has \(waitingCounts[i]) waiting, \(runningCounts[i]) running"
+      )
     }
     for user in cluster.state.jobs.users.all
     where cluster.state.jobs.users[user].used != usageByUser[user] ?? .zero {
@@ -112,11 +116,11 @@ extension MasterCore {
       usageByFramework[framework.index] += cluster.state.templates[attempt.template.index].shape.amounts
     }
     var offered = usageByFramework.map { _ in ResourceSet.zero }
-    var charged: [UInt64: Int] = [:]
+    var chargedCounts: [UInt64: Int] = [:]
     for row in allocator.offers.rows.values {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape) * row.count
       // The free resources that a rack reports already exclude its reservations for pinned slices.
-      if let charges = row.charges { charged[charges] = row.count }
+      if let charges = row.charges { chargedCounts[charges] = row.count }
     }
     for row in allocator.reservations.rows.values where !row.isOffered {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape)
@@ -132,9 +136,9 @@ extension MasterCore {
       }
     }
     for charge in cluster.nodes.racks.flatMap(\.charges) {
-      if case .slices(let number) = charge.owner { charged[number, default: 0] -= charge.count }
+      if case .slices(let number) = charge.owner { chargedCounts[number, default: 0] -= charge.count }
     }
-    if charged.values.contains(where: { $0 != 0 }) {
+    if chargedCounts.values.contains(where: { $0 != 0 }) {
       violations.append("the charges differ from the open offers")
     }
     return violations

@@ -58,7 +58,7 @@ package struct MasterCore: Core {
     /// that become free sooner cost no work.
     package var preemptAfter = TimeSpan.milliseconds(20)
     /// A rack whose preemption for a shape failed isn't asked again for this time.
-    package var preemptAgain = TimeSpan.seconds(1)
+    package var preemptionRetryDelay = TimeSpan.seconds(1)
     /// A task that has been preempted this many times is spared.
     package var preemptionsMax: UInt8 = 3
     /// A request below its role's guarantee reclaims resources after it has waited for this time.
@@ -107,8 +107,8 @@ package struct MasterCore: Core {
       locate(node, rack: rack, credential: credential, for: request, at: now, into: &effects)
     case .holdersSought(let request, let task, let node):
       effects.append(.holdersFound(request, holders(of: task, for: node)))
-    case .submitted(let request, let spec, let hasRoom):
-      submit(spec, for: request, hasRoom: hasRoom, at: now, into: &effects)
+    case .submitted(let request, let spec, let journalHasSpace):
+      submit(spec, for: request, journalHasSpace: journalHasSpace, at: now, into: &effects)
     case .ordered(let request, let command, let selectors, let user):
       apply(command, selectors, by: user, for: request, at: now, into: &effects)
     case .forgetRequested(let request, let node, let user):
@@ -150,7 +150,7 @@ package struct MasterCore: Core {
     balanceNodes(into: &effects)
     evict(at: now)
     forgetInterruptedNodes(at: now, into: &effects)
-    removeLeftFrameworks(at: now, into: &effects)
+    removeExpiredFrameworks(at: now, into: &effects)
     reviewAbsentNodes(at: now.boot)
     enqueueReadyTasks(at: now)
     failDoomedTasks(at: now.wall, into: &effects)

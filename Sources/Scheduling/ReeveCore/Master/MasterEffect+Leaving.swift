@@ -15,7 +15,7 @@ extension [MasterEffect] {
   /// - Offers. An offer acknowledges nothing and can be rescinded at any time. A framework receives free
   ///   resources one sync sooner. If the turn also welcomes a framework, all offers stay, because the welcome
   ///   must be first on its stream.
-  package mutating func takeEarly() -> [MasterEffect] {
+  package mutating func takeEarlyEffects() -> [MasterEffect] {
     let answers = prefix(while: \.isAnswer)
     var earlyEffects = Array(answers)
     removeFirst(answers.count)

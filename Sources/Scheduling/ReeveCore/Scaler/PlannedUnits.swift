@@ -4,7 +4,7 @@ import ReeveModel
 struct PlannedUnits: Hashable, Sendable {
   private var unused: [CustomResourceAmount]
   /// The free thousandths of each shared GPU, in ascending order.
-  private var remainders: [Int64] = []
+  private var freeMillisOfSharedGPUs: [Int64] = []
 
   init(_ units: [CustomResourceAmount]) { unused = units }
 
@@ -12,7 +12,7 @@ struct PlannedUnits: Hashable, Sendable {
   func count(of unit: CustomResourceAmount) -> Int {
     let unusedUnits = max(0, unused[unit.name]?.count ?? 0)
     guard unit.isFraction else { return Int(unusedUnits / max(1, unit.count)) }
-    return Int(remainders.reduce(unusedUnits * (1_000 / unit.millis)) { $0 + $1 / unit.millis })
+    return Int(freeMillisOfSharedGPUs.reduce(unusedUnits * (1_000 / unit.millis)) { $0 + $1 / unit.millis })
   }
 
   /// Subtracts a request a number of times. Like an agent, it fills the fullest shared GPUs first.
@@ -24,14 +24,14 @@ struct PlannedUnits: Hashable, Sendable {
     }
     var (remainingCount, device) = (Int64(count), 0)
     while remainingCount > 0 {
-      if device == remainders.count {
-        remainders.append(1_000)
+      if device == freeMillisOfSharedGPUs.count {
+        freeMillisOfSharedGPUs.append(1_000)
         unused[index].count -= 1
       }
-      let placed = min(remainingCount, remainders[device] / unit.millis)
-      remainders[device] -= placed * unit.millis
+      let placed = min(remainingCount, freeMillisOfSharedGPUs[device] / unit.millis)
+      freeMillisOfSharedGPUs[device] -= placed * unit.millis
       (remainingCount, device) = (remainingCount - placed, device + 1)
     }
-    remainders.sort()
+    freeMillisOfSharedGPUs.sort()
   }
 }

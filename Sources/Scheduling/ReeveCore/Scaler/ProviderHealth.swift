@@ -28,9 +28,9 @@ struct ProviderHealth: Sendable {
   /// The number of machines that were given up since the last node joined.
   var neverJoined = 0
   /// Machines may still appear until this time, although their order is closed.
-  private(set) var lateUntil = Instant(microseconds: .min)
+  private(set) var machinesMayAppearUntil = Instant(microseconds: .min)
   /// Failed orders since the last node joined.
-  private var failures = 0
+  private var failedOrderCount = 0
   private var listedAt: Instant?
   private var stoppedAt: Instant?
   /// The provider is asked often until this time, because a change is expected.
@@ -64,13 +64,13 @@ struct ProviderHealth: Sendable {
   mutating func fail(_ failure: ProviderFailure, at now: Instant) {
     orderFailure = failure
     guard retryAt <= now else { return }
-    retryAt = now + .microseconds(Self.firstPause.microseconds << min(failures, Self.doublingsMax))
-    failures += 1
+    retryAt = now + .microseconds(Self.firstPause.microseconds << min(failedOrderCount, Self.doublingsMax))
+    failedOrderCount += 1
   }
 
   /// Notes that a node has joined. A pause continues, because the provider may have started too few.
   mutating func noteJoin(at now: Instant) {
-    (failures, neverJoined) = (0, 0)
+    (failedOrderCount, neverJoined) = (0, 0)
     if retryAt <= now { orderFailure = nil }
   }
 
@@ -81,7 +81,7 @@ struct ProviderHealth: Sendable {
 
   /// Ends the pause and asks for a new list, because an operator has changed the pool.
   mutating func reset() {
-    (failures, orderFailure, listedAt) = (0, nil, nil)
+    (failedOrderCount, orderFailure, listedAt) = (0, nil, nil)
     retryAt = Instant(microseconds: .min)
   }
 
@@ -89,7 +89,7 @@ struct ProviderHealth: Sendable {
 
   /// Notes that an order was closed before all its machines were listed.
   mutating func expectLateMachines(from now: Instant) {
-    lateUntil = now + Self.watchTime
+    machinesMayAppearUntil = now + Self.watchTime
     watch(from: now)
   }
 

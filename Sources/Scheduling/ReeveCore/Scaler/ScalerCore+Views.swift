@@ -37,8 +37,10 @@ extension ScalerCore {
       let failure = health.listFailure.map { " It can't list them: \($0.message)." } ?? ""
       return "\(start) Its machines stop when they are idle.\(failure)"
     }
-    guard now < health.lateUntil else { return "\(start) It waits for the last answer of its provider." }
-    let wait = Self.text(health.lateUntil - now + .microseconds(999_999))
+    guard now < health.machinesMayAppearUntil else {
+      return "\(start) It waits for the last answer of its provider."
+    }
+    let wait = Self.text(health.machinesMayAppearUntil - now + .microseconds(999_999))
     return "\(start) It stays for another \(wait), to stop machines that an unfinished order may still start."
   }
 

@@ -6,9 +6,9 @@ package struct LineSearch: Sendable {
   /// The end of the part that hasn't been read.
   private var end: UInt64
   /// Number of line beginnings that are still to be found.
-  private var missing: Int
+  private var missingLineCount: Int
 
-  private static let chunk: UInt64 = 64 << 10
+  private static let chunkBytes: UInt64 = 64 << 10
 
   /// - Parameters:
   ///   - lines: the number of lines, at least 1.
@@ -16,13 +16,13 @@ package struct LineSearch: Sendable {
   package init(lines: Int, size: UInt64) {
     self.size = size
     end = size
-    missing = lines
+    missingLineCount = lines
   }
 
   /// The range to read next. `nil`: the search is over.
   package var next: Range<UInt64>? {
-    guard missing > 0, end > 0 else { return nil }
-    return end - min(end, Self.chunk)..<end
+    guard missingLineCount > 0, end > 0 else { return nil }
+    return end - min(end, Self.chunkBytes)..<end
   }
 
   /// Searches the bytes of the last range. If its beginning was discarded, they start at a later position.
@@ -32,8 +32,8 @@ package struct LineSearch: Sendable {
     for i in bytes.indices.reversed() where bytes[i] == UInt8(ascii: "\n") {
       let following = start + UInt64(i) + 1
       guard following <= range.upperBound, following < size else { continue }
-      missing -= 1
-      guard missing == 0 else { continue }
+      missingLineCount -= 1
+      guard missingLineCount == 0 else { continue }
       self.start = following
       return
     }

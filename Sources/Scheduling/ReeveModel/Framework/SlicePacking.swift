@@ -4,9 +4,9 @@
 /// first. Equal tasks and equal slices are handled as groups, so the cost depends on the number of sizes.
 package struct SlicePacking: Sendable {
   /// Partly filled slices, grouped by their remaining resources. Empty ones are in `unusedSlices`.
-  private var begun: [(left: Resources, count: Int, of: Int)] = []
+  private var partlyFilledSlices: [(left: Resources, count: Int, of: Int)] = []
   private var unusedSlices: [(size: Resources, count: Int)]
-  private let offered: [Int]
+  private let offeredCounts: [Int]
   /// Indices of slices, smallest first.
   private let smallestFirst: [Int]
   /// Number of tasks by size, for each index of `slices`.
@@ -15,7 +15,7 @@ package struct SlicePacking: Sendable {
   /// - Parameter slices: sizes with the number of slices of each.
   package init(_ slices: [(size: Resources, count: Int)]) {
     unusedSlices = slices
-    offered = slices.map(\.count)
+    offeredCounts = slices.map(\.count)
     let total = slices.reduce(Resources.zero) { $0 + $1.size * $1.count }
     let amounts = slices.map { RankedSize($0.size, of: total) }
     smallestFirst = slices.indices.sorted { (amounts[$0], $0) < (amounts[$1], $1) }
@@ -76,21 +76,21 @@ package struct SlicePacking: Sendable {
   }
 
   /// Number of slices of each size that hold a task.
-  package var used: [Int] { zip(offered, unusedSlices).map { $0 - $1.count } }
+  package var used: [Int] { zip(offeredCounts, unusedSlices).map { $0 - $1.count } }
 
   private mutating func fill(_ unplacedCount: inout Int, with size: Resources) {
     // Slices that this loop splits are considered in the next round.
-    for i in begun.indices where unplacedCount > 0 && begun[i].count > 0 {
-      let (freeRoom, count, sizeIndex) = begun[i]
+    for i in partlyFilledSlices.indices where unplacedCount > 0 && partlyFilledSlices[i].count > 0 {
+      let (freeRoom, count, sizeIndex) = partlyFilledSlices[i]
       let usedSlices = fillSlices(&unplacedCount, size, outOf: freeRoom, count, of: sizeIndex)
-      begun[i].count -= usedSlices
+      partlyFilledSlices[i].count -= usedSlices
     }
     for i in smallestFirst where unplacedCount > 0 && unusedSlices[i].count > 0 {
       let (slice, count) = unusedSlices[i]
       let usedSlices = fillSlices(&unplacedCount, size, outOf: slice, count, of: i)
       unusedSlices[i].count -= usedSlices
     }
-    begun.removeAll { $0.count == 0 }
+    partlyFilledSlices.removeAll { $0.count == 0 }
   }
 
   /// - Returns: the number of slices that got a task.
@@ -104,11 +104,11 @@ package struct SlicePacking: Sendable {
     let countPerSlice = min(unplacedCount, size.count(in: slice))
     guard countPerSlice > 0 else { return 0 }
     let fullSlices = min(count, unplacedCount / countPerSlice)
-    begun.append((slice - size * countPerSlice, fullSlices, index))
+    partlyFilledSlices.append((slice - size * countPerSlice, fullSlices, index))
     contents[index][size, default: 0] += fullSlices * countPerSlice
     unplacedCount -= fullSlices * countPerSlice
     guard unplacedCount > 0, fullSlices < count else { return fullSlices }
-    begun.append((slice - size * unplacedCount, 1, index))
+    partlyFilledSlices.append((slice - size * unplacedCount, 1, index))
     contents[index][size, default: 0] += unplacedCount
     unplacedCount = 0
     return fullSlices + 1

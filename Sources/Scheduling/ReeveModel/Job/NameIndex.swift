@@ -6,7 +6,7 @@
 package struct NameIndex: Sendable {
   /// The upper half of the hash, then the string's index + 1. 0: free.
   private var slots: [UInt64]
-  private var used = 0
+  private var usedSlotCount = 0
 
   package init(capacity: Int) {
     var size = 16
@@ -23,7 +23,7 @@ package struct NameIndex: Sendable {
   /// Adds the string at index `nameIndex` of `names`.
   /// - Returns: the index of an equal string that was added before. The new one is then not added.
   package mutating func insert(_ nameIndex: Int, of names: PackedStrings) -> Int? {
-    precondition(2 * used < slots.count, "an index for \(slots.count / 2) names is full")
+    precondition(2 * usedSlotCount < slots.count, "an index for \(slots.count / 2) names is full")
     let hash = names.bytes.withUnsafeBytes { bytes in
       Self.hash(UnsafeRawBufferPointer(rebasing: bytes[names.range(nameIndex)]))
     }
@@ -32,7 +32,7 @@ package struct NameIndex: Sendable {
     }
     if let existingIndex { return existingIndex }
     slots[slot] = hash & 0xffff_ffff_0000_0000 | UInt64(nameIndex + 1)
-    used += 1
+    usedSlotCount += 1
     return nil
   }
 

@@ -40,7 +40,7 @@ package struct TaskMessages: Hashable, Sendable {
 
   package static let bytesMax = 1 << 20
   /// Bytes per message besides its line.
-  private static let overhead = 16
+  private static let overheadBytes = 16
 
   package init() {}
 
@@ -48,7 +48,7 @@ package struct TaskMessages: Hashable, Sendable {
 
   /// - Returns: `false` if the message doesn't fit.
   package mutating func add(_ message: TaskMessage) -> Bool {
-    let size = message.line.count + Self.overhead
+    let size = message.line.count + Self.overheadBytes
     guard bytes + size <= Self.bytesMax else { return false }
     bytes += size
     all.append(message)

@@ -183,16 +183,16 @@ package struct CustomResourceAmount: Hashable, Sendable {
 
   /// Variables with another meaning, and the reason for the error message.
   private static let reservedVariables: [String: String] = {
-    var reservedNames = [
+    var reasonsByVariable = [
       "REEVE_CPUS": "CPUs are requested with cpus", "REEVE_CPU": "CPUs are requested with cpus",
     ]
-    reservedNames["REEVE_MEMORY"] = "every node has memory"
-    reservedNames["REEVE_DISK"] = "every node has a disk"
+    reasonsByVariable["REEVE_MEMORY"] = "every node has memory"
+    reasonsByVariable["REEVE_DISK"] = "every node has a disk"
     for word in [
       "JOB_ID", "TASK_ID", "ATTEMPT", "NODE", "SANDBOX", "MESSAGES", "ARRAY_INDEX", "ARRAY_VALUE", "ADDRESS",
       "TOKEN_FILE", "DATA", "SOCKET", "SPAWN",
-    ] { reservedNames["REEVE_\(word)"] = "tasks already get the variable REEVE_\(word)" }
-    return reservedNames
+    ] { reasonsByVariable["REEVE_\(word)"] = "tasks already get the variable REEVE_\(word)" }
+    return reasonsByVariable
   }()
 }
 

@@ -103,7 +103,7 @@ package struct OutputFiles: Hashable, Sendable {
   }
 
   /// A file that each task of a job would empty when it starts. `nil`: there is none.
-  fileprivate var contested: (key: String, file: String)? {
+  fileprivate var fileSharedByTasks: (key: String, file: String)? {
     guard !appends else { return nil }
     return named.first { _, file in
       // Devices such as /dev/null have nothing to lose.
@@ -115,15 +115,15 @@ package struct OutputFiles: Hashable, Sendable {
 extension JobSpec {
   /// Rejects files that several tasks would empty, so that only the output of the last one would be left.
   func validateOutputFiles() throws(Refusal) {
-    let contested = templates.map(\.outputFiles.contested)
-    guard contested.contains(where: { $0 != nil }) else { return }
+    let fileSharedByTasks = templates.map(\.outputFiles.fileSharedByTasks)
+    guard fileSharedByTasks.contains(where: { $0 != nil }) else { return }
     var counts = [Int](repeating: 0, count: templates.count)
     var arrays = arrays[...]
     for entry in 0..<entryCount {
       let array = arrays.first?.entry == UInt32(entry) ? arrays.popFirst() : nil
       let template = Int(taskTemplates[entry])
       counts[template] += array.map { $0.runs.reduce(0) { $0 + Int($1.count) } } ?? 1
-      guard counts[template] > 1, let (key, file) = contested[template] else { continue }
+      guard counts[template] > 1, let (key, file) = fileSharedByTasks[template] else { continue }
       throw Refusal(
         .invalid,
         field: "tasks[\(entry)].\(key)",

@@ -31,12 +31,12 @@
   ]
 
   /// `transitions` as a bit set per state, for the hot path.
-  private static let allowed: [UInt8] = allCases.map { from in
+  private static let transitionMasks: [UInt8] = allCases.map { from in
     (transitions[from] ?? []).reduce(0) { $0 | 1 << $1.rawValue }
   }
 
   package func canBecome(_ next: TaskState) -> Bool {
-    Self.allowed[Int(rawValue)] & 1 << next.rawValue != 0
+    Self.transitionMasks[Int(rawValue)] & 1 << next.rawValue != 0
   }
 
   @inlinable package var isTerminal: Bool { rawValue >= TaskState.succeeded.rawValue }

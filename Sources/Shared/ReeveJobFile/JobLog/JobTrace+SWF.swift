@@ -105,7 +105,7 @@ private struct SWFLine {
   static let cancelled = 5
   private static let columnCount = 18
   /// The largest number in a column. As a time, this is about 30 years, so that sums can't overflow.
-  private static let largest = 1e9
+  private static let columnValueMax = 1e9
 
   private let words: [ArraySlice<UInt8>]
   private let number: Int
@@ -124,7 +124,7 @@ private struct SWFLine {
   /// Reads a number. Some logs write whole numbers with a fraction.
   private func value(_ column: Column) throws(Refusal) -> Double {
     let text = String(decoding: words[column.rawValue - 1], as: UTF8.self)
-    guard let value = Double(text), abs(value) <= Self.largest else {
+    guard let value = Double(text), abs(value) <= Self.columnValueMax else {
       throw Refusal(
         .syntax,
         field: column.words,

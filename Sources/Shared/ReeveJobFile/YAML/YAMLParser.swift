@@ -16,7 +16,7 @@ package struct YAMLParser {
   var nodes: [Document.ParsedValue] = []
   var offsets: OffsetCursor
   /// The containers that haven't ended yet.
-  private var open: [Container] = []
+  private var openContainers: [Container] = []
 
   /// `nil`: aliases and merge keys are errors.
   private var anchors: YAMLAnchors?
@@ -132,7 +132,7 @@ package struct YAMLParser {
   }
 
   private mutating func scalar(_ event: borrowing yaml_event_t, at offset: Int) throws(Refusal) {
-    let isKey = open.last?.wantsKey ?? false
+    let isKey = openContainers.last?.wantsKey ?? false
     var node = Document.ParsedValue(kind: .string, isDecoded: true, offset: UInt32(offset))
     let text = UnsafeBufferPointer(start: event.data.scalar.value, count: event.data.scalar.length)
     let isPlain = event.data.scalar.style == YAML_PLAIN_SCALAR_STYLE
@@ -144,7 +144,7 @@ package struct YAMLParser {
     }
     node.start = UInt32(decoded.count)
     // An empty value has no position and no text. Errors therefore refer to its key, and call it `null`.
-    if node.kind == .null && text.isEmpty, let parentContainer = open.last,
+    if node.kind == .null && text.isEmpty, let parentContainer = openContainers.last,
       nodes[parentContainer.node].kind == .object,
       let key = nodes.last
     {
@@ -183,22 +183,24 @@ package struct YAMLParser {
   }
 
   private func refuseAsKey(at offset: Int) throws(Refusal) {
-    if open.last?.wantsKey ?? false {
+    if openContainers.last?.wantsKey ?? false {
       throw failure(at: offset, "a key must be a string, not a list or an object")
     }
   }
 
   private mutating func open(_ kind: Document.ValueKind, at offset: Int) throws(Refusal) {
     try refuseAsKey(at: offset)
-    guard open.count < Document.deepest else {
+    guard openContainers.count < Document.deepest else {
       throw failure(at: offset, "values are nested more than \(Document.deepest) levels deep")
     }
-    open.append(Container(node: nodes.count, wantsKey: kind == .object))
+    openContainers.append(Container(node: nodes.count, wantsKey: kind == .object))
     nodes.append(.init(kind: kind, offset: UInt32(offset)))
   }
 
   private mutating func close() throws(Refusal) {
-    guard let container = open.popLast() else { preconditionFailure("libyaml closed what it had not opened") }
+    guard let container = openContainers.popLast() else {
+      preconditionFailure("libyaml closed what it had not opened")
+    }
     nodes[container.node].start = container.count
     nodes[container.node].length = UInt32(nodes.count)
     if nodes[container.node].kind == .object {
@@ -215,13 +217,13 @@ package struct YAMLParser {
 
   /// Updates the open container after a key or a value.
   private mutating func endValue() {
-    guard let last = open.indices.last else { return }
-    guard nodes[open[last].node].kind == .object else {
-      open[last].count += 1
+    guard let last = openContainers.indices.last else { return }
+    guard nodes[openContainers[last].node].kind == .object else {
+      openContainers[last].count += 1
       return
     }
-    if !open[last].wantsKey { open[last].count += 1 }
-    open[last].wantsKey.toggle()
+    if !openContainers[last].wantsKey { openContainers[last].count += 1 }
+    openContainers[last].wantsKey.toggle()
   }
 }
 

@@ -104,16 +104,16 @@ private struct LastLines {
   private let linesMax: Int
   private var lines: [[UInt8]] = []
   /// The place of the oldest line.
-  private var oldest = 0
+  private var oldestLineIndex = 0
 
   init(_ limit: Int) { self.linesMax = limit }
 
   mutating func append(_ line: [UInt8]) {
     guard linesMax > 0 else { return }
     guard lines.count == linesMax else { return lines.append(line) }
-    lines[oldest] = line
-    oldest = (oldest + 1) % linesMax
+    lines[oldestLineIndex] = line
+    oldestLineIndex = (oldestLineIndex + 1) % linesMax
   }
 
-  var inOrder: [UInt8] { Array((lines[oldest...] + lines[..<oldest]).joined()) }
+  var inOrder: [UInt8] { Array((lines[oldestLineIndex...] + lines[..<oldestLineIndex]).joined()) }
 }

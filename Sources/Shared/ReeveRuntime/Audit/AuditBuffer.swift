@@ -18,52 +18,54 @@ package struct AuditBuffer: Sendable {
     var result: String
   }
 
-  private var waiting: [AuditRecord] = []
+  private var pendingRecords: [AuditRecord] = []
   /// The last repetition of each kind in this period, with the number of repetitions.
-  private var repeated: [RejectionKind: AuditRecord] = [:]
+  private var repeatedRejections: [RejectionKind: AuditRecord] = [:]
   private var otherRejections = 0
-  private var dropped = 0
+  private var droppedCount = 0
   private var periodEnd = Instant?.none
 
   package init() {}
 
   package mutating func add(_ record: AuditRecord) {
     if record.result != AuditRecord.success, isCounted(record) { return }
-    if waiting.count < Self.waitingMax { waiting.append(record) } else { dropped += 1 }
+    if pendingRecords.count < Self.waitingMax { pendingRecords.append(record) } else { droppedCount += 1 }
   }
 
   private mutating func isCounted(_ record: AuditRecord) -> Bool {
     // Each connection has another port.
     let host = record.peer[..<(record.peer.lastIndex(of: ":") ?? record.peer.endIndex)]
     let kind = RejectionKind(actor: record.actor, host: host, action: record.action, result: record.result)
-    let earlier = repeated[kind]
-    guard earlier != nil || repeated.count < Self.kindsMax else {
+    let earlier = repeatedRejections[kind]
+    guard earlier != nil || repeatedRejections.count < Self.kindsMax else {
       otherRejections += 1
       return true
     }
     var last = record
     last.count = earlier.map { $0.count + 1 } ?? 0
-    repeated[kind] = last
+    repeatedRejections[kind] = last
     return earlier != nil
   }
 
   /// Removes the records that are due. With `isLast`, the current period ends early.
   package mutating func takeDueRecords(at now: Now, isLast: Bool = false) -> [AuditRecord] {
-    var records = waiting
-    waiting = []
+    var records = pendingRecords
+    pendingRecords = []
     func summarize(_ count: inout Int, as result: String) {
       guard count > 0 else { return }
       var record = AuditRecord(actor: "", peer: "", action: "other", object: "", result: result)
       (record.time, record.count, count) = (now.wall, count, 0)
       records.append(record)
     }
-    summarize(&dropped, as: "not-recorded")
+    summarize(&droppedCount, as: "not-recorded")
     let end = periodEnd ?? now.boot + Self.period
     periodEnd = end
     guard isLast || now.boot >= end else { return records }
-    records += repeated.values.filter { $0.count > 0 }.sorted { $0.time.microseconds < $1.time.microseconds }
+    records += repeatedRejections.values.filter { $0.count > 0 }.sorted {
+      $0.time.microseconds < $1.time.microseconds
+    }
     summarize(&otherRejections, as: "rejected")
-    (repeated, periodEnd) = ([:], nil)
+    (repeatedRejections, periodEnd) = ([:], nil)
     return records
   }
 }

@@ -10,7 +10,7 @@ package final class AuditLog: Sendable {
   /// The number of rotated files that are kept, as `audit.jsonl.1` and so on.
   private static let rotatedMax = 4
   /// A crash loses the records of at most this time.
-  private static let interval = Duration.milliseconds(200)
+  private static let flushInterval = Duration.milliseconds(200)
 
   private let directory: String
   private let fileBytes: Int
@@ -37,7 +37,7 @@ package final class AuditLog: Sendable {
   package func start() {
     let thread = Thread { [self] in
       while true {
-        Thread.sleep(forTimeInterval: Self.interval / .seconds(1))
+        Thread.sleep(forTimeInterval: Self.flushInterval / .seconds(1))
         flush()
       }
     }

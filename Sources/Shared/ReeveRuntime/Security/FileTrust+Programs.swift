@@ -11,7 +11,7 @@ extension FileTrust {
   /// The kernel reads this many bytes of a line `#!`.
   private static let firstLineBytes = 256
   /// Words of a shell command that stand before a program or a script.
-  private static let starters: Set<Substring> = [
+  private static let commandPrefixWords: Set<Substring> = [
     "sh", "bash", "python", "python3", "perl", ".", "source", "exec", "env", "timeout", "nice", "if", "then",
     "else", "do", "!", "{",
   ]
@@ -40,7 +40,7 @@ extension FileTrust {
         if word.contains("=") || word.first == "-" || word.first?.isNumber == true { continue }
         if word.contains(where: "<>$".contains) { break }
         if word.contains("/") { try check(program: String(word), field: field) }
-        guard starters.contains(word.split(separator: "/").last ?? word) else { break }
+        guard commandPrefixWords.contains(word.split(separator: "/").last ?? word) else { break }
       }
     }
   }

@@ -27,10 +27,10 @@ final class StreamMeter: ChannelDuplexHandler {
   private var hasSentHeaders = false
   private var isRejected = false
   /// The bytes that have arrived of the current prefix.
-  private var prefix = 0
+  private var receivedPrefixBytes = 0
   private var length = 0
   /// The missing bytes of the current message.
-  private var missing = 0
+  private var missingMessageBytes = 0
   private var claim: ConnectionTable.LimitTicket?
 
   init(_ connection: UInt64, in table: ConnectionTable) {
@@ -49,7 +49,7 @@ final class StreamMeter: ChannelDuplexHandler {
       return context.fireChannelRead(wrapInboundOut(.headers(frame)))
     case .data(let frame):
       if case .byteBuffer(let bytes) = frame.data, !admit(bytes) { return context.close(promise: nil) }
-      if isPublic, missing > 0, length > messageBytesMax { return rejectLargeMessage(context) }
+      if isPublic, missingMessageBytes > 0, length > messageBytesMax { return rejectLargeMessage(context) }
     default: break
     }
     context.fireChannelRead(data)
@@ -87,18 +87,18 @@ final class StreamMeter: ChannelDuplexHandler {
   private func admit(_ frame: ByteBuffer) -> Bool {
     var remainingFrame = frame
     while remainingFrame.readableBytes > 0 {
-      if missing > 0 {
-        let count = min(missing, remainingFrame.readableBytes)
+      if missingMessageBytes > 0 {
+        let count = min(missingMessageBytes, remainingFrame.readableBytes)
         remainingFrame.moveReaderIndex(forwardBy: count)
-        missing -= count
-        if missing == 0 { claim = nil }
+        missingMessageBytes -= count
+        if missingMessageBytes == 0 { claim = nil }
       } else if let byte: UInt8 = remainingFrame.readInteger() {
-        length = prefix == 0 ? 0 : length << 8 | Int(byte)
-        prefix = (prefix + 1) % Self.prefixBytes
-        if prefix == 0 { missing = length }
+        length = receivedPrefixBytes == 0 ? 0 : length << 8 | Int(byte)
+        receivedPrefixBytes = (receivedPrefixBytes + 1) % Self.prefixBytes
+        if receivedPrefixBytes == 0 { missingMessageBytes = length }
       }
     }
-    guard missing > 0, length > Self.smallBytes, claim == nil else { return true }
+    guard missingMessageBytes > 0, length > Self.smallBytes, claim == nil else { return true }
     guard !isAnonymous else { return false }
     do { claim = try table.reserve(min(length, messageBytesMax), on: connection) } catch { return false }
     return true

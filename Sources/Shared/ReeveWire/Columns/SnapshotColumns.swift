@@ -13,7 +13,7 @@ extension Reeve_V1_SnapshotJobs {
       priorities += job.priorities.map { Reeve_V1_SnapshotPriority($0, of: index) }
       calledOff += job.unstartedEnds.map { Reeve_V1_SnapshotCalledOff($0, of: index) }
       memorySteps += job.memorySteps.map { Reeve_V1_SnapshotMemoryStep($0, of: index) }
-      if job.wasReopened { reopened.append(UInt32(index)) }
+      if job.hasRetriedEndedTasks { reopened.append(UInt32(index)) }
       if !job.locality.isEmpty { localities.append(Reeve_V1_SnapshotLocality(job.locality, of: index)) }
       if job.closed != .none { closed.append(Reeve_V1_SnapshotClosed(job, of: index)) }
     }
@@ -64,7 +64,7 @@ extension Array where Element == SnapshotJob {
       self[Int(row.job)].locality = try LocalityCounts("localities.counts", wire: row.counts)
     }
     try check("reopened", indices: wire.reopened, of: count)
-    for job in wire.reopened { self[Int(job)].wasReopened = true }
+    for job in wire.reopened { self[Int(job)].hasRetriedEndedTasks = true }
     for closedJob in wire.closed {
       try check("closed", indices: [closedJob.job], of: count)
       self[Int(closedJob.job)].closed = try WallTime("closed.wall_micros", wire: closedJob.wallMicros)

@@ -12,14 +12,14 @@ import Testing
 
   @Test func `offers leave before the turn's entries are durable`() {
     var effects = [update, record, offer, update]
-    #expect(effects.takeEarly() == [offer])
+    #expect(effects.takeEarlyEffects() == [offer])
     #expect(effects == [update, record, update])
-    #expect(effects.takeEarly().isEmpty)
+    #expect(effects.takeEarlyEffects().isEmpty)
   }
 
   @Test func `answers leave early if they precede all changes of the turn`() {
     var effects = [answer, answer, record, answer]
-    #expect(effects.takeEarly() == [answer, answer])
+    #expect(effects.takeEarlyEffects() == [answer, answer])
     #expect(effects == [record, answer])
   }
 
@@ -27,7 +27,7 @@ import Testing
     let welcome = FrameworkWelcome(framework: "fw", term: Term(1), isResumed: false)
     var effects = [record, .welcomed(SessionNumber(2), welcome), offer]
     let all = effects
-    #expect(effects.takeEarly().isEmpty)
+    #expect(effects.takeEarlyEffects().isEmpty)
     #expect(effects == all)
   }
 }

@@ -57,10 +57,10 @@ struct SetRole: Command {
       if let quota = change.guarantee { $0.guarantee = Self.message(of: quota) }
       if let quota = change.limit { $0.limit = Self.message(of: quota) }
     }
-    let updated = try await connection.change {
+    let updatedRole = try await connection.change {
       try await $0.cluster.updateRole(request, options: $0.options)
     }
-    output.report(RoleRow(updated).fields, line: "updated role \(role)")
+    output.report(RoleRow(updatedRole).fields, line: "updated role \(role)")
     return ExitStatus.done
   }
 

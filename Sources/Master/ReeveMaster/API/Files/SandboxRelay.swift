@@ -13,7 +13,7 @@ struct SandboxRelay: Sendable {
   private let runtime: MasterRuntime
 
   /// The time that an agent may take to restart.
-  private static let timeout = Duration.seconds(5)
+  private static let agentRestartTimeout = Duration.seconds(5)
   private static let pause = Duration.milliseconds(200)
 
   /// Finds the attempt that the fields of a request name, if the caller may read it.
@@ -63,7 +63,7 @@ struct SandboxRelay: Sendable {
     var read = Reeve_V1_ReadLogRequest(task, attempt, on: node, isStderr: false, from: 0)
     read.files = request
     let hasReplied = LatestValue<Bool>()
-    let deadline = ContinuousClock.now + Self.timeout
+    let deadline = ContinuousClock.now + Self.agentRestartTimeout
     while true {
       do {
         return try await runtime.readLog(read, on: node, at: await runtime.address(ofNode: node)) { chunk in

@@ -10,7 +10,7 @@ import SwiftProtobuf
 // Passes uploaded files on to the nodes that keep them.
 extension UserCall {
   /// As for checkpoints, a second node has a copy.
-  private static let copies = 2
+  private static let uploadCopyCount = 2
   /// The master has each part in memory until the nodes have answered.
   private static let uploadPartBytesMax = 4 << 20
 
@@ -44,7 +44,7 @@ extension UserCall {
         let reason = (error as? Refusal)?.message ?? "it doesn't answer"
         problem = "node \(holder.node.quoted) can't store the uploaded files: \(reason)"
       }
-      if max(replies.count, mismatches.count) == Self.copies { break }
+      if max(replies.count, mismatches.count) == Self.uploadCopyCount { break }
     }
     // If another node has accepted the same bytes, the fault isn't the client's.
     if let mismatch = mismatches.first, !replies.contains(where: \.stored) {

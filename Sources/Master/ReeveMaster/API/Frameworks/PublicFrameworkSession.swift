@@ -29,7 +29,9 @@ final class PublicFrameworkSession: Sendable {
   private let outbox = Outbox<MasterRuntime.FrameworkMessage>()
   private let subscription = LatestValue<(framework: JobID, takesBatches: Bool)>()
   /// The unanswered requests under numbers of this session, because a framework's serials needn't be unique.
-  private let open = Mutex<(last: UInt64, requests: [UInt64: (serial: UInt64, field: String)])>((0, [:]))
+  private let unansweredRequests = Mutex<(last: UInt64, requests: [UInt64: (serial: UInt64, field: String)])>(
+    (0, [:])
+  )
   private let openFullReconciles = Mutex<Set<UInt64>>([])
 
   private init(_ call: UserCall) {
@@ -96,7 +98,7 @@ final class PublicFrameworkSession: Sendable {
   /// - Returns: The event for the core. `nil`: the request is invalid, or a heartbeat.
   private func event(for message: Request, of framework: JobID) -> MasterEvent? {
     if case .heartbeat? = message.request { return nil }
-    let number = open.withLock { open in
+    let number = unansweredRequests.withLock { open in
       open.last += 1
       open.requests[open.last] = (message.serial, message.fieldName)
       return open.last
@@ -139,7 +141,9 @@ final class PublicFrameworkSession: Sendable {
       response.rescinded.reason = Reeve_Api_V1_RescindReason(reason)
     case .updates(let updates): response.updates.updates = updates.map { Reeve_Api_V1_TaskUpdate($0) }
     case .reply(let number, let result):
-      guard let request = open.withLock({ $0.requests.removeValue(forKey: number) }) else { return nil }
+      guard let request = unansweredRequests.withLock({ $0.requests.removeValue(forKey: number) }) else {
+        return nil
+      }
       openFullReconciles.withLock { _ = $0.remove(number) }
       response.reply.serial = request.serial
       switch result {

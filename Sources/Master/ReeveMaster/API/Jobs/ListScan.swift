@@ -86,7 +86,7 @@ extension ListScan {
       }
       next = cursor.map { ListPosition(number: $0) }
     } else {
-      items = try await first(size + 1, after: start, in: order)
+      items = try await firstItems(size + 1, after: start, in: order)
     }
     guard items.count > size else { return (items, next) }
     items.removeLast(items.count - size)
@@ -94,7 +94,7 @@ extension ListScan {
   }
 
   /// Reads all items, and keeps the first `count` after a position.
-  private func first(_ count: Int, after start: ListPosition?, in order: ListOrder) async throws(Refusal)
+  private func firstItems(_ count: Int, after start: ListPosition?, in order: ListOrder) async throws(Refusal)
     -> [Listed]
   {
     var best: [(position: ListPosition, item: Listed)] = []

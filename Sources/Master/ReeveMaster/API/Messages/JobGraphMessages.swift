@@ -50,7 +50,7 @@ extension Reeve_Api_V1_JobStateMap {
   /// A megabyte stays below the size that gRPC clients accept.
   static let tasksMax: Int32 = 1_000_000
   /// The letter of each `TaskState`, by its raw value.
-  private static let letters = Array("bqarsfck".utf8)
+  private static let stateLetters = Array("bqarsfck".utf8)
 
   /// Converts the states of the tasks at some positions of the job. Positions beyond its end are left out.
   init(_ parts: [JobCopy], at positions: Range<Int>) {
@@ -64,7 +64,7 @@ extension Reeve_Api_V1_JobStateMap {
       let shift = text.count - indices.lowerBound
       while text.count - shift < indices.upperBound {
         let run = part.states.run(in: text.count - shift..<indices.upperBound)
-        text += repeatElement(Self.letters[Int(run.state.rawValue)], count: run.indices.count)
+        text += repeatElement(Self.stateLetters[Int(run.state.rawValue)], count: run.indices.count)
       }
       for range in part.dependencyFailures {
         for index in range.clamped(to: indices) { text[index + shift] = UInt8(ascii: "k") }

@@ -13,7 +13,7 @@ package struct JobSpecBuilder: Sendable {
   /// They are resolved at the end, because they can name later tasks. Sorted by entry.
   private var dependencies: [ExternalDependency] = []
   /// The size of the job so far. It bounds the memory that an endless stream can take.
-  private var bytes = 0
+  private var jobSizeBytes = 0
 
   /// Reads the settings of a job, and the tasks that the message contains.
   /// - Parameters:
@@ -39,7 +39,7 @@ package struct JobSpecBuilder: Sendable {
     for task in tasks {
       let entry = job.entryCount
       do throws(Refusal) { try append(task, as: entry) } catch { throw error.below("tasks[\(entry)]") }
-      guard entry < Limits.tasks, bytes <= JournalCapacity.payloadBytesMax else {
+      guard entry < Limits.tasks, jobSizeBytes <= JournalCapacity.payloadBytesMax else {
         throw Refusal(
           .tooLarge,
           field: "tasks",
@@ -121,7 +121,7 @@ package struct JobSpecBuilder: Sendable {
     template.command = command.shared
     if task.hasArray {
       let array = try TaskArray(task.array, entry: UInt32(entry))
-      bytes += array.values.bytes.count + array.values.count + 8 * array.runs.count
+      jobSizeBytes += array.values.bytes.count + array.values.count + 8 * array.runs.count
       job.arrays.append(array)
     }
     for (i, message) in task.dependencies.enumerated() {
@@ -129,11 +129,11 @@ package struct JobSpecBuilder: Sendable {
       {
         throw error.below("dependencies[\(i)]")
       }
-      bytes += 8 + message.taskID.utf8.count + message.jobID.utf8.count
+      jobSizeBytes += 8 + message.taskID.utf8.count + message.jobID.utf8.count
     }
     let position = job.addition.isEmpty ? "\(entry)" : "\(entry)-\(job.addition)"
     let name = task.taskID.isEmpty ? position : task.taskID
-    bytes += command.own.reduce(name.utf8.count) { $0 + $1.utf8.count + 1 }
+    jobSizeBytes += command.own.reduce(name.utf8.count) { $0 + $1.utf8.count + 1 }
     let number = number(of: template)
     job.append(name: name, template: Int(number), arguments: command.own, after: EmptyCollection())
   }
@@ -143,10 +143,10 @@ package struct JobSpecBuilder: Sendable {
     if let last = job.taskTemplates.last, job.templates[Int(last)] == template { return last }
     if let existingNumber = templateNumbers[template] { return existingNumber }
     let number = UInt32(job.templates.count)
-    bytes += template.wireBytesMax
+    jobSizeBytes += template.wireBytesMax
     // The journal stores equal variables of neighbouring templates once.
     if template.inheritedEnvironment == job.templates.last?.inheritedEnvironment {
-      bytes -= JobSpec.bytesMax(of: template.inheritedEnvironment)
+      jobSizeBytes -= JobSpec.bytesMax(of: template.inheritedEnvironment)
     }
     templateNumbers[template] = number
     job.templates.append(template)

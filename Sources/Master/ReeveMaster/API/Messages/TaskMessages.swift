@@ -149,7 +149,7 @@ extension Reeve_Api_V1_Attempt {
     attemptID = view.attempt.description
     (node, rack) = (view.node, view.rack)
     ended = view.isOver
-    placementMessage = Self.why(view.placement)
+    placementMessage = Self.explainPlacement(view.placement)
     (placementCause, fittingNodeCount) = (view.placement.cause.code, Int32(view.placement.choices))
     if view.assigned != .none { assignTime = Google_Protobuf_Timestamp(view.assigned) }
     let sent = view.placement.sent(before: view.started)
@@ -164,7 +164,7 @@ extension Reeve_Api_V1_Attempt {
   }
 
   /// Explains the choice of the node to people.
-  private static func why(_ placement: PlacementReason) -> String {
+  private static func explainPlacement(_ placement: PlacementReason) -> String {
     let nodes = Int(placement.choices)
     let choicesMax = Int(PlacementReason.choicesMax)
     return switch placement.cause {

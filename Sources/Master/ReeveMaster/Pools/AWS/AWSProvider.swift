@@ -55,7 +55,7 @@ struct AWSProvider: MachineProvider {
 
   func start(count: Int, key: String, userData: String) async throws(ProviderFailure) -> Int {
     do {
-      var launch = EC2Launch(try await source(), count: count)
+      var launch = EC2Launch(try await machineSource(), count: count)
       (launch.types, launch.subnets, launch.isSpot) = (options.types, options.subnets, options.isSpot)
       launch.tags = ["Name": "reeve-\(pool.name)"].merging(options.tags) { $1 }.merging(tags(of: key)) { $1 }
       launch.userData = Self.userData(running: userData, after: options.setup)
@@ -99,7 +99,7 @@ struct AWSProvider: MachineProvider {
   }
 
   /// Describes the machine. It fails before any costs if the node could never join.
-  private func source() async throws -> EC2Launch.MachineSource {
+  private func machineSource() async throws -> EC2Launch.MachineSource {
     let types = try await checkedTypes()
     if let template = options.template { return .template(template, version: options.templateVersion) }
     var image = EC2Image.amazonLinux(

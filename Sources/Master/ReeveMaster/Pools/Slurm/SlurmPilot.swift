@@ -10,25 +10,25 @@ package struct SlurmPilot: Sendable {
   private let pool: MachinePool
   private let lifetime: TimeSpan
   /// The parent of the agent's directory. `nil`: the pilot's `TMPDIR`.
-  private let data: String?
+  private let dataDirectory: String?
   private let setup: String?
   private let gpuType: String?
   /// The arguments that follow from the options.
-  private var chosen: [String] = []
+  private var sbatchArguments: [String] = []
 
   /// Options that `sbatch` has under the same name.
   private static let passedKeys = ["partition", "account", "qos", "constraint"]
   private static let keys = passedKeys + ["gpuType", "arguments", "setup", "data", "logs"]
 
   /// Arguments of `sbatch` that would contradict the pool, each with the setting to use instead.
-  private static let replaced = [
+  private static let settingsByArgument = [
     "--time": "the pool's time", "--time-min": "the pool's time", "--cpus-per-task": "the pool's cpus",
     "--ntasks": "the pool's cpus", "--ntasks-per-node": "the pool's cpus", "--nodes": "the pool's max",
     "--array": "the pool's max", "--output": "the option logs", "--error": "the option logs",
     "--chdir": "the option logs", "--wrap": "the option setup",
   ]
   /// Arguments with which the provider couldn't follow its pilots.
-  private static let forbidden = [
+  private static let forbiddenArguments = [
     "--job-name", "--clusters", "--cluster", "--wait", "--test-only", "--requeue",
   ]
 
@@ -50,14 +50,14 @@ package struct SlurmPilot: Sendable {
     }
     (self.pool, self.lifetime) = (pool, lifetime)
     logs = try Self.directory("logs", in: options) ?? "\(home)/.local/state/reeve-pilots"
-    data = try Self.directory("data", in: options)
+    dataDirectory = try Self.directory("data", in: options)
     setup = try options.text("setup")
     gpuType = try Self.word("gpuType", in: options)
     guard gpuType == nil || gpus > 0 else {
       throw options.invalid("gpuType", "the pool has a gpuType, but no GPUs", use: "resources: {gpu: 1}")
     }
     for key in Self.passedKeys {
-      if let value = try Self.word(key, in: options) { chosen.append("--\(key)=\(value)") }
+      if let value = try Self.word(key, in: options) { sbatchArguments.append("--\(key)=\(value)") }
     }
     for argument in try options.texts("arguments") { try add(argument, of: options) }
   }
@@ -88,25 +88,25 @@ package struct SlurmPilot: Sendable {
     guard name.hasPrefix("--"), name.count > 2, !name.contains(" "), !argument.utf8.contains(0) else {
       throw invalid("isn't a long option", use: "a list such as [--exclusive, --reservation=course]")
     }
-    if let setting = Self.replaced[name] { throw invalid("is set by Reeve", use: setting) }
-    guard !Self.forbidden.contains(name) else {
+    if let setting = Self.settingsByArgument[name] { throw invalid("is set by Reeve", use: setting) }
+    guard !Self.forbiddenArguments.contains(name) else {
       throw invalid("would keep Reeve from following its pilot jobs", use: "the pool without it")
     }
-    guard !hasChosen(name + "=") else { throw invalid("is given twice", use: "one of them") }
-    chosen.append(argument)
+    guard !hasArgument(name + "=") else { throw invalid("is given twice", use: "one of them") }
+    sbatchArguments.append(argument)
   }
 
-  private func hasChosen(_ starts: String...) -> Bool {
-    chosen.contains { argument in starts.contains { argument.hasPrefix($0) } }
+  private func hasArgument(_ starts: String...) -> Bool {
+    sbatchArguments.contains { argument in starts.contains { argument.hasPrefix($0) } }
   }
 
   /// The arguments of `sbatch`. Sites request memory and GPUs in different ways, so those of the user win.
   package func arguments(jobName: String) -> [String] {
-    var words = chosen
-    if !hasChosen("--mem=", "--mem-per-") {
+    var words = sbatchArguments
+    if !hasArgument("--mem=", "--mem-per-") {
       words.append("--mem=\(((pool.resources.memory - 1) >> 20) + 1)M")
     }
-    if gpus > 0, !hasChosen("--gres=", "--gpus") {
+    if gpus > 0, !hasArgument("--gres=", "--gpus") {
       words.append("--gres=gpu:\(gpuType.map { "\($0):" } ?? "")\(gpus)")
     }
     return words + [
@@ -139,7 +139,7 @@ package struct SlurmPilot: Sendable {
       fi
       PATH=\(programs.shellWord):$PATH
       eval \((setup ?? "true").shellWord)
-      parent=\(data?.shellWord ?? "${TMPDIR:-/tmp}")
+      parent=\(dataDirectory?.shellWord ?? "${TMPDIR:-/tmp}")
       mkdir -p "$parent"
       REEVE_DATA=$(mktemp -d "$parent/reeve-XXXXXX")
       REEVE_NODE_NAME=\(node(of: "$SLURM_JOB_ID"))

@@ -48,7 +48,7 @@ package struct SlurmProvider: MachineProvider {
   /// Also lists the pilots that have ended in the last minutes, as long as Slurm remembers them.
   package func list() async throws(ProviderFailure) -> [ListedMachine] {
     let arguments = ["--noheader", "--all", "--states=all", "--user=\(getuid())", "--format=%i|%T|%r|%j"]
-    return try await run("squeue", arguments).split(separator: "\n").compactMap(machine)
+    return try await runSlurmCommand("squeue", arguments).split(separator: "\n").compactMap(parseMachine)
   }
 
   /// Submits a job for each pilot. An array would be rejected as a whole if it exceeds the user's quota.
@@ -60,7 +60,7 @@ package struct SlurmProvider: MachineProvider {
     let deadline = ContinuousClock.now + Self.timeout
     while started < count, ContinuousClock.now < deadline {
       do {
-        _ = try await run("sbatch", pilot.arguments(jobName: namePrefix + key), input: script)
+        _ = try await runSlurmCommand("sbatch", pilot.arguments(jobName: namePrefix + key), input: script)
         started += 1
       } catch {
         // The pilots that were accepted stay. The next order then reports the error.
@@ -72,7 +72,7 @@ package struct SlurmProvider: MachineProvider {
   }
 
   package func stop(_ ids: [String]) async throws(ProviderFailure) {
-    _ = try await run("scancel", ["--quiet"] + ids)
+    _ = try await runSlurmCommand("scancel", ["--quiet"] + ids)
   }
 
   /// Lets Slurm check a pilot without submitting it.
@@ -82,7 +82,9 @@ package struct SlurmProvider: MachineProvider {
       throw Refusal(.invalid, field: path + "options.logs", problem, hint: "choose another directory")
     }
     let arguments = pilot.arguments(jobName: namePrefix + "0") + ["--test-only"]
-    do { _ = try await run("sbatch", arguments, input: "#!/bin/sh\n", within: Self.checkTimeout) } catch {
+    do {
+      _ = try await runSlurmCommand("sbatch", arguments, input: "#!/bin/sh\n", within: Self.checkTimeout)
+    } catch {
       guard error != Self.missing("sbatch") else {
         let hint = "start the cluster on a login node, after loading the module of Slurm"
         throw Refusal(.invalid, field: path + "provider", error.message, hint: hint)
@@ -109,7 +111,7 @@ package struct SlurmProvider: MachineProvider {
   }
 
   /// Reads a line of `squeue`. `nil`: it is another job of the user.
-  private func machine(_ line: Substring) -> ListedMachine? {
+  private func parseMachine(_ line: Substring) -> ListedMachine? {
     let fields = line.split(separator: "|", maxSplits: 3, omittingEmptySubsequences: false).map(String.init)
     guard fields.count == 4, UInt64(fields[0]) != nil, fields[3].hasPrefix(namePrefix) else { return nil }
     let (id, state, reason) = (fields[0], fields[1], fields[2])
@@ -131,7 +133,7 @@ package struct SlurmProvider: MachineProvider {
   }
 
   /// Runs a command of Slurm, and returns its output.
-  private func run(
+  private func runSlurmCommand(
     _ command: String,
     _ arguments: [String],
     input: String = "",

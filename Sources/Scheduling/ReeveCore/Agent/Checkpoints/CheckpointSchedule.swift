@@ -18,10 +18,10 @@ package struct CheckpointSchedule: Sendable {
     /// The end of `step`. `nil`: a save is in progress.
     var due: Instant?
     /// The start of the last save, or of the attempt if there was none.
-    var began: Instant
+    var saveBeganAt: Instant
     /// The time of another save that was requested during this one. The current save may miss the program's
     /// latest state.
-    var nextDue: Instant?
+    var nextSaveDue: Instant?
     /// The latest time to stop the attempt. It is stopped earlier if its last save is complete.
     var endDue: Instant?
   }
@@ -43,8 +43,8 @@ package struct CheckpointSchedule: Sendable {
   package init() {}
 
   package mutating func start(_ attempt: AttemptID, _ rule: CheckpointRule, at now: Instant) {
-    rows[attempt] = Row(rule: rule, began: now)
-    plan(attempt, .idle, at: now + rule.timeToFirstStep)
+    rows[attempt] = Row(rule: rule, saveBeganAt: now)
+    scheduleStep(attempt, .idle, at: now + rule.timeToFirstStep)
   }
 
   package mutating func end(_ attempt: AttemptID) {
@@ -53,11 +53,15 @@ package struct CheckpointSchedule: Sendable {
   }
 
   /// Saves a checkpoint now, because the program has written its state.
-  package mutating func ask(_ attempt: AttemptID, at now: Instant) { save(attempt, from: now) }
+  package mutating func saveNow(_ attempt: AttemptID, at now: Instant) { save(attempt, from: now) }
 
   private mutating func save(_ attempt: AttemptID, from dueAt: Instant) {
     guard let row = rows[attempt] else { return }
-    if row.step == .saving { rows[attempt]?.nextDue = dueAt } else { plan(attempt, .warned, at: dueAt) }
+    if row.step == .saving {
+      rows[attempt]?.nextSaveDue = dueAt
+    } else {
+      scheduleStep(attempt, .warned, at: dueAt)
+    }
   }
 
   /// Plans the next step after a save, whether it succeeded or not.
@@ -66,14 +70,18 @@ package struct CheckpointSchedule: Sendable {
   /// do nothing but save.
   package mutating func saved(_ attempt: AttemptID, at now: Instant) {
     guard let row = rows[attempt], row.step == .saving else { return }
-    if let next = row.nextDue {
-      rows[attempt]?.nextDue = nil
-      plan(attempt, .warned, at: max(now, next))
+    if let next = row.nextSaveDue {
+      rows[attempt]?.nextSaveDue = nil
+      scheduleStep(attempt, .warned, at: max(now, next))
     } else if row.endDue != nil {
       rows[attempt]?.endDue = now
       deadlines.insert(attempt, at: now)
     } else {
-      plan(attempt, .idle, at: max(row.began + row.rule.timeToFirstStep, now + (now - row.began)))
+      scheduleStep(
+        attempt,
+        .idle,
+        at: max(row.saveBeganAt + row.rule.timeToFirstStep, now + (now - row.saveBeganAt))
+      )
     }
   }
 
@@ -81,10 +89,10 @@ package struct CheckpointSchedule: Sendable {
   /// - Returns: the signal to send now. `nil`: the program gets none.
   package mutating func close(_ attempt: AttemptID, at now: Instant) -> Int32? {
     guard let rule = rows[attempt]?.rule else { return nil }
-    let written = now + (rule.warning?.before ?? .zero)
-    rows[attempt]?.endDue = written + Self.lastSaveMax
-    deadlines.insert(attempt, at: written + Self.lastSaveMax)
-    save(attempt, from: written)
+    let writtenAt = now + (rule.warning?.before ?? .zero)
+    rows[attempt]?.endDue = writtenAt + Self.lastSaveMax
+    deadlines.insert(attempt, at: writtenAt + Self.lastSaveMax)
+    save(attempt, from: writtenAt)
     return rule.warning?.signal
   }
 
@@ -93,7 +101,9 @@ package struct CheckpointSchedule: Sendable {
     guard let row = rows[attempt], let end = row.endDue else { return }
     rows[attempt]?.endDue = min(end, endBy)
     deadlines.insert(attempt, at: min(end, endBy))
-    if let dueAt = row.step == .saving ? row.nextDue : row.due, saveBy < dueAt { save(attempt, from: saveBy) }
+    if let dueAt = row.step == .saving ? row.nextSaveDue : row.due, saveBy < dueAt {
+      save(attempt, from: saveBy)
+    }
   }
 
   /// Whether an attempt has a checkpoint rule.
@@ -117,11 +127,11 @@ package struct CheckpointSchedule: Sendable {
       }
       guard let dueAt = row.due, dueAt <= now else { return nil }
       if row.step == .idle, let warning = row.rule.warning {
-        plan(attempt, .warned, at: now + warning.before)
+        scheduleStep(attempt, .warned, at: now + warning.before)
         return (attempt, .warn(signal: warning.signal))
       }
       rows[attempt]?.step = .saving
-      rows[attempt]?.began = now
+      rows[attempt]?.saveBeganAt = now
       rows[attempt]?.due = nil
       return (attempt, .save)
     }
@@ -129,7 +139,7 @@ package struct CheckpointSchedule: Sendable {
 
   package var nextDeadline: Instant? { deadlines.next }
 
-  private mutating func plan(_ attempt: AttemptID, _ step: Step, at dueAt: Instant) {
+  private mutating func scheduleStep(_ attempt: AttemptID, _ step: Step, at dueAt: Instant) {
     rows[attempt]?.step = step
     rows[attempt]?.due = dueAt
     deadlines.insert(attempt, at: dueAt)
@@ -137,8 +147,8 @@ package struct CheckpointSchedule: Sendable {
 
   /// Describes each attempt without a planned checkpoint. Empty: there is none.
   package func violations() -> [String] {
-    let planned = deadlines.attempts
-    return rows.filter { $0.value.step != .saving && !planned.contains($0.key) }.keys.sorted().map {
+    let scheduledAttempts = deadlines.attempts
+    return rows.filter { $0.value.step != .saving && !scheduledAttempts.contains($0.key) }.keys.sorted().map {
       "attempt \($0) has a checkpoint that nobody makes"
     }
   }

@@ -84,7 +84,7 @@ extension AgentCore {
 
   /// Starts fetches, and ends the launches whose inputs can't be fetched.
   mutating func fetchInputs(at now: Now) {
-    for abandoned in files.staging.takeHopeless(at: now.boot, after: settings.dataWait) {
+    for abandoned in files.staging.takeAbandonedLaunches(at: now.boot, after: settings.dataWait) {
       unpin(abandoned.spawn)
       abandon(abandoned.spawn, abandoned.reason, abandoned.message, at: now)
       startWaiting(at: now)
@@ -126,7 +126,7 @@ extension AgentCore {
   /// - Returns: its task. `nil`: there is no such launch.
   mutating func unprepare(_ attempt: AttemptID) -> TaskNumber? {
     let waiting = files.staging.remove(attempt) ?? files.imageStaging.remove(attempt)
-    guard let spawn = waiting ?? files.findingObjects.removeValue(forKey: attempt) else { return nil }
+    guard let spawn = waiting ?? files.spawnsAwaitingObjects.removeValue(forKey: attempt) else { return nil }
     unpin(spawn)
     _ = attempts.end(attempt)
     return spawn.task
@@ -135,10 +135,11 @@ extension AgentCore {
   /// Removes all launches that wait for their inputs or images. Their fetches continue, so that the files are
   /// here when the launches return.
   mutating func unprepareAll() -> [TaskAttempt] {
-    (files.staging.attempts + files.imageStaging.attempts + files.findingObjects.keys.sorted()).compactMap {
-      attempt in
-      unprepare(attempt).map { TaskAttempt(attempt: attempt, task: $0) }
-    }
+    (files.staging.attempts + files.imageStaging.attempts + files.spawnsAwaitingObjects.keys.sorted())
+      .compactMap {
+        attempt in
+        unprepare(attempt).map { TaskAttempt(attempt: attempt, task: $0) }
+      }
   }
 }
 

@@ -5,7 +5,7 @@ struct AgentFiles: Sendable {
   var cache: DataCache
   var staging = InputStaging()
   /// Launches that wait for the answer of S3 about their inputs.
-  var findingObjects: [AttemptID: AgentEffect.Spawn] = [:]
+  var spawnsAwaitingObjects: [AttemptID: AgentEffect.Spawn] = [:]
   var images: ImageCache
   var imageStaging = ImageStaging()
   var cleanUps = CleanUpTable()

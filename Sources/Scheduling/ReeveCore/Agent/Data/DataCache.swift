@@ -9,7 +9,7 @@ package struct DataCache: Sendable {
   private var rows: [DataName: Row] = [:]
   private let cacheBytes: Int64
   /// Files with changes to report to the rack scheduler.
-  private var unreported = OrderedSet<DataName>()
+  private var unreportedNames = OrderedSet<DataName>()
   /// A logical clock that advances when a file is added or pinned.
   private(set) var useClock: UInt64 = 0
   /// Counts of files and bytes, in total and for fetched copies, and of the traffic.
@@ -50,22 +50,22 @@ package struct DataCache: Sendable {
     let pins = remove(name)?.pins ?? 0
     useClock += 1
     rows[name] = Row(held: heldData, pins: pins, usedAt: useClock, addedAt: useClock, source: source)
-    count(heldData, 1)
-    unreported.append(name)
+    adjustFigures(heldData, 1)
+    unreportedNames.append(name)
     return true
   }
 
   package mutating func drop(_ name: DataName) {
-    if remove(name) != nil { unreported.append(name) }
+    if remove(name) != nil { unreportedNames.append(name) }
   }
 
   private mutating func remove(_ name: DataName) -> Row? {
     guard let row = rows.removeValue(forKey: name) else { return nil }
-    count(row.held, -1)
+    adjustFigures(row.held, -1)
     return row
   }
 
-  private mutating func count(_ heldData: HeldData, _ sign: Int64) {
+  private mutating func adjustFigures(_ heldData: HeldData, _ sign: Int64) {
     figures.files += sign
     figures.bytes += sign * heldData.item.size
     if heldData.isCopy { figures.cachedBytes += sign * heldData.item.size }
@@ -146,12 +146,12 @@ package struct DataCache: Sendable {
   /// - Returns: the files to delete.
   package mutating func makeRoom(for bytes: Int64) -> [DataName] {
     guard figures.cachedBytes + bytes > cacheBytes else { return [] }
-    let goal = max(0, cacheBytes - cacheBytes / 10 - bytes)
-    let idle = rows.filter { $0.value.held.isCopy && $0.value.pins == 0 }
+    let targetBytes = max(0, cacheBytes - cacheBytes / 10 - bytes)
+    let unpinnedCopies = rows.filter { $0.value.held.isCopy && $0.value.pins == 0 }
       .sorted { $0.value.usedAt < $1.value.usedAt }
     var removedNames: [DataName] = []
-    for (name, _) in idle {
-      guard figures.cachedBytes > goal else { break }
+    for (name, _) in unpinnedCopies {
+      guard figures.cachedBytes > targetBytes else { break }
       drop(name)
       removedNames.append(name)
     }
@@ -161,18 +161,18 @@ package struct DataCache: Sendable {
   // MARK: Reports
 
   /// Marks all files as unreported, because a new session begins.
-  package mutating func beginSession() { unreported = OrderedSet(names) }
+  package mutating func beginSession() { unreportedNames = OrderedSet(names) }
 
-  package var hasChanges: Bool { !unreported.isEmpty }
+  package var hasChanges: Bool { !unreportedNames.isEmpty }
 
   /// The maximum number of names in a message.
   private static let namesPerReportMax = 4_096
 
   package mutating func takeChanges(into data: inout NodeData) {
-    for name in unreported.prefix(Self.namesPerReportMax) {
+    for name in unreportedNames.prefix(Self.namesPerReportMax) {
       if let item = rows[name]?.held.item { data.stored.append(item) } else { data.dropped.append(name) }
     }
-    unreported.removeFirst(min(unreported.count, Self.namesPerReportMax))
+    unreportedNames.removeFirst(min(unreportedNames.count, Self.namesPerReportMax))
   }
 
   package func violations() -> [String] {

@@ -6,7 +6,7 @@ package import ReeveModel
 /// An input is fetched once for all launches that need it. If an address fails, the next one is tried. If all
 /// have failed or none is known, the rack scheduler is asked for addresses, at growing intervals.
 package struct InputStaging: Sendable {
-  private var waiting: [AttemptID: WaitingSpawn] = [:]
+  private var waitingSpawns: [AttemptID: WaitingSpawn] = [:]
   private var fetches = OrderedDictionary<DataName, Fetch>()
 
   private struct WaitingSpawn: Sendable {
@@ -18,12 +18,12 @@ package struct InputStaging: Sendable {
     var attempts: [AttemptID] = []
     var location: DataLocation?
     /// The index of the address that is used now or next.
-    var next = 0
+    var nextAddressIndex = 0
     var isUnderWay = false
     var failures = 0
     /// The time since which no address has been known.
     var missingSince: Instant
-    var askAt: Instant
+    var nextLookupAt: Instant
     var pause = InputStaging.firstPause
     var problem = ""
     /// Why the object storage couldn't be searched. Empty: it could.
@@ -43,25 +43,25 @@ package struct InputStaging: Sendable {
 
   package init() {}
 
-  package var isEmpty: Bool { waiting.isEmpty && fetches.isEmpty }
-  package func has(_ attempt: AttemptID) -> Bool { waiting[attempt] != nil }
-  package var attempts: [AttemptID] { waiting.keys.sorted() }
+  package var isEmpty: Bool { waitingSpawns.isEmpty && fetches.isEmpty }
+  package func has(_ attempt: AttemptID) -> Bool { waitingSpawns[attempt] != nil }
+  package var attempts: [AttemptID] { waitingSpawns.keys.sorted() }
 
   package mutating func add(_ spawn: AgentEffect.Spawn, missing: [DataName], at now: Instant) {
-    waiting[spawn.attempt] = WaitingSpawn(spawn: spawn, missing: Set(missing))
+    waitingSpawns[spawn.attempt] = WaitingSpawn(spawn: spawn, missing: Set(missing))
     for name in missing { requestInput(name, for: spawn.attempt, at: now) }
   }
 
   private mutating func requestInput(_ name: DataName, for attempt: AttemptID, at now: Instant) {
-    fetches[name, default: Fetch(missingSince: now, askAt: now)].attempts.append(attempt)
+    fetches[name, default: Fetch(missingSince: now, nextLookupAt: now)].attempts.append(attempt)
     // Objects always come from S3.
-    guard let size = waiting[attempt]?.spawn.objects?[name] else { return }
+    guard let size = waitingSpawns[attempt]?.spawn.objects?[name] else { return }
     located(DataLocation(DataItem(name: name, size: size, checksum: .zero), at: [name.url], isRemote: true))
   }
 
   /// Removes a launch that won't start.
   package mutating func remove(_ attempt: AttemptID) -> AgentEffect.Spawn? {
-    guard let removedSpawn = waiting.removeValue(forKey: attempt) else { return nil }
+    guard let removedSpawn = waitingSpawns.removeValue(forKey: attempt) else { return nil }
     for name in removedSpawn.missing {
       fetches[name]?.attempts.removeAll { $0 == attempt }
       // A fetch in progress continues, because the file may be needed again.
@@ -72,8 +72,10 @@ package struct InputStaging: Sendable {
 
   /// Notes that a file of the store is lost. Waiting launches that need it wait for another copy.
   package mutating func lose(_ name: DataName, at now: Instant) {
-    for attempt in attempts where waiting[attempt]?.spawn.inputs.contains(name) == true {
-      if waiting[attempt]?.missing.insert(name).inserted == true { requestInput(name, for: attempt, at: now) }
+    for attempt in attempts where waitingSpawns[attempt]?.spawn.inputs.contains(name) == true {
+      if waitingSpawns[attempt]?.missing.insert(name).inserted == true {
+        requestInput(name, for: attempt, at: now)
+      }
     }
   }
 
@@ -83,7 +85,7 @@ package struct InputStaging: Sendable {
       return
     }
     fetches[location.item.name]?.location = location
-    fetches[location.item.name]?.next = 0
+    fetches[location.item.name]?.nextAddressIndex = 0
   }
 
   /// Whether so many requests for a file were in vain that the object storage should be searched.
@@ -106,16 +108,16 @@ package struct InputStaging: Sendable {
   /// - Parameter limit: the maximum number of fetches in progress.
   /// - Returns: the files to fetch, with their addresses.
   package mutating func takeReady(limit: Int) -> [(item: DataItem, address: String)] {
-    var room = limit - fetches.values.count { $0.isUnderWay }
-    guard room > 0 else { return [] }
-    var ready: [(item: DataItem, address: String)] = []
-    for name in fetches.keys where room > 0 {
+    var freeFetchSlots = limit - fetches.values.count { $0.isUnderWay }
+    guard freeFetchSlots > 0 else { return [] }
+    var readyFetches: [(item: DataItem, address: String)] = []
+    for name in fetches.keys where freeFetchSlots > 0 {
       guard let fetch = fetches[name], !fetch.isUnderWay, let location = fetch.location else { continue }
       fetches[name]?.isUnderWay = true
-      ready.append((location.item, location.addresses[fetch.next]))
-      room -= 1
+      readyFetches.append((location.item, location.addresses[fetch.nextAddressIndex]))
+      freeFetchSlots -= 1
     }
-    return ready
+    return readyFetches
   }
 
   /// Notes the arrival of a file.
@@ -123,9 +125,9 @@ package struct InputStaging: Sendable {
   package mutating func arrived(_ name: DataName) -> [AgentEffect.Spawn] {
     guard let fetch = fetches.removeValue(forKey: name) else { return [] }
     return fetch.attempts.compactMap { attempt in
-      waiting[attempt]?.missing.remove(name)
-      guard waiting[attempt]?.missing.isEmpty == true else { return nil }
-      return waiting.removeValue(forKey: attempt)?.spawn
+      waitingSpawns[attempt]?.missing.remove(name)
+      guard waitingSpawns[attempt]?.missing.isEmpty == true else { return nil }
+      return waitingSpawns.removeValue(forKey: attempt)?.spawn
     }
   }
 
@@ -150,14 +152,14 @@ package struct InputStaging: Sendable {
     guard var fetch = fetches[name], fetch.isUnderWay else { return }
     fetch.isUnderWay = false
     if !isBusy { fetch.failures += 1 }
-    fetch.next += 1
+    fetch.nextAddressIndex += 1
     fetch.problem = "\(address): \(problem)"
     // The client of S3 has already retried.
     if name.isObject { (fetch.failures, fetch.problem) = (Self.failuresMax, problem) }
-    if fetch.next >= fetch.location?.addresses.count ?? 0 {
+    if fetch.nextAddressIndex >= fetch.location?.addresses.count ?? 0 {
       fetch.location = nil
       fetch.missingSince = now
-      fetch.askAt = now + fetch.pause
+      fetch.nextLookupAt = now + fetch.pause
     }
     fetches[name] = fetch.attempts.isEmpty ? nil : fetch
   }
@@ -165,8 +167,8 @@ package struct InputStaging: Sendable {
   /// The files to ask the rack scheduler about now.
   package mutating func takeWanted(at now: Instant) -> [DataName] {
     var missingNames: [DataName] = []
-    for (name, fetch) in fetches where fetch.isWanted && fetch.askAt <= now {
-      fetches[name]?.askAt = now + fetch.pause
+    for (name, fetch) in fetches where fetch.isWanted && fetch.nextLookupAt <= now {
+      fetches[name]?.nextLookupAt = now + fetch.pause
       fetches[name]?.pause = min(fetch.pause + fetch.pause, Self.longestPause)
       missingNames.append(name)
     }
@@ -175,7 +177,7 @@ package struct InputStaging: Sendable {
 
   /// Asks about all files again, because a new session won't answer old requests.
   package mutating func askAgain(at now: Instant) {
-    for name in fetches.keys where fetches[name]?.isWanted == true { fetches[name]?.askAt = now }
+    for name in fetches.keys where fetches[name]?.isWanted == true { fetches[name]?.nextLookupAt = now }
   }
 
   package struct GivenUp: Sendable {
@@ -185,7 +187,7 @@ package struct InputStaging: Sendable {
   }
 
   /// Removes and returns the launches whose inputs are on no node, or can't be fetched.
-  package mutating func takeHopeless(at now: Instant, after wait: TimeSpan) -> [GivenUp] {
+  package mutating func takeAbandonedLaunches(at now: Instant, after wait: TimeSpan) -> [GivenUp] {
     var abandonedLaunches: [GivenUp] = []
     for (name, fetch) in fetches where fetch.isWanted {
       guard fetch.failures >= Self.failuresMax || now >= fetch.missingSince + wait else { continue }
@@ -194,7 +196,7 @@ package struct InputStaging: Sendable {
         fetch.failures > 0
         ? "The input \(name) couldn't be fetched. The last try was from \(fetch.problem)."
         : name.isUpload
-          ? Self.missingUpload
+          ? Self.missingUploadMessage
           : "The input \(name) isn't on any node that is up. It may have been deleted, or have expired."
       if name.isObject { message = "An input couldn't be fetched: \(fetch.problem)." }
       if !fetch.storageProblem.isEmpty {
@@ -210,11 +212,11 @@ package struct InputStaging: Sendable {
   }
 
   /// Uploaded files are deleted some time after the end of their job, which users can still retry.
-  private static let missingUpload =
+  private static let missingUploadMessage =
     "The files from --upload or --stdin aren't on any node that is up. Submit the job again to send them."
 
   /// The time of the next request to the rack scheduler.
-  package var nextQuestion: Instant? { fetches.values.lazy.filter(\.isWanted).map(\.askAt).min() }
+  package var nextQuestion: Instant? { fetches.values.lazy.filter(\.isWanted).map(\.nextLookupAt).min() }
 
   /// The time at which the next launch is given up.
   package func nextDeadline(after wait: TimeSpan) -> Instant? {
@@ -223,7 +225,7 @@ package struct InputStaging: Sendable {
 
   package func violations() -> [String] {
     var violations: [String] = []
-    for (attempt, waitingSpawn) in waiting {
+    for (attempt, waitingSpawn) in waitingSpawns {
       if waitingSpawn.missing.isEmpty { violations.append("attempt \(attempt) waits for no input") }
       for name in waitingSpawn.missing where fetches[name]?.attempts.contains(attempt) != true {
         violations.append("attempt \(attempt) waits for \(name), which nobody fetches")

@@ -12,10 +12,10 @@ package struct DiskSample: Hashable, Sendable {
   package var usageByAttempt: [AttemptID: DiskUse]
 
   /// Without a reserve, the disk is low when it is full.
-  private static let leastAmount: Int64 = 1 << 20
+  private static let significantBytesMin: Int64 = 1 << 20
   /// An attempt that has less than these parts of the reserve and of all inodes isn't blamed. Otherwise
   /// another program that fills the disk would get all tasks stopped, one after the other.
-  private static let (reservePart, inodesPart): (Int64, Int64) = (8, 16)
+  private static let (reserveDivisor, inodesDivisor): (Int64, Int64) = (8, 16)
 
   package init(
     available: Int64,
@@ -28,21 +28,21 @@ package struct DiskSample: Hashable, Sendable {
   }
 
   /// Whether an attempt should make room.
-  package var isLow: Bool { available < max(reserve, Self.leastAmount) || exhaustedInodes != nil }
+  package var isLow: Bool { available < max(reserve, Self.significantBytesMin) || exhaustedInodes != nil }
 
   /// How much an attempt contributes to the lack of space: its bytes beyond its request, or its files.
   /// - Returns: `nil` if space isn't low, or if the attempt's part is too small to matter.
   package func blame(for usage: DiskUse, requesting bytes: Int64) -> Int64? {
-    if let exhaustedInodes { return usage.files > exhaustedInodes / Self.inodesPart ? usage.files : nil }
+    if let exhaustedInodes { return usage.files > exhaustedInodes / Self.inodesDivisor ? usage.files : nil }
     let excess = usage.bytes - bytes
-    return isLow && excess >= max(reserve / Self.reservePart, Self.leastAmount) ? excess : nil
+    return isLow && excess >= max(reserve / Self.reserveDivisor, Self.significantBytesMin) ? excess : nil
   }
 
   /// The attempt with the most blame. `request` returns its requested bytes, or `nil` if it has ended.
   package func largestConsumer(request: (AttemptID) -> Int64?) -> AttemptID? {
-    let blamed = usageByAttempt.compactMap { attempt, usage in
+    let blamedAttempts = usageByAttempt.compactMap { attempt, usage in
       request(attempt).flatMap { blame(for: usage, requesting: $0) }.map { ($0, attempt) }
     }
-    return blamed.max { $0 < $1 }?.1
+    return blamedAttempts.max { $0 < $1 }?.1
   }
 }

@@ -44,7 +44,7 @@ extension AgentCore {
         return prepare(spawn, with: imageUse, at: now)
       }
       files.imageStaging.add(.init(spawn: spawn, user: user, pull: container.pull), for: key(driver))
-      call(files.imageStaging.startFetch(key(driver)))
+      enqueueDriverEffect(files.imageStaging.startFetch(key(driver)))
     }
   }
 
@@ -74,9 +74,9 @@ extension AgentCore {
         + "missing, so that the registry can check your access."
       fail(after: fetch, of: key, .imageMissing, message, at: now)
     } else if !fetch.isStopped {
-      call(files.imageStaging.checkAccess(key, after: fetch))
+      enqueueDriverEffect(files.imageStaging.checkAccess(key, after: fetch))
     }
-    call(files.imageStaging.startFetch(key))
+    enqueueDriverEffect(files.imageStaging.startFetch(key))
   }
 
   private mutating func fetchFailed(_ key: ImageKey, _ reason: FailureReason, _ text: String, at now: Now) {
@@ -86,7 +86,7 @@ extension AgentCore {
     if !fetch.isStopped {
       fail(after: fetch, of: key, reason, (fetch.checksAccess ? cause : "") + text, at: now)
     }
-    call(files.imageStaging.startFetch(key))
+    enqueueDriverEffect(files.imageStaging.startFetch(key))
   }
 
   /// Ends the launches for which the same fetch would run. Those with other logins or policies may succeed.
@@ -97,37 +97,39 @@ extension AgentCore {
     _ message: String,
     at now: Now
   ) {
-    let failed = files.imageStaging.takeLaunches(key) { $0.user == fetch.user && $0.pull == fetch.pull }
-    for spawn in failed { abandon(spawn, reason, message, at: now) }
+    let failedLaunches = files.imageStaging.takeLaunches(key) {
+      $0.user == fetch.user && $0.pull == fetch.pull
+    }
+    for spawn in failedLaunches { abandon(spawn, reason, message, at: now) }
   }
 
   /// Stops fetches after launches were cancelled or recalled, because one that hangs would delay others.
   mutating func stopUnwantedFetches() {
-    for effect in files.imageStaging.stopUnwanted() { call(effect) }
+    for effect in files.imageStaging.stopUnwanted() { enqueueDriverEffect(effect) }
   }
 
   private mutating func removeImages(at now: Now) {
     files.images.refreshPins(at: now.wall) { [attempts] in attempts[$0] != nil }
-    let (healthy, staging) = (identity.drivers.healthy, files.imageStaging)
+    let (healthyDrivers, staging) = (identity.drivers.healthy, files.imageStaging)
     // The sizes of images that are being removed would be counted again.
     guard !staging.isRemoving else { return }
     let keys = files.images.takeRemovals(settings.drivers, isDiskFull: isDiskFull, at: now) {
-      healthy.contains($0.driver) && !staging.isBusy($0)
+      healthyDrivers.contains($0.driver) && !staging.isBusy($0)
     }
     for key in keys {
       files.imageStaging.startRemoval(key)
-      call(.remove(key))
+      enqueueDriverEffect(.remove(key))
     }
   }
 
   private mutating func endRemoval(_ key: ImageKey) {
     files.imageStaging.endRemoval(key)
-    call(files.imageStaging.startFetch(key))
+    enqueueDriverEffect(files.imageStaging.startFetch(key))
   }
 
-  private mutating func storeImages() { call(files.images.takeUnstored().map { .store($0) }) }
+  private mutating func storeImages() { enqueueDriverEffect(files.images.takeUnstored().map { .store($0) }) }
 
-  private mutating func call(_ effect: DriverEffect?) {
+  private mutating func enqueueDriverEffect(_ effect: DriverEffect?) {
     if let effect { turn.fetches.append(.driver(effect)) }
   }
 }

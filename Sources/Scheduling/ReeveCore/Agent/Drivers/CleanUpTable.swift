@@ -3,18 +3,18 @@ import ReeveModel
 /// The attempts whose processes have ended, and whose results wait until their drivers have cleaned up.
 struct CleanUpTable: Sendable {
   /// The instants at which the clean-ups count as slow.
-  private var recent: [AttemptID: Instant] = [:]
+  private var becomesSlowAt: [AttemptID: Instant] = [:]
   private(set) var slow: Set<AttemptID> = []
   private var hasChanged = false
 
   /// Faster clean-ups aren't reported, because each task with a driver would cost two more reports.
   private static let slowAfter = TimeSpan.seconds(1)
 
-  mutating func begin(_ attempt: AttemptID, at now: Instant) { recent[attempt] = now + Self.slowAfter }
+  mutating func begin(_ attempt: AttemptID, at now: Instant) { becomesSlowAt[attempt] = now + Self.slowAfter }
 
   mutating func end(_ attempt: AttemptID) {
-    guard !recent.isEmpty || !slow.isEmpty else { return }
-    recent[attempt] = nil
+    guard !becomesSlowAt.isEmpty || !slow.isEmpty else { return }
+    becomesSlowAt[attempt] = nil
     if slow.remove(attempt) != nil { hasChanged = true }
   }
 
@@ -22,13 +22,13 @@ struct CleanUpTable: Sendable {
   mutating func beginSession() { hasChanged = !slow.isEmpty }
 
   /// `nil`: there is nothing to report.
-  var reportDue: Instant? { hasChanged ? Instant(microseconds: .min) : recent.values.min() }
+  var reportDue: Instant? { hasChanged ? Instant(microseconds: .min) : becomesSlowAt.values.min() }
 
   /// Updates `slow`.
   /// - Returns: whether it has changed since the last call.
   mutating func takeChange(at now: Instant) -> Bool {
-    for (attempt, dueAt) in recent where dueAt <= now {
-      (recent[attempt], hasChanged) = (nil, true)
+    for (attempt, dueAt) in becomesSlowAt where dueAt <= now {
+      (becomesSlowAt[attempt], hasChanged) = (nil, true)
       slow.insert(attempt)
     }
     defer { hasChanged = false }

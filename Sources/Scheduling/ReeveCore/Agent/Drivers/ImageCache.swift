@@ -33,7 +33,8 @@ struct ImageCache: Sendable {
   ///
   /// An image that Reeve hasn't fetched is looked up again for each job, because users may rebuild it.
   func ready(_ key: ImageKey, for user: String, job: JobID) -> ImageUse? {
-    guard let row = rows[key], let confirmed = row.confirmedFor, row.image.isFetched || confirmed == job,
+    guard let row = rows[key], let confirmedJob = row.confirmedFor,
+      row.image.isFetched || confirmedJob == job,
       row.image.users.contains(user)
     else { return nil }
     return row.image.imageUse
@@ -121,16 +122,19 @@ struct ImageCache: Sendable {
     isRemovable: (ImageKey) -> Bool
   ) -> [ImageKey] {
     let pinnedImages = Set(pins.values)
-    let sorted = rows.values.sorted { ($0.image.lastUsed, $0.image.key) < ($1.image.lastUsed, $1.image.key) }
-    let fetched = sorted.map(\.image).filter(\.isFetched)
-    var (bytes, count) = (fetched.reduce(0.0) { $0 + Double($1.bytes) }, rows.count)
+    let rowsByLastUse = rows.values.sorted {
+      ($0.image.lastUsed, $0.image.key) < ($1.image.lastUsed, $1.image.key)
+    }
+    let fetchedImages = rowsByLastUse.map(\.image).filter(\.isFetched)
+    var (bytes, count) = (fetchedImages.reduce(0.0) { $0 + Double($1.bytes) }, rows.count)
     var removals: [ImageKey] = []
-    for row in sorted
+    for row in rowsByLastUse
     where !pinnedImages.contains(row.image.imageUse) && row.keptUntil.map({ $0 <= now.boot }) ?? true {
       let image = row.image
       let isOld = now.wall.microseconds - image.lastUsed.microseconds >= settings.imageLifetime.microseconds
       // The newest image stays. Otherwise each task would fetch an image that exceeds the limit by itself.
-      let lacksRoom = isDiskFull || bytes > Double(settings.imageBytes) && image.key != fetched.last?.key
+      let lacksRoom =
+        isDiskFull || bytes > Double(settings.imageBytes) && image.key != fetchedImages.last?.key
       guard isOld || count > Limits.nodeImages || image.isFetched && lacksRoom else { continue }
       if image.isFetched {
         guard isRemovable(image.key) else { continue }

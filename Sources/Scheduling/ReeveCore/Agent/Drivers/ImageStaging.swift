@@ -3,7 +3,7 @@ import ReeveModel
 /// The launches that wait for their images, and the calls to drivers that run for images.
 struct ImageStaging: Sendable {
   /// The launches for each image, in the order of their arrival. No list is empty.
-  private var waiting: [ImageKey: [WaitingLaunch]] = [:]
+  private var launchesByImage: [ImageKey: [WaitingLaunch]] = [:]
   private var fetches: [ImageKey: RunningFetch] = [:]
   private var removals: Set<ImageKey> = []
   private(set) var isUnreported = false
@@ -26,23 +26,25 @@ struct ImageStaging: Sendable {
   }
 
   /// All waiting attempts, sorted.
-  var attempts: [AttemptID] { waiting.values.joined().map(\.spawn.attempt).sorted() }
+  var attempts: [AttemptID] { launchesByImage.values.joined().map(\.spawn.attempt).sorted() }
 
   /// Whether a call runs for an image, or launches wait for it.
   func isBusy(_ key: ImageKey) -> Bool {
-    fetches[key] != nil || removals.contains(key) || waiting[key] != nil
+    fetches[key] != nil || removals.contains(key) || launchesByImage[key] != nil
   }
 
   var isRemoving: Bool { !removals.isEmpty }
 
   mutating func add(_ launch: WaitingLaunch, for key: ImageKey) {
-    waiting[key, default: []].append(launch)
+    launchesByImage[key, default: []].append(launch)
     isUnreported = true
   }
 
   /// Starts the fetch for the first launch that waits for an image, unless another call runs for it.
   mutating func startFetch(_ key: ImageKey) -> DriverEffect? {
-    guard fetches[key] == nil, !removals.contains(key), let first = waiting[key]?.first else { return nil }
+    guard fetches[key] == nil, !removals.contains(key), let first = launchesByImage[key]?.first else {
+      return nil
+    }
     fetches[key] = RunningFetch(user: first.user, job: first.spawn.job, pull: first.pull)
     return .fetch(key, user: first.user, first.pull)
   }
@@ -57,11 +59,11 @@ struct ImageStaging: Sendable {
 
   /// Stops the fetches for which no launch of their user waits.
   mutating func stopUnwanted() -> [DriverEffect] {
-    let unwanted = fetches.filter { key, fetch in
-      !fetch.isStopped && waiting[key]?.contains { $0.user == fetch.user } != true
+    let unwantedFetches = fetches.filter { key, fetch in
+      !fetch.isStopped && launchesByImage[key]?.contains { $0.user == fetch.user } != true
     }
-    for key in unwanted.keys { fetches[key]?.isStopped = true }
-    return unwanted.keys.sorted().map { .stopFetch($0) }
+    for key in unwantedFetches.keys { fetches[key]?.isStopped = true }
+    return unwantedFetches.keys.sorted().map { .stopFetch($0) }
   }
 
   mutating func startRemoval(_ key: ImageKey) { removals.insert(key) }
@@ -71,22 +73,23 @@ struct ImageStaging: Sendable {
   mutating func takeLaunches(_ key: ImageKey, where isSelected: (WaitingLaunch) -> Bool) -> [AgentEffect
     .Spawn]
   {
-    let waitingLaunches = waiting[key] ?? []
+    let waitingLaunches = launchesByImage[key] ?? []
     let stillWaiting = waitingLaunches.filter { !isSelected($0) }
-    waiting[key] = stillWaiting.isEmpty ? nil : stillWaiting
+    launchesByImage[key] = stillWaiting.isEmpty ? nil : stillWaiting
     if stillWaiting.count < waitingLaunches.count { isUnreported = true }
     return waitingLaunches.filter(isSelected).map(\.spawn)
   }
 
   mutating func remove(_ attempt: AttemptID) -> AgentEffect.Spawn? {
-    guard let key = waiting.first(where: { $0.value.contains { $0.spawn.attempt == attempt } })?.key else {
+    guard let key = launchesByImage.first(where: { $0.value.contains { $0.spawn.attempt == attempt } })?.key
+    else {
       return nil
     }
     return takeLaunches(key) { $0.spawn.attempt == attempt }.first
   }
 
   /// Notes that the rack knows of no waiting launches.
-  mutating func beginSession() { isUnreported = !waiting.isEmpty }
+  mutating func beginSession() { isUnreported = !launchesByImage.isEmpty }
 
   /// Whether `attempts` has changed since the last call.
   mutating func takeChange() -> Bool {

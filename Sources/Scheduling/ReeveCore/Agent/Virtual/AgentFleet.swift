@@ -5,12 +5,12 @@ package import ReeveModel
 package struct AgentFleet: Core {
   private var agents: [AgentCore]
   /// The indexes of the agents that must decide in this turn, each once.
-  private var changed: [Int] = []
+  private var changedAgents: [Int] = []
   private var isChanged: [Bool]
   /// All deadlines that agents have set. Only the entry that matches `deadlineOf` counts.
   private var deadlines = Heap<AgentDeadline>()
   private var deadlineOf: [Instant?]
-  private var scratch: [AgentEffect] = []
+  private var agentEffects: [AgentEffect] = []
   /// Simulated outages. `nil`: all nodes stay up.
   private var outages: Outages?
 
@@ -47,32 +47,32 @@ package struct AgentFleet: Core {
     self.outages = outages
     isChanged = agents.map { _ in false }
     deadlineOf = agents.map { _ in nil }
-    for index in agents.indices { watch(index) }
+    for index in agents.indices { trackDeadline(index) }
   }
 
   package mutating func handle(_ event: Event, at now: Now, into effects: inout [Effect]) {
     guard !isDown(event.index) else { return }
     markChanged(event.index)
-    agents[event.index].handle(event.event, at: now, into: &scratch)
+    agents[event.index].handle(event.event, at: now, into: &agentEffects)
     pass(scratchOf: event.index, to: &effects)
   }
 
   package mutating func decide(at now: Now, into effects: inout [Effect]) {
     // Outages come first, because a node that is down starts nothing.
-    while let index = outages?.takeNext(at: now.boot) { switched(index, at: now, into: &effects) }
+    while let index = outages?.takeNext(at: now.boot) { applyOutageChange(index, at: now, into: &effects) }
     while let first = deadlines.min, first.due <= now.boot {
       deadlines.removeMin()
       guard deadlineOf[first.index] == first.due else { continue }
       deadlineOf[first.index] = nil
       markChanged(first.index)
     }
-    for index in changed {
+    for index in changedAgents {
       isChanged[index] = false
-      agents[index].decide(at: now, into: &scratch)
+      agents[index].decide(at: now, into: &agentEffects)
       pass(scratchOf: index, to: &effects)
-      watch(index)
+      trackDeadline(index)
     }
-    changed.removeAll(keepingCapacity: true)
+    changedAgents.removeAll(keepingCapacity: true)
     if deadlines.count > 2 * agents.count + 64 {
       deadlines = Heap(deadlines.unordered.filter { deadlineOf[$0.index] == $0.due })
     }
@@ -95,7 +95,7 @@ package struct AgentFleet: Core {
   private func isDown(_ index: Int) -> Bool { outages?.isDown(index) ?? false }
 
   /// Handles a node that has just gone down or come back.
-  private mutating func switched(_ index: Int, at now: Now, into effects: inout [Effect]) {
+  private mutating func applyOutageChange(_ index: Int, at now: Now, into effects: inout [Effect]) {
     guard isDown(index) else { return effects.append(.comeUp(index)) }
     effects.append(.goDown(index, running: agents[index].attempts.names))
     agents[index] = agents[index].rebooted(at: now)
@@ -105,10 +105,10 @@ package struct AgentFleet: Core {
   private mutating func markChanged(_ index: Int) {
     guard !isChanged[index] else { return }
     isChanged[index] = true
-    changed.append(index)
+    changedAgents.append(index)
   }
 
-  private mutating func watch(_ index: Int) {
+  private mutating func trackDeadline(_ index: Int) {
     let dueAt = agents[index].nextDeadline
     guard dueAt != deadlineOf[index] else { return }
     deadlineOf[index] = dueAt
@@ -116,8 +116,8 @@ package struct AgentFleet: Core {
   }
 
   private mutating func pass(scratchOf index: Int, to effects: inout [Effect]) {
-    guard !scratch.isEmpty else { return }
-    for effect in scratch { effects.append(.agent(index, effect)) }
-    scratch.removeAll(keepingCapacity: true)
+    guard !agentEffects.isEmpty else { return }
+    for effect in agentEffects { effects.append(.agent(index, effect)) }
+    agentEffects.removeAll(keepingCapacity: true)
   }
 }

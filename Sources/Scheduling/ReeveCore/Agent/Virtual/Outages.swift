@@ -7,7 +7,7 @@ package import ReeveModel
 package struct Outages: Sendable {
   private let rule: Rule
   /// The random generators of the nodes, by index.
-  private var chances: [SeededRandom]
+  private var randomByNode: [SeededRandom]
   private var isDown: [Bool]
   /// The next change of each node.
   private var changes = Heap<Change>()
@@ -34,9 +34,9 @@ package struct Outages: Sendable {
   package init(_ rule: Rule, nodes: Int, seed: UInt64 = 1, at now: Instant) {
     self.rule = rule
     var seeds = SeededRandom(seed)
-    chances = (0..<nodes).map { _ in SeededRandom(seeds.next()) }
-    isDown = chances.map { _ in false }
-    for index in chances.indices { plan(index, after: now) }
+    randomByNode = (0..<nodes).map { _ in SeededRandom(seeds.next()) }
+    isDown = randomByNode.map { _ in false }
+    for index in randomByNode.indices { scheduleChange(index, after: now) }
   }
 
   package func isDown(_ index: Int) -> Bool { isDown[index] }
@@ -51,14 +51,14 @@ package struct Outages: Sendable {
     changes.removeMin()
     isDown[next.index].toggle()
     // Plan from now, not from the due time. If this process was suspended, its virtual nodes were, too.
-    plan(next.index, after: now)
+    scheduleChange(next.index, after: now)
     return next.index
   }
 
-  private mutating func plan(_ index: Int, after now: Instant) {
+  private mutating func scheduleChange(_ index: Int, after now: Instant) {
     let span =
       isDown[index]
-      ? rule.repairTime : RunTimes.exponential(mean: rule.meanUpTime).draw(&chances[index])
+      ? rule.repairTime : RunTimes.exponential(mean: rule.meanUpTime).draw(&randomByNode[index])
     changes.insert(Change(due: now + span, index: index))
   }
 }

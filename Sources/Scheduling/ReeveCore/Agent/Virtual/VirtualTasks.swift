@@ -38,8 +38,8 @@ package struct VirtualTasks: Sendable {
     self.runTimes = runTimes
     self.failureRate = failureRate
     // The seed is mixed. Otherwise adjacent seeds would draw the same numbers for adjacent attempts.
-    var mixed = SeededRandom(seed)
-    self.seed = mixed.next()
+    var seedMixer = SeededRandom(seed)
+    self.seed = seedMixer.next()
   }
 
   package var count: Int { running.count }
@@ -52,9 +52,9 @@ package struct VirtualTasks: Sendable {
   package mutating func start(_ attempt: AttemptID, of task: TaskNumber, on node: Int, at now: Now)
     -> TaskEnd?
   {
-    var chance = SeededRandom(seed &+ attempt.rawValue)
-    let time = runTimes.draw(&chance)
-    let row = VirtualTask(node: node, task: task, started: now.wall, fails: chance.fraction() < failureRate)
+    var random = SeededRandom(seed &+ attempt.rawValue)
+    let time = runTimes.draw(&random)
+    let row = VirtualTask(node: node, task: task, started: now.wall, fails: random.fraction() < failureRate)
     guard time > .zero else { return Self.end(of: attempt, row, at: now.wall) }
     running[attempt] = row
     ends.insert(VirtualTaskEnd(due: now.boot + time, attempt: attempt))
@@ -66,7 +66,7 @@ package struct VirtualTasks: Sendable {
   package mutating func kill(_ attempt: AttemptID, _ reason: FailureReason, at wall: WallTime) -> TaskEnd? {
     guard let row = remove(attempt) else { return nil }
     var end = Self.end(of: attempt, row, at: wall)
-    (end.reason, end.status, end.detail) = (reason, -Self.terminated, TaskEnd.Detail())
+    (end.reason, end.status, end.detail) = (reason, -Self.terminationSignal, TaskEnd.Detail())
     return end
   }
 
@@ -95,7 +95,7 @@ package struct VirtualTasks: Sendable {
   }
 
   /// The number of SIGTERM.
-  private static let terminated: Int32 = 15
+  private static let terminationSignal: Int32 = 15
 
   private static func end(of attempt: AttemptID, _ row: VirtualTask, at wall: WallTime) -> TaskEnd {
     TaskEnd(

@@ -27,19 +27,19 @@ package struct WriteRecord: Equatable, Sendable {
   /// The record with which the next agent begins. `results`: the unacknowledged ones of the supervisor.
   package func reopened(in boot: String, results: [AttemptID]) -> WriteRecord {
     let (isSameBoot, first) = (boot == self.boot, writes.unsynced.upperBound.next)
-    var next = WriteRecord(boot: boot, first: first)
-    next.writes.lost = writes.lost
+    var nextRecord = WriteRecord(boot: boot, first: first)
+    nextRecord.writes.lost = writes.lost
     if isSameBoot, !isClosed {
-      next.writes.unsynced = writes.unsynced.lowerBound...first.next
+      nextRecord.writes.unsynced = writes.unsynced.lowerBound...first.next
     } else if !isClosed {
       // The master may not have heard of the previous power cut.
-      next.writes.lost = (writes.lost ?? writes.unsynced).lowerBound...writes.unsynced.upperBound
+      nextRecord.writes.lost = (writes.lost ?? writes.unsynced).lowerBound...writes.unsynced.upperBound
     }
-    let (synced, doubtedAttempts) = (Set(syncedResults), Set(doubtedResults))
-    next.syncedResults = results.filter(synced.contains)
-    next.doubtedResults = results.filter {
-      doubtedAttempts.contains($0) || !isSameBoot && !synced.contains($0)
+    let (syncedAttempts, doubtedAttempts) = (Set(syncedResults), Set(doubtedResults))
+    nextRecord.syncedResults = results.filter(syncedAttempts.contains)
+    nextRecord.doubtedResults = results.filter {
+      doubtedAttempts.contains($0) || !isSameBoot && !syncedAttempts.contains($0)
     }
-    return next
+    return nextRecord
   }
 }

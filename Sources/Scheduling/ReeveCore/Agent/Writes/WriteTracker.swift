@@ -16,9 +16,9 @@ package struct WriteTracker: Sendable {
 
   /// The last durable record, without a power cut that the master has recorded since.
   private(set) var record: WriteRecord
-  private var current: WriteEpoch
+  private var currentEpoch: WriteEpoch
   /// The last epoch of the power cut that this agent has found. Doubted results belong to it.
-  private let lastLost: WriteEpoch?
+  private let lastLostEpoch: WriteEpoch?
   /// When the next sync is due. `nil`: no attempt has ended in the current epoch.
   private var nextSyncAt: Instant?
   private var isSyncing = false
@@ -26,8 +26,8 @@ package struct WriteTracker: Sendable {
 
   init(_ record: WriteRecord, at now: Instant) {
     self.record = record
-    lastLost = record.writes.lost?.upperBound
-    current = WriteEpoch(record.writes.unsynced.upperBound.rawValue - 1)
+    lastLostEpoch = record.writes.lost?.upperBound
+    currentEpoch = WriteEpoch(record.writes.unsynced.upperBound.rawValue - 1)
     nextSyncAt = record.isFresh ? nil : now + Self.delay
   }
 
@@ -36,8 +36,8 @@ package struct WriteTracker: Sendable {
   /// Notes the end of an attempt, and returns its epoch.
   mutating func noteEnd(of attempt: AttemptID, at now: Instant) -> WriteEpoch {
     nextSyncAt = nextSyncAt ?? now + Self.delay
-    if let lastLost, record.doubtedResults.contains(attempt) { return lastLost }
-    return current
+    if let lastLostEpoch, record.doubtedResults.contains(attempt) { return lastLostEpoch }
+    return currentEpoch
   }
 
   mutating func close() { isClosing = true }
@@ -47,12 +47,12 @@ package struct WriteTracker: Sendable {
     guard !isSyncing, !record.isClosed, isClosing || nextSyncAt.map({ $0 <= now }) ?? false else {
       return nil
     }
-    current = current.next
-    var next = record
-    next.writes.unsynced = current...current.next
-    (next.isClosed, next.syncedResults) = (isClosing, results())
+    currentEpoch = currentEpoch.next
+    var nextRecord = record
+    nextRecord.writes.unsynced = currentEpoch...currentEpoch.next
+    (nextRecord.isClosed, nextRecord.syncedResults) = (isClosing, results())
     defer { (nextSyncAt, isSyncing) = (nil, true) }
-    return Sync(record: next, hasFiles: nextSyncAt != nil)
+    return Sync(record: nextRecord, hasFiles: nextSyncAt != nil)
   }
 
   mutating func synced(_ storedRecord: WriteRecord) {

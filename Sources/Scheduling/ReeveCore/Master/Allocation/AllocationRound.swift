@@ -61,7 +61,7 @@ struct AllocationRound: Sendable {
   var forecastsLeft = forecastsMax
   private var timelines: [Int: (timeline: ReleaseTimeline, revision: UInt64)] = [:]
   /// The racks whose backlog was below its target when it was first needed. `nil`: not needed yet.
-  var shortBacklogs: [RackNumber]?
+  var racksWithBacklogRoom: [RackNumber]?
 
   /// The number of examined nodes after which further reservations wait for the next round.
   static let forecastsMax = 2_000

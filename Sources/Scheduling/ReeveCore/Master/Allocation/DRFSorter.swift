@@ -110,9 +110,9 @@ package struct DRFSorter: Sendable {
     let role = roles[roleIndex].role
     let countMax = role.countWithinLimit(of: shape, usage: roles[roleIndex].usage)
     guard countMax > 0 else { return 0 }
-    var turn = Int.max
+    var countInTurn = Int.max
     if let next = firstAccount(of: roleIndex, besides: account) {
-      turn = Self.count(
+      countInTurn = Self.count(
         from: accounts[account].share,
         past: accounts[next].share,
         shape.dominantShare(of: total)
@@ -120,13 +120,19 @@ package struct DRFSorter: Sendable {
     }
     if let next = firstRole(besides: roleIndex) {
       if roles[roleIndex].isBelowGuarantee {
-        turn = min(turn, max(1, role.countWithinGuarantee(of: shape, usage: roles[roleIndex].usage)))
+        countInTurn = min(
+          countInTurn,
+          max(1, role.countWithinGuarantee(of: shape, usage: roles[roleIndex].usage))
+        )
       } else {
         let step = shape.dominantShare(of: total) / role.weight
-        turn = min(turn, Self.count(from: roles[roleIndex].share, past: roles[next].share, step))
+        countInTurn = min(
+          countInTurn,
+          Self.count(from: roles[roleIndex].share, past: roles[next].share, step)
+        )
       }
     }
-    return min(countMax, turn)
+    return min(countMax, countInTurn)
   }
 
   /// The number of tasks that level a framework's share with another's, if they take its resources.

@@ -46,24 +46,24 @@ package struct FairDivision: Sendable {
     let limits = claims.map { min($0.demanded.dominantShare(of: total), $0.shareMax) }
     var shares = claims.map { _ in 0.0 }
     var freeShares = zip(amounts(available ?? total), totals).map { $1 > 0 ? $0 / $1 : 0 }
-    var growing = claims.indices.filter { limits[$0] > 0 }
-    while !growing.isEmpty {
-      var step = growing.map { (limits[$0] - shares[$0]) / claims[$0].weight }.min() ?? 0
+    var growingClaims = claims.indices.filter { limits[$0] > 0 }
+    while !growingClaims.isEmpty {
+      var step = growingClaims.map { (limits[$0] - shares[$0]) / claims[$0].weight }.min() ?? 0
       let growth = freeShares.indices.map { resourceIndex in
-        growing.reduce(0) { $0 + claims[$1].weight * rates[$1][resourceIndex] }
+        growingClaims.reduce(0) { $0 + claims[$1].weight * rates[$1][resourceIndex] }
       }
       for resourceIndex in freeShares.indices where growth[resourceIndex] > 0 {
         step = min(step, freeShares[resourceIndex] / growth[resourceIndex])
       }
-      for i in growing { shares[i] += step * claims[i].weight }
+      for i in growingClaims { shares[i] += step * claims[i].weight }
       for resourceIndex in freeShares.indices { freeShares[resourceIndex] -= step * growth[resourceIndex] }
-      let count = growing.count
-      growing.removeAll { i in
+      let count = growingClaims.count
+      growingClaims.removeAll { i in
         limits[i] - shares[i] < precision
           || freeShares.indices.contains { rates[i][$0] > 0 && freeShares[$0] < precision }
       }
       // Rounding can hide the end of a claim if the amounts differ by orders of magnitude.
-      guard growing.count < count else { break }
+      guard growingClaims.count < count else { break }
     }
     return shares
   }

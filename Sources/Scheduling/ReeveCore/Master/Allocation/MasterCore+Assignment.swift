@@ -15,19 +15,19 @@ extension MasterCore {
     var attempt = first
     var (job, start) = (JobNumber(0), 0)
     var (jobTemplate, template): (TemplateNumber?, TemplateNumber) = (nil, TemplateNumber(0))
-    var referred = ReferredValues()
+    var referredValues = ReferredValues()
     var sharedPriority: Int32?
     // Launches of adjacent tasks with the same template. Their common values are looked up once.
     var run: [LaunchBatch.Launch] = []
     run.reserveCapacity(tasks.count)
     for task in tasks {
-      let next = cluster.state.jobs.job(of: task, guess: job)
-      let taskIndex = cluster.state.jobs[next].taskIndex(task)
-      let taskTemplate = cluster.state.launchTemplate(of: task, at: taskIndex, in: next, queue.suspicion)
+      let jobOfTask = cluster.state.jobs.job(of: task, guess: job)
+      let taskIndex = cluster.state.jobs[jobOfTask].taskIndex(task)
+      let taskTemplate = cluster.state.launchTemplate(of: task, at: taskIndex, in: jobOfTask, queue.suspicion)
       if taskTemplate != jobTemplate || taskIndex != start + run.count {
         launch(run, from: start, of: job, on: rack, at: now, into: &effects)
         run.removeAll(keepingCapacity: true)
-        (job, start) = (next, taskIndex)
+        (job, start) = (jobOfTask, taskIndex)
       }
       if taskTemplate != jobTemplate {
         jobTemplate = taskTemplate
@@ -41,7 +41,7 @@ extension MasterCore {
         self.launch(run, from: start, of: job, on: rack, at: now, into: &effects)
         run.removeAll(keepingCapacity: true)
         start = taskIndex + 1
-        cluster.racks.attach(referred.values(of: taskIndex, in: job, cluster.state), on: rack)
+        cluster.racks.attach(referredValues.values(of: taskIndex, in: job, cluster.state), on: rack)
       }
       attempt = attempt.advanced(by: 1)
     }

@@ -49,8 +49,9 @@ extension MasterCore {
   )? {
     let now = round.now
     let racks =
-      round.shortBacklogs ?? cluster.state.registry.rackList.filter { backlogRoom(on: $0, at: now) > 0 }
-    round.shortBacklogs = racks
+      round.racksWithBacklogRoom
+      ?? cluster.state.registry.rackList.filter { backlogRoom(on: $0, at: now) > 0 }
+    round.racksWithBacklogRoom = racks
     guard !racks.isEmpty else { return nil }
     let needs = cluster.shapes.needs(of: run.shape)
     let nearRacks = run.readsData ? data.racks(near: run, in: cluster, at: now) : nil

@@ -8,7 +8,7 @@ struct NodeSearch {
   let rule: PlacementRule
   fileprivate var candidates: Heap<ScoredNode>
   /// Number of tasks that each reserved node still admits.
-  fileprivate var admitted: [Int: Int] = [:]
+  fileprivate var backfillAllowance: [Int: Int] = [:]
 
   /// The nodes that may still have room, in no particular order.
   var nodes: [Int] { candidates.unordered.map { $0.index } }
@@ -76,9 +76,10 @@ extension MasterCore {
   mutating func room(on node: Int, in search: inout NodeSearch, _ round: inout AllocationRound) -> Int {
     let count = cluster.nodes.limit(cluster.nodes.rooms[node].count(of: search.needs), on: node)
     guard count > 0, isBound(search.request, byReservationOn: node, round) else { return count }
-    let admitted = search.admitted[node] ?? backfillCount(of: search.request, on: node, in: &round)
-    if admitted > 0 { search.admitted[node] = admitted }
-    return min(count, admitted)
+    let backfillAllowance =
+      search.backfillAllowance[node] ?? backfillCount(of: search.request, on: node, in: &round)
+    if backfillAllowance > 0 { search.backfillAllowance[node] = backfillAllowance }
+    return min(count, backfillAllowance)
   }
 
   /// Charges tasks to a node. A reservation that doesn't bind them ends.
@@ -96,8 +97,8 @@ extension MasterCore {
   ) -> PredictedPlacement {
     var placement = PredictedPlacement(node: node, count: count)
     if allocator.plan.nodes[node] {
-      if let admitted = search.admitted[node] {
-        (search.admitted[node], placement.cause) = (admitted - count, .beside)
+      if let backfillAllowance = search.backfillAllowance[node] {
+        (search.backfillAllowance[node], placement.cause) = (backfillAllowance - count, .beside)
       } else if owner != .round {
         placement.cause = allocator.plan[node]?.request == search.request.key ? .gathered : .bestFit
         allocator.plan.release(node)

@@ -12,12 +12,12 @@ extension MasterCore {
   mutating func preempt(after round: AllocationRound) {
     guard cluster.state.policy.preempts else { return }
     // Nodes that are reserved for earlier tasks.
-    var forbidden = NodeBitset()
+    var forbiddenNodes = NodeBitset()
     var nodesLeft = AllocationRound.forecastsMax
     for request in round.blocked {
       guard let run = request.run else { continue }
-      if let preemption = preemption(for: run), let since = allocator.starvation[request.name],
-        let retry = allocator.failedPreemptions.nextSearch(
+      if let preemption = preemption(for: run), let starvingSince = allocator.starvation[request.name],
+        let retryAt = allocator.failedPreemptions.nextSearch(
           for: run.shape,
           priority: preemption.below,
           nodesVersion: cluster.nodes.version,
@@ -25,18 +25,18 @@ extension MasterCore {
         )
       {
         let dueAt = max(
-          since + settings.preemptAfter,
-          retry,
+          starvingSince + settings.preemptAfter,
+          retryAt,
           nodesLeft > 0 ? round.now : round.now + settings.preemptAfter
         )
         if dueAt <= round.now {
-          nodesLeft -= preempt(for: request, run, preemption, besides: forbidden, round)
+          nodesLeft -= preempt(for: request, run, preemption, besides: forbiddenNodes, round)
           allocator.plan.trim(request.key, to: waitingCount(of: request))
         } else {
           allocator.scheduleRound(at: dueAt)
         }
       }
-      for node in allocator.plan.nodes(of: request.key) { forbidden[node] = true }
+      for node in allocator.plan.nodes(of: request.key) { forbiddenNodes[node] = true }
     }
   }
 
@@ -46,12 +46,12 @@ extension MasterCore {
     for request: AllocationRequest,
     _ run: ReadyQueue.LaneRun,
     _ preemption: ReservationRequest.Preemption,
-    besides forbidden: NodeBitset,
+    besides forbiddenNodes: NodeBitset,
     _ round: AllocationRound
   ) -> Int {
     let tasks = preemptors(in: run, withPriority: preemption.below)
     guard !tasks.isEmpty else { return 0 }
-    let nodes = cluster.suitableNodes(for: run.shape).members(besides: forbidden).filter { node in
+    let nodes = cluster.suitableNodes(for: run.shape).members(besides: forbiddenNodes).filter { node in
       let rack = cluster.nodes.rows[node].rack
       return cluster.nodes.isDependable(node) && cluster.isAllowed(node, for: request)
         && cluster.racks[rack].mayPreempt(preemption)
@@ -76,7 +76,7 @@ extension MasterCore {
         predictedNode: nodes[site]
       )
       row.victims = victims.indices.map { AttemptID(sites[site].candidates[$0].sequence) }
-      (row.preemption, row.task) = (preemption, task)
+      (row.preemption, row.preemptingTask) = (preemption, task)
       reserve(row)
       sites[site] = preemptionSite(
         nodes[site],
@@ -177,10 +177,10 @@ extension MasterCore {
   /// Notes the preemptors of the attempts that a rack preempts.
   mutating func handle(preempted: [PreemptedAttempt], on rack: RackNumber) {
     for (id, victims) in Dictionary(grouping: preempted, by: \.reservation) {
-      guard let row = allocator.reservations[id], row.rack == rack, row.task != TaskNumber(0) else {
+      guard let row = allocator.reservations[id], row.rack == rack, row.preemptingTask != TaskNumber(0) else {
         continue
       }
-      for victim in victims { usage.notePreemption(of: victim.attempt, for: row.task) }
+      for victim in victims { usage.notePreemption(of: victim.attempt, for: row.preemptingTask) }
       let node = cluster.nodes.nodes(of: rack).first {
         cluster.occupancy.has(victims[0].attempt, on: cluster.nodes.rooms[$0].number)
       }

@@ -103,16 +103,21 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
-    var (remainingPlacements, unassigned) = (placements[...], tasks[...])
+    var (remainingPlacements, unassignedTasks) = (placements[...], tasks[...])
     while let rack = remainingPlacements.first.map({ cluster.nodes.rows[$0.node].rack }) {
-      let ofRack = remainingPlacements.prefix { cluster.nodes.rows[$0.node].rack == rack }
-      remainingPlacements = remainingPlacements.dropFirst(ofRack.count)
+      let rackPlacements = remainingPlacements.prefix { cluster.nodes.rows[$0.node].rack == rack }
+      remainingPlacements = remainingPlacements.dropFirst(rackPlacements.count)
       var attempt = cluster.state.firstFreeAttempt
-      assign(Array(unassigned.prefix(ofRack.reduce(0) { $0 + $1.count })), to: rack, at: now, into: &effects)
-      for placement in ofRack {
+      assign(
+        Array(unassignedTasks.prefix(rackPlacements.reduce(0) { $0 + $1.count })),
+        to: rack,
+        at: now,
+        into: &effects
+      )
+      for placement in rackPlacements {
         round.launches.append((attempt, placement))
         let node = cluster.nodes.rooms[placement.node].number
-        for task in unassigned.prefix(placement.count) {
+        for task in unassignedTasks.prefix(placement.count) {
           cluster.occupancy.add(
             TaskAttempt(attempt: attempt, task: task),
             on: node,
@@ -122,7 +127,7 @@ extension MasterCore {
           )
           attempt = attempt.advanced(by: 1)
         }
-        unassigned = unassigned.dropFirst(placement.count)
+        unassignedTasks = unassignedTasks.dropFirst(placement.count)
       }
     }
     round.shares.addUsage(cluster.shapes.amounts(of: request.shape) * tasks.count, request.name.framework)

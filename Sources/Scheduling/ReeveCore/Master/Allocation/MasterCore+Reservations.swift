@@ -44,7 +44,11 @@ extension MasterCore {
   ) {
     for id in unheld where allocator.reservations[id]?.rack == rack {
       if let row = allocator.reservations[id], row.preemption != nil, row.node == nil {
-        allocator.failedPreemptions.noteRefusal(by: rack, row.shape, until: now + settings.preemptAgain)
+        allocator.failedPreemptions.noteRefusal(
+          by: rack,
+          row.shape,
+          until: now + settings.preemptionRetryDelay
+        )
       }
       if allocator.reservations[id]?.isOffered == true {
         rescind(allocator.offers.all { $0.reservations.contains(id) }, for: .nodeLost, into: &effects)
@@ -137,13 +141,13 @@ extension MasterCore {
     else { return }
     var dueRequests: [(request: AllocationRequest, count: Int)] = []
     for request in round.blocked.prefix(Allocator.shallowDepth) {
-      let lacking = round.shares.countWithinGuarantee(
+      let countBelowGuarantee = round.shares.countWithinGuarantee(
         of: request.name.framework,
         cluster.shapes.amounts(of: request.shape)
       )
-      let count = min(lacking, waitingCount(of: request), Self.reclaimedMax)
-      guard count > 0, let since = allocator.starvation[request.name] else { continue }
-      let time = max(since + settings.reclaimAfter, allocator.reclaims.next)
+      let count = min(countBelowGuarantee, waitingCount(of: request), Self.reclaimedMax)
+      guard count > 0, let starvingSince = allocator.starvation[request.name] else { continue }
+      let time = max(starvingSince + settings.reclaimAfter, allocator.reclaims.next)
       if time <= round.now { dueRequests.append((request, count)) } else { allocator.scheduleRound(at: time) }
     }
     guard !dueRequests.isEmpty else { return }

@@ -4,8 +4,8 @@ import ReeveModel
 struct ReclaimableShares: Sendable {
   /// The resources that may still be taken from each role, on all racks together.
   private var remainingByRole: [String: Resources] = [:]
-  private var used: [RackNumber: [String: Resources]] = [:]
-  private var granted: [RackNumber: [ReservationRequest.ReclaimLimit]] = [:]
+  private var usageByRackAndRole: [RackNumber: [String: Resources]] = [:]
+  private var grantedLimits: [RackNumber: [ReservationRequest.ReclaimLimit]] = [:]
 
   /// Computes the surplus of all roles except `roles`, which reclaim resources.
   init(in cluster: Cluster, besides roles: Set<String>) {
@@ -30,18 +30,18 @@ struct ReclaimableShares: Sendable {
       let demandedShare = claim.demanded.dominantShare(of: total)
       let guarantee = state.frameworks.role(named: name).guarantee?.finite ?? .zero
       // Racks take standard resources. A guarantee of a custom resource protects the same part of these.
-      let part = claim.demanded.custom.reduce(demandedShare > 0 ? share / demandedShare : 0) {
+      let keptFraction = claim.demanded.custom.reduce(demandedShare > 0 ? share / demandedShare : 0) {
         max($0, min(1, Double(guarantee[$1.name]) / Double($1.millis)))
       }
       let demanded = claim.demanded.standard
       remainingByRole[name] =
-        demanded - demanded.scaled(by: part).maximum(guarantee.standard).minimum(demanded)
+        demanded - demanded.scaled(by: keptFraction).maximum(guarantee.standard).minimum(demanded)
     }
     guard remainingByRole.values.contains(where: { $0 != .zero }) else { return }
     for attempt in state.active.values {
       let role = state.role(ofJob: attempt.job)
       guard remainingByRole[role] ?? .zero != .zero else { continue }
-      used[attempt.rack, default: [:]][role, default: .zero] +=
+      usageByRackAndRole[attempt.rack, default: [:]][role, default: .zero] +=
         state.templates[attempt.template.index].resources
     }
   }
@@ -49,9 +49,11 @@ struct ReclaimableShares: Sendable {
   /// Racks with a surplus, the largest in CPU first.
   var racks: [RackNumber] {
     func reclaimableAmount(_ rack: RackNumber) -> Int64 {
-      (used[rack] ?? [:]).reduce(0) { $0 + $1.value.minimum(remainingByRole[$1.key] ?? .zero).cpuMillis }
+      (usageByRackAndRole[rack] ?? [:]).reduce(0) {
+        $0 + $1.value.minimum(remainingByRole[$1.key] ?? .zero).cpuMillis
+      }
     }
-    return used.keys.filter { reclaimableAmount($0) > 0 }.sorted {
+    return usageByRackAndRole.keys.filter { reclaimableAmount($0) > 0 }.sorted {
       (reclaimableAmount($1), $0) < (reclaimableAmount($0), $1)
     }
   }
@@ -62,9 +64,9 @@ struct ReclaimableShares: Sendable {
   mutating func reclaimLimits(from rack: RackNumber, _ roles: inout RoleNumbers) -> [ReservationRequest
     .ReclaimLimit]
   {
-    if let granted = granted[rack] { return granted }
+    if let grantedLimits = grantedLimits[rack] { return grantedLimits }
     var preemptionLimits: [ReservationRequest.ReclaimLimit] = []
-    for (role, amount) in (used[rack] ?? [:]).sorted(by: { $0.key < $1.key }) {
+    for (role, amount) in (usageByRackAndRole[rack] ?? [:]).sorted(by: { $0.key < $1.key }) {
       let preemptible = amount.minimum(remainingByRole[role] ?? .zero)
       guard preemptible.cpuMillis > 0 || preemptible.memory > 0 else { continue }
       preemptionLimits.append(
@@ -72,7 +74,7 @@ struct ReclaimableShares: Sendable {
       )
       remainingByRole[role, default: .zero] -= preemptible
     }
-    if !preemptionLimits.isEmpty { granted[rack] = preemptionLimits }
+    if !preemptionLimits.isEmpty { grantedLimits[rack] = preemptionLimits }
     return preemptionLimits
   }
 }

@@ -21,7 +21,7 @@ struct ReservationTable: Sendable {
     var isOffered = false
     /// The attempts that may be preempted for it, and the task that needs them to be.
     var preemption: ReservationRequest.Preemption?
-    var task = TaskNumber(0)
+    var preemptingTask = TaskNumber(0)
 
     var framework: FrameworkNumber { name.framework }
     var key: UInt32? { name.key }
@@ -29,14 +29,14 @@ struct ReservationTable: Sendable {
   }
 
   private(set) var rows: OrderedDictionary<ReservationID, Reservation> = [:]
-  private var next: UInt64 = 1
+  private var nextID: UInt64 = 1
 
   subscript(id: ReservationID) -> Reservation? { rows[id] }
 
   mutating func add(_ row: Reservation) -> ReservationID {
-    defer { next += 1 }
-    rows[ReservationID(next)] = row
-    return ReservationID(next)
+    defer { nextID += 1 }
+    rows[ReservationID(nextID)] = row
+    return ReservationID(nextID)
   }
 
   mutating func remove(_ id: ReservationID) -> Reservation? { rows.removeValue(forKey: id) }

@@ -6,7 +6,7 @@ import ReeveModel
 // a blocked task, and racks can use their backlogs on all nodes.
 extension MasterCore {
   /// The first interval after which a reservation moves if its shortage hasn't fallen.
-  private static let firstReview = TimeSpan.seconds(2)
+  private static let firstReviewDelay = TimeSpan.seconds(2)
 
   /// Reserves nodes for the blocked tasks that come before a request.
   mutating func reserveNodes(before overtaker: AllocationRequest, in round: inout AllocationRound) {
@@ -62,7 +62,7 @@ extension MasterCore {
       }
       allocator.plan.reserve(
         forecast.node,
-        forecast.reservation(for: blocked.key, reviewedAfter: Self.firstReview, at: round.now)
+        forecast.reservation(for: blocked.key, reviewedAfter: Self.firstReviewDelay, at: round.now)
       )
       round.bind(forecast.node)
     }
@@ -84,13 +84,13 @@ extension MasterCore {
     in round: AllocationRound
   ) -> Int {
     let framework = blocked.name.framework
-    let byShares = round.shares.lead(
+    let countByShares = round.shares.lead(
       of: framework,
       over: overtaker.name.framework,
       in: cluster.shapes.amounts(of: blocked.shape)
     )
-    guard let run = blocked.run, let laterRun = overtaker.run else { return byShares }
-    return queue.ready.count(of: run, before: laterRun, atMost: min(byShares, cluster.nodes.rows.count))
+    guard let run = blocked.run, let laterRun = overtaker.run else { return countByShares }
+    return queue.ready.count(of: run, before: laterRun, atMost: min(countByShares, cluster.nodes.rows.count))
   }
 
   /// Whether a request must respect the reservation of a node. Otherwise it comes first and may take the node.
@@ -211,27 +211,27 @@ extension MasterCore {
       }
     }
     let interval = min(row.reviewInterval + row.reviewInterval, Limits.timeLimit)
-    var reviewed = best.reservation(for: row.request, reviewedAfter: interval, at: round.now)
-    reviewed.protectedRank = row.protectedRank
-    guard best.node != node else { return allocator.plan[node] = reviewed }
+    var renewedReservation = best.reservation(for: row.request, reviewedAfter: interval, at: round.now)
+    renewedReservation.protectedRank = row.protectedRank
+    guard best.node != node else { return allocator.plan[node] = renewedReservation }
     allocator.plan.release(node)
-    allocator.plan.reserve(best.node, reviewed)
+    allocator.plan.reserve(best.node, renewedReservation)
   }
 
   /// Releases the nodes that no blocked task needs, and protects the first reservation of each owner.
   mutating func settleReservedNodes(after round: AllocationRound) {
     guard allocator.plan.count > 0 else { return }
-    var needed = round.postponed
+    var neededRequests = round.postponed
     var owners: Set<AllocationRequest.Owner> = []
     for request in round.blocked where !allocator.plan.nodes(of: request.key).isEmpty {
-      needed.insert(request.key)
+      neededRequests.insert(request.key)
       allocator.plan.trim(request.key, to: waitingCount(of: request))
       for (index, node) in allocator.plan.nodes(of: request.key).enumerated() {
         let isFirst = index == 0 && owners.insert(request.key.owner).inserted
         allocator.plan[node]?.protectedRank = isFirst ? request.run?.front.rank ?? 0 : nil
       }
     }
-    for key in allocator.plan.nodesByRequest.keys.filter({ !needed.contains($0) }) {
+    for key in allocator.plan.nodesByRequest.keys.filter({ !neededRequests.contains($0) }) {
       let isUnvisited = round.isCutShort && key.lane.flatMap(queue.ready.run(at:))?.shape == key.name.shape
       if !isUnvisited { allocator.plan.trim(key, to: 0) }
     }

@@ -46,19 +46,19 @@ struct ReleaseTimeline: Sendable {
 
   /// The limits for other tasks on the node, so that they don't delay a reserved one.
   func backfillWindow(for needs: TaskNeeds) -> BackfillWindow {
-    let limited = occupants.indices.compactMap { index in
+    let latestEnds = occupants.indices.compactMap { index in
       occupants[index].latestEnd.map { (end: $0, index: index) }
     }
     var (futureRoom, start) = (room, now)
     // Attempts that end at the same time count together.
-    for (end, index) in limited.sorted(by: { $0.end < $1.end }) where !futureRoom.fits(needs) || end <= start
-    {
+    for (end, index) in latestEnds.sorted(by: { $0.end < $1.end })
+    where !futureRoom.fits(needs) || end <= start {
       futureRoom.remove(occupants[index].needs)
       start = max(start, end)
     }
-    let isKnown = futureRoom.fits(needs)
+    let isStartKnown = futureRoom.fits(needs)
     // An attempt without a limit may end long before the others, and the master doesn't know the GPUs of fractions.
-    if !isKnown || limited.count < occupants.count || !room.claimed.sharedGPUs.isEmpty {
+    if !isStartKnown || latestEnds.count < occupants.count || !room.claimed.sharedGPUs.isEmpty {
       futureRoom = leastRoom(fitting: needs)
     }
     if needs.gpuMillis > futureRoom.largestGPURequest, isFractionFreedByAnyEnd(needs) {
@@ -72,7 +72,7 @@ struct ReleaseTimeline: Sendable {
       futureRoom.add(needs)
     }
     futureRoom.free = futureRoom.free.orZero
-    return BackfillWindow(start: isKnown ? start : nil, spare: futureRoom)
+    return BackfillWindow(start: isStartKnown ? start : nil, spare: futureRoom)
   }
 
   /// Whether each attempt on a GPU frees enough for a task's fraction. The free fractions are then spare.
@@ -91,11 +91,13 @@ struct ReleaseTimeline: Sendable {
       disk: leastRelease(of: shortfall.disk) { $0.resources.disk }
     )
     // At least one of the attempts in the way ends, and frees its other resources, too.
-    var smallest: Resources?
+    var smallestRelease: Resources?
     for index in occupants.indices where room.lacks(partOf: occupants[index].needs, for: needs) {
-      smallest = occupants[index].needs.resources.minimum(smallest ?? occupants[index].needs.resources)
+      smallestRelease = occupants[index].needs.resources.minimum(
+        smallestRelease ?? occupants[index].needs.resources
+      )
     }
-    futureRoom.free += freed.maximum(smallest ?? .zero)
+    futureRoom.free += freed.maximum(smallestRelease ?? .zero)
     if room.claimed.sharedGPUs.isEmpty {
       futureRoom.claimed.wholeGPUs -= leastRelease(of: needs.gpuMillis / 1_000 - room.idleGPUs) {
         $0.gpuMillis / 1_000

@@ -33,7 +33,7 @@ struct ReservationPlan: Sendable {
   /// Nodes that were reserved or released since the racks were told.
   var changedNodes: [Int] = []
   /// Nodes on which an endless attempt was in the way of each shape. They are examined again later.
-  private var hopeless: [ShapeNumber: NodeBitset] = [:]
+  private var hopelessNodesByShape: [ShapeNumber: NodeBitset] = [:]
   private var hopelessSince = (time: Instant(microseconds: 0), longRunCount: UInt64(0))
 
   subscript(node: Int) -> ReservedNode? {
@@ -74,10 +74,10 @@ struct ReservationPlan: Sendable {
 
   var nextDeadline: Instant? { count == 0 ? nil : nodes.members().lazy.compactMap { rows[$0]?.due }.min() }
 
-  func hopelessNodes(for shape: ShapeNumber) -> NodeBitset { hopeless[shape] ?? NodeBitset() }
+  func hopelessNodes(for shape: ShapeNumber) -> NodeBitset { hopelessNodesByShape[shape] ?? NodeBitset() }
 
   mutating func noteHopeless(_ node: Int, for shape: ShapeNumber) {
-    hopeless[shape, default: NodeBitset()][node] = true
+    hopelessNodesByShape[shape, default: NodeBitset()][node] = true
   }
 
   /// Forgets the hopeless nodes after a second, and when the end of a long attempt has raised hope.
@@ -85,6 +85,6 @@ struct ReservationPlan: Sendable {
     guard hopelessSince.time + .seconds(1) <= now || hopelessSince.longRunCount != longRunCount else {
       return
     }
-    (hopeless, hopelessSince) = ([:], (now, longRunCount))
+    (hopelessNodesByShape, hopelessSince) = ([:], (now, longRunCount))
   }
 }

@@ -25,12 +25,12 @@ struct RackSession: Sendable {
   private var definedShapes: Set<ShapeNumber> = []
   private var carriedTemplates: Set<TemplateNumber> = []
   private var lastBatch: UInt64 = 0
-  private var pace = EventRate()
+  private var shortTermEndRate = EventRate()
   /// Ends per 2 s. Tasks that run for seconds end in waves, so a window of 0.1 s says little about them.
-  private var longPace = EventRate(per: Self.longWindow)
+  private var longTermEndRate = EventRate(per: Self.longWindow)
   private static let longWindow = TimeSpan.seconds(2)
   /// The resources that the last short attempt has freed.
-  private var lastFreed = TaskNeeds(.zero)
+  private var lastFreedNeeds = TaskNeeds(.zero)
   /// Shapes that the rack has returned. Until the given time, they don't join its backlog.
   private var returnedShapes: [ShapeNumber: Instant] = [:]
   /// Number of reports with returned tasks since the rack last started one.
@@ -40,7 +40,7 @@ struct RackSession: Sendable {
   /// Time until the rack's offer includes a launch.
   private(set) var roundTrip = TimeSpan.zero
   /// Batch that `roundTrip` is being measured with.
-  private var timed: (batch: UInt64, sent: Instant)?
+  private var roundTripProbe: (batch: UInt64, sent: Instant)?
   var recalledAt: Instant?
   /// Time at which collected acknowledgements must be sent.
   private(set) var acknowledgementsDue: Instant?
@@ -99,8 +99,9 @@ struct RackSession: Sendable {
 
   /// Whether a task would start soon in the backlog, because the attempts that end free its CPUs and claims.
   func mayWait(_ shape: ShapeNumber, _ needs: TaskNeeds, at now: Instant) -> Bool {
-    needs.resources.cpuMillis <= lastFreed.resources.cpuMillis && needs.gpuMillis <= lastFreed.gpuMillis
-      && (!needs.hasOtherClaims || needs == lastFreed) && returnedShapes[shape].map { $0 <= now } ?? true
+    needs.resources.cpuMillis <= lastFreedNeeds.resources.cpuMillis
+      && needs.gpuMillis <= lastFreedNeeds.gpuMillis
+      && (!needs.hasOtherClaims || needs == lastFreedNeeds) && returnedShapes[shape].map { $0 <= now } ?? true
   }
 
   /// The longest run time for which a backlog pays off. Longer tasks lose at most 1 % by a round trip.
@@ -111,26 +112,29 @@ struct RackSession: Sendable {
   /// With this backlog, freed resources are reused without a round trip to the master. The target is the
   /// number of short tasks that end at the rack in 0.1 s plus two round trips.
   mutating func backlogTarget(at now: Instant) -> Int {
-    let (trips, span) = (2 * roundTrip.seconds, Self.paceWindow)
-    let shortAttemptEnds = Double(pace.current(at: now)) * (span + trips) / span
-    let longAttemptEnds = Double(longPace.current(at: now)) * (2 * span + trips) / Self.longWindow.seconds
+    let (trips, span) = (2 * roundTrip.seconds, Self.shortWindowSeconds)
+    let shortAttemptEnds = Double(shortTermEndRate.current(at: now)) * (span + trips) / span
+    let longAttemptEnds =
+      Double(longTermEndRate.current(at: now)) * (2 * span + trips) / Self.longWindow.seconds
     return Int(max(shortAttemptEnds, longAttemptEnds))
   }
 
   /// Maximum of a measured round trip, in microseconds. Longer ones mean that a process was suspended or
   /// overloaded, and more backlog wouldn't help.
-  private static let tripMax: Int64 = 250_000
-  /// Window of `pace`, in seconds.
-  private static let paceWindow = 0.1
+  private static let roundTripMicrosMax: Int64 = 250_000
+  /// Window of `shortTermEndRate`, in seconds.
+  private static let shortWindowSeconds = 0.1
 
   mutating func store(_ offer: RackOffer, countedIn batch: UInt64, at now: Instant) {
     self.offer = offer
     (self.offer.nodes, hasOffered) = ([], true)
-    if let (sent, sentAt) = timed, sent <= batch {
+    if let (sent, sentAt) = roundTripProbe, sent <= batch {
       // The estimate rises at once and falls slowly. Otherwise a single short trip would lower it too much.
-      let (trip, averageTrip) = (min((now - sentAt).microseconds, Self.tripMax), roundTrip.microseconds)
+      let (trip, averageTrip) = (
+        min((now - sentAt).microseconds, Self.roundTripMicrosMax), roundTrip.microseconds
+      )
       roundTrip = TimeSpan(microseconds: trip > averageTrip ? trip : averageTrip - (averageTrip - trip) / 8)
-      timed = nil
+      roundTripProbe = nil
     }
   }
 
@@ -140,9 +144,9 @@ struct RackSession: Sendable {
   ///   - freed: resources of the last one.
   ///   - now: current time.
   mutating func recordShortAttempts(ends: Int, freeing freed: TaskNeeds, at now: Instant) {
-    pace.add(ends, at: now)
-    longPace.add(ends, at: now)
-    lastFreed = freed
+    shortTermEndRate.add(ends, at: now)
+    longTermEndRate.add(ends, at: now)
+    lastFreedNeeds = freed
   }
 
   /// Whether a shape must be sent on this stream. `true` only the first time.
@@ -152,7 +156,7 @@ struct RackSession: Sendable {
   mutating func mustCarry(_ template: TemplateNumber) -> Bool { carriedTemplates.insert(template).inserted }
 
   /// Makes the stream carry all templates again, because they have changed.
-  mutating func forgetCarried() { carriedTemplates.removeAll() }
+  mutating func forgetSentTemplates() { carriedTemplates.removeAll() }
 
   /// Removes and returns the commands to send. Batches with launches or reservations are numbered.
   ///
@@ -169,7 +173,7 @@ struct RackSession: Sendable {
     if !commands.launches.isEmpty || !commands.reservations.isEmpty {
       lastBatch += 1
       commands.batch = lastBatch
-      if timed == nil { timed = (lastBatch, now) }
+      if roundTripProbe == nil { roundTripProbe = (lastBatch, now) }
     }
     defer { commands = RackCommands() }
     return commands

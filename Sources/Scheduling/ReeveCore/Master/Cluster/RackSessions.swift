@@ -7,7 +7,7 @@ struct RackSessions: Sendable {
   private(set) var rows: [RackSession] = []
   /// Rack schedulers without a rack, the longest waiting first.
   private(set) var standbys: [StandbyScheduler] = []
-  private var bySession: [SessionNumber: RackNumber] = [:]
+  private var racksBySession: [SessionNumber: RackNumber] = [:]
   /// Whether sessions opened or closed since the racks were last spread evenly. Otherwise each turn would
   /// have to check that.
   var mayBeUneven = false
@@ -18,7 +18,7 @@ struct RackSessions: Sendable {
   }
 
   /// Rack of a session. `nil`: the rack has a newer session, or there is none.
-  func rack(of session: SessionNumber) -> RackNumber? { bySession[session] }
+  func rack(of session: SessionNumber) -> RackNumber? { racksBySession[session] }
 
   struct StandbyScheduler: Sendable {
     var session: SessionNumber
@@ -42,8 +42,8 @@ struct RackSessions: Sendable {
 
   /// Takes a standby scheduler of the process that serves the fewest racks.
   mutating func takeStandby() -> StandbyScheduler? {
-    let loads = loads
-    let counts = standbys.map { loads[$0.hello.address] ?? 0 }
+    let rackCountsByAddress = rackCountsByAddress
+    let counts = standbys.map { rackCountsByAddress[$0.hello.address] ?? 0 }
     guard let lowestCount = counts.min(), let emptiestIndex = counts.firstIndex(of: lowestCount) else {
       return nil
     }
@@ -56,10 +56,10 @@ struct RackSessions: Sendable {
   }
 
   /// Number of racks that each process serves, by address. Includes standby processes without a rack.
-  var loads: [String: Int] {
-    var loads = Dictionary(standbys.map { ($0.hello.address, 0) }) { a, _ in a }
-    for row in rows where row.session != nil { loads[row.address, default: 0] += 1 }
-    return loads
+  var rackCountsByAddress: [String: Int] {
+    var rackCountsByAddress = Dictionary(standbys.map { ($0.hello.address, 0) }) { a, _ in a }
+    for row in rows where row.session != nil { rackCountsByAddress[row.address, default: 0] += 1 }
+    return rackCountsByAddress
   }
 
   /// Extends deadlines by the time for which this master was suspended. Reconnections couldn't be noticed
@@ -74,21 +74,21 @@ struct RackSessions: Sendable {
   mutating func open(_ session: SessionNumber, rack: RackNumber, _ hello: RackHello) -> SessionNumber? {
     mayBeUneven = true
     let olderSession = self[rack].session
-    if let olderSession { bySession[olderSession] = nil }
+    if let olderSession { racksBySession[olderSession] = nil }
     let nodes = self[rack].nodes
     self[rack] = RackSession()
     self[rack].session = session
     self[rack].isOwn = hello.claim == .own
     self[rack].address = hello.address
     self[rack].nodes = nodes
-    bySession[session] = rack
+    racksBySession[session] = rack
     return olderSession
   }
 
   mutating func close(_ session: SessionNumber, disconnectedSince time: Instant) {
     mayBeUneven = true
     standbys.removeAll { $0.session == session }
-    guard let rack = bySession.removeValue(forKey: session) else { return }
+    guard let rack = racksBySession.removeValue(forKey: session) else { return }
     self[rack].session = nil
     self[rack].disconnectedSince = time
     self[rack].isSynchronized = false

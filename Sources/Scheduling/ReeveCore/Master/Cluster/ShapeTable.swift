@@ -8,8 +8,8 @@ package struct ShapeTable: Sendable {
   private var needs: [TaskNeeds] = []
   private var amounts: [ResourceSet] = []
   /// Numbers of the different lists of constraints, and the list of each shape.
-  private var listNumbers: [[AttributeConstraint]: Int] = [:]
-  private var lists: [Int?] = []
+  private var constraintListNumbers: [[AttributeConstraint]: Int] = [:]
+  private var constraintListByShape: [Int?] = []
 
   package init() {}
 
@@ -19,9 +19,11 @@ package struct ShapeTable: Sendable {
     numbers[shape] = number
     shapes.append(shape)
     needs.append(TaskNeeds(shape.resources, shape.placement))
-    let list = shape.constraints.isEmpty ? nil : listNumbers[shape.constraints] ?? listNumbers.count
-    listNumbers[shape.constraints] = list
-    lists.append(list)
+    let list =
+      shape.constraints.isEmpty
+      ? nil : constraintListNumbers[shape.constraints] ?? constraintListNumbers.count
+    constraintListNumbers[shape.constraints] = list
+    constraintListByShape.append(list)
     amounts.append(shape.amounts)
     return number
   }
@@ -36,7 +38,7 @@ package struct ShapeTable: Sendable {
   func needs(of number: ShapeNumber) -> TaskNeeds { needs[number.index] }
 
   /// A number that all shapes with the same constraints share. `nil`: the shape has none.
-  func constraintList(of number: ShapeNumber) -> Int? { lists[number.index] }
+  func constraintList(of number: ShapeNumber) -> Int? { constraintListByShape[number.index] }
 
   func has(_ number: ShapeNumber) -> Bool { number.index < shapes.count }
 

@@ -4,8 +4,8 @@ import ReeveModel
 ///
 /// A framework that submits its tasks one by one sends a template with each.
 struct TemplateInterner: Sendable {
-  private var first: [Key: TemplateNumber] = [:]
-  private var last: (own: TemplateNumber, shared: TemplateNumber)?
+  private var firstNumberByKey: [Key: TemplateNumber] = [:]
+  private var lastLookup: (own: TemplateNumber, shared: TemplateNumber)?
 
   /// Size at which the table is cleared, to limit its memory.
   private static let countMax = 1_024
@@ -24,12 +24,12 @@ struct TemplateInterner: Sendable {
   mutating func shared(_ jobTemplate: TemplateNumber, _ template: TaskTemplate, of head: JobNumber)
     -> TemplateNumber
   {
-    if let last, last.own == jobTemplate { return last.shared }
-    if first.count >= Self.countMax { first.removeAll(keepingCapacity: true) }
+    if let lastLookup, lastLookup.own == jobTemplate { return lastLookup.shared }
+    if firstNumberByKey.count >= Self.countMax { firstNumberByKey.removeAll(keepingCapacity: true) }
     let key = Key(job: head, template: template)
-    let sharedTemplate = first[key] ?? jobTemplate
-    first[key] = sharedTemplate
-    last = (jobTemplate, sharedTemplate)
+    let sharedTemplate = firstNumberByKey[key] ?? jobTemplate
+    firstNumberByKey[key] = sharedTemplate
+    lastLookup = (jobTemplate, sharedTemplate)
     return sharedTemplate
   }
 }

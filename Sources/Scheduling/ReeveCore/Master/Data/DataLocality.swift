@@ -11,7 +11,7 @@ struct DataLocality: Sendable {
   /// All racks have answered the queries up to this ID.
   private var lastAnswered: UInt64 = 0
   /// Number of tasks and names that may still enter windows in this round, and at all.
-  private var room = (inRound: 0, inMemory: 0)
+  private var entryBudget = (inRound: 0, inMemory: 0)
   /// The shapes whose tasks left nodes idle in the last round, with the reason.
   private(set) var delays: [ShapeNumber: Explanation.ReasonCode] = [:]
   private(set) var nextDeadline: Instant?
@@ -53,10 +53,10 @@ struct DataLocality: Sendable {
 
   /// Begins a round of the allocator, and drops the windows of lanes that have no tasks in them.
   mutating func beginRound(_ ready: ReadyQueue, _ racks: RackSessions, at now: Instant) {
-    (delays, nextDeadline, room) = ([:], nil, (Self.entriesPerRound, Self.entriesMax))
+    (delays, nextDeadline, entryBudget) = ([:], nil, (Self.entriesPerRound, Self.entriesMax))
     guard !windows.isEmpty || !openQueries.isEmpty else { return }
     for lane in windows.keys.filter({ ready.count(at: $0) == 0 }) { windows[lane] = nil }
-    room.inMemory -= windows.values.reduce(0) { $0 + $1.size }
+    entryBudget.inMemory -= windows.values.reduce(0) { $0 + $1.size }
     lastAnswered = racks.rows.reduce(lastQuery) { last, rack in
       rack.isSynchronized ? min(last, rack.openQueries.map { $0.lowerBound - 1 } ?? last) : last
     }
@@ -75,33 +75,35 @@ struct DataLocality: Sendable {
     _ cluster: inout Cluster,
     at now: Instant
   ) {
-    let target = min(
+    let targetSize = min(
       max(Self.tasksPerNode * cluster.nodes.rows.count, Self.windowSizes.lowerBound),
       Self.windowSizes.upperBound
     )
     var window = windows.removeValue(forKey: run.laneIndex) ?? InputWindow(shape: run.shape)
     defer { windows[run.laneIndex] = window }
     let (count, lacksFront) = (ready.windowCount(at: run.laneIndex), window.groupOf[run.front.first] == nil)
-    if window.shape != run.shape || window.groupOf.count > 2 * count + 64 || count > 2 * target
+    if window.shape != run.shape || window.groupOf.count > 2 * count + 64 || count > 2 * targetSize
       || lacksFront && ready.isFrontInWindow(at: run.laneIndex)
     {
       ready.closeWindow(at: run.laneIndex)
       window = InputWindow(shape: run.shape)
     }
     // The window is refilled in steps, because each step costs a message to every rack.
-    guard window.groupOf[run.front.first] == nil || count < target - target / 16 else { return }
+    guard window.groupOf[run.front.first] == nil || count < targetSize - targetSize / 16 else { return }
     var (queries, names) = ([InputQuery](), InputNames(limit: Self.inputsMax))
-    while min(room.inRound, room.inMemory) > 0 || window.groupOf[run.front.first] == nil,
-      let task = ready.extendWindow(at: run.laneIndex, to: target)
+    while min(entryBudget.inRound, entryBudget.inMemory) > 0 || window.groupOf[run.front.first] == nil,
+      let task = ready.extendWindow(at: run.laneIndex, to: targetSize)
     {
       let (inputs, sizeBefore) = (names.inputs(of: task, in: cluster.state), window.size)
       if window.add(task, reading: inputs, as: lastQuery + 1, at: now) {
         lastQuery += 1
         if !inputs.isEmpty { queries.append(InputQuery(id: lastQuery, names: inputs)) }
       }
-      room = (room.inRound - (window.size - sizeBefore), room.inMemory - (window.size - sizeBefore))
+      entryBudget = (
+        entryBudget.inRound - (window.size - sizeBefore), entryBudget.inMemory - (window.size - sizeBefore)
+      )
     }
-    if room.inRound <= 0 { wake(at: now + .microseconds(1)) }
+    if entryBudget.inRound <= 0 { wake(at: now + .microseconds(1)) }
     guard !queries.isEmpty else { return }
     openQueries.append((lastQuery, run.laneIndex, now))
     for rack in cluster.state.registry.rackList where cluster.racks[rack].isSynchronized {
@@ -140,8 +142,8 @@ struct DataLocality: Sendable {
 private struct InputNames {
   let limit: Int
   /// The names of the last template without placeholders.
-  private var shared: (template: TemplateNumber, names: [DataName])?
-  private var referred = ReferredValues()
+  private var cachedInputs: (template: TemplateNumber, names: [DataName])?
+  private var referredValues = ReferredValues()
 
   init(limit: Int) { self.limit = limit }
 
@@ -149,12 +151,12 @@ private struct InputNames {
   mutating func inputs(of task: ReadyTaskRange, in state: ClusterState) -> [DataName] {
     let taskIndex = state.jobs[task.job].taskIndex(task.first)
     let number = state.jobs[task.job].template(at: taskIndex)
-    if let shared, shared.template == number { return shared.names }
+    if let cachedInputs, cachedInputs.template == number { return cachedInputs.names }
     let (texts, job) = (state.templates[number.index].inputs.prefix(limit), state.jobs[task.job].spec.id)
     guard texts.contains(where: { $0.utf8.contains(UInt8(ascii: "%")) }) else {
       let image = state.templates[number.index].preferredImage(under: state.policy.placement ?? .pack)
       let names = image.map { [$0] } ?? texts.compactMap { try? DataName(parsing: $0, of: job) }
-      shared = (number, names)
+      cachedInputs = (number, names)
       return names
     }
     let (spec, layout) = (state.jobs[task.job].spec, state.jobs[task.job].layout)
@@ -167,7 +169,7 @@ private struct InputNames {
         spec.arrays[$0].values.isEmpty ? nil : spec.arrays[$0].values[taskIndex - layout.arrays[$0].start]
       },
       outputs: state.jobs[task.job].references.isEmpty
-        ? [] : referred.values(of: taskIndex, in: task.job, state)
+        ? [] : referredValues.values(of: taskIndex, in: task.job, state)
     )
     return texts.compactMap { try? DataName(parsing: placeholders.expand($0), of: job) }
   }

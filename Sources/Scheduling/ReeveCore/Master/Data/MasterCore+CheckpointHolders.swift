@@ -33,31 +33,33 @@ extension MasterCore {
     let askerNode = cluster.state.registry.node(named: asker)
     let ranked = rankedNodes(for: task)
     // Nodes of earlier attempts are included, because the last checkpoint may not have been copied.
-    let former = (cluster.state.retryStates[task]?.pastAttempts ?? []).map(\.node).filter { isExpected($0) }
+    let formerNodes = (cluster.state.retryStates[task]?.pastAttempts ?? []).map(\.node).filter {
+      isExpected($0)
+    }
     let rack = askerNode.map { cluster.state.registry[$0].rack }
     // Nodes of other racks come first, then the asking node's rack, then drained and interrupted nodes.
-    let steps = ranked.map { node in
+    let nodesWithTier = ranked.map { node in
       let isDrained = cluster.state.registry.drains[node] != nil || cluster.interruption(of: node) != nil
       return (node, isDrained ? 2 : cluster.state.registry[node].rack == rack ? 1 : 0)
     }
-    let ordered = (0...2).flatMap { step in steps.filter { $0.1 == step }.map(\.0) }
+    let orderedNodes = (0...2).flatMap { step in nodesWithTier.filter { $0.1 == step }.map(\.0) }
     var holderNodes: Set<NodeNumber> = askerNode.map { [$0] } ?? []
     return CheckpointHolders(
-      holders: (ordered + former).filter { holderNodes.insert($0).inserted }.map { node in
+      holders: (orderedNodes + formerNodes).filter { holderNodes.insert($0).inserted }.map { node in
         let nodeEntry = cluster.state.registry[node]
         return CheckpointHolders.Holder(
           node: nodeEntry.name,
           address: cluster.racks[nodeEntry.rack].nodes[node]?.address ?? ""
         )
       },
-      mayHaveCopies: cluster.state.retryStates[task] != nil || wasReopened(task),
+      mayHaveCopies: cluster.state.retryStates[task] != nil || hasRetriedEndedTasks(task),
       keptFor: keptFor(task)
     )
   }
 
   /// Whether the task's job was retried by a user. The number of earlier attempts is then unknown.
-  private func wasReopened(_ task: TaskNumber) -> Bool {
-    cluster.state.jobs.number(of: task).map { cluster.state.jobs[$0].wasReopened } ?? false
+  private func hasRetriedEndedTasks(_ task: TaskNumber) -> Bool {
+    cluster.state.jobs.number(of: task).map { cluster.state.jobs[$0].hasRetriedEndedTasks } ?? false
   }
 
   private func keptFor(_ task: TaskNumber) -> TimeSpan? {
@@ -70,8 +72,8 @@ extension MasterCore {
   /// The latter are in other racks than the first node. So each agent finds a holder outside its own rack, if
   /// there is one.
   func rankedNodes(for task: TaskNumber) -> [NodeNumber] {
-    var mixed = SeededRandom(task.rawValue)
-    let seed = mixed.next()
+    var seedMixer = SeededRandom(task.rawValue)
+    let seed = seedMixer.next()
     let nodes = cluster.state.registry.nodes.indices.lazy.map { NodeNumber(UInt32($0) + 1) }
       .filter(isExpected)
     let weights = nodes.map { node in

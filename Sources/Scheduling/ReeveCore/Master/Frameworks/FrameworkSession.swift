@@ -16,10 +16,10 @@ struct FrameworkSession: Sendable {
   /// Tasks that racks have returned. They are assigned again without an offer.
   var returned = ReturnedTasks()
   /// Tasks with an update to send, in the order of their changes.
-  private var changed: OrderedSet<TaskNumber> = []
+  private var changedTasks: OrderedSet<TaskNumber> = []
   /// Unacknowledged updates, and the latest one of each task in them.
-  private var inFlight: [UInt64: TaskNumber] = [:]
-  private var latest: [TaskNumber: UInt64] = [:]
+  private var unacknowledgedUpdates: [UInt64: TaskNumber] = [:]
+  private var latestUpdateByTask: [TaskNumber: UInt64] = [:]
   private var lastUpdate: UInt64 = 0
 
   /// The maximum number of unacknowledged updates. At this number, the framework gets no more until it
@@ -105,15 +105,15 @@ struct FrameworkSession: Sendable {
 
   // MARK: Updates
 
-  mutating func recordChangedTask(_ task: TaskNumber) { changed.append(task) }
+  mutating func recordChangedTask(_ task: TaskNumber) { changedTasks.append(task) }
 
   /// Opens a session. Unacknowledged updates are sent again.
   mutating func beginStream(_ session: SessionNumber) {
     self.session = session
     disconnectedSince = nil
     (demands, demandIndexByKey) = ([], [:])
-    for (_, task) in inFlight.sorted(by: { $0.key < $1.key }) { changed.append(task) }
-    (inFlight, latest) = ([:], [:])
+    for (_, task) in unacknowledgedUpdates.sorted(by: { $0.key < $1.key }) { changedTasks.append(task) }
+    (unacknowledgedUpdates, latestUpdateByTask) = ([:], [:])
   }
 
   mutating func endStream(at now: Instant) {
@@ -124,13 +124,15 @@ struct FrameworkSession: Sendable {
 
   /// Takes the next tasks to report, each with a number for the update. Numbers differ between leaders.
   mutating func takeChanged(in term: Term) -> [(id: UInt64, task: TaskNumber)] {
-    guard session != nil, !changed.isEmpty, inFlight.count < Self.updatesMax else { return [] }
-    let tasks = changed.prefix(Self.updatesMax - inFlight.count)
-    changed.removeFirst(tasks.count)
+    guard session != nil, !changedTasks.isEmpty, unacknowledgedUpdates.count < Self.updatesMax else {
+      return []
+    }
+    let tasks = changedTasks.prefix(Self.updatesMax - unacknowledgedUpdates.count)
+    changedTasks.removeFirst(tasks.count)
     return tasks.map { task in
       lastUpdate = max(lastUpdate, UInt64(term.rawValue) << 40) + 1
-      inFlight[lastUpdate] = task
-      latest[task] = lastUpdate
+      unacknowledgedUpdates[lastUpdate] = task
+      latestUpdateByTask[task] = lastUpdate
       return (lastUpdate, task)
     }
   }
@@ -139,9 +141,11 @@ struct FrameworkSession: Sendable {
   /// - Returns: the tasks whose latest state the framework now knows.
   mutating func acknowledge(_ ids: [UInt64]) -> [TaskNumber] {
     ids.compactMap { id in
-      guard let task = inFlight.removeValue(forKey: id), latest[task] == id else { return nil }
-      latest[task] = nil
-      return changed.contains(task) ? nil : task
+      guard let task = unacknowledgedUpdates.removeValue(forKey: id), latestUpdateByTask[task] == id else {
+        return nil
+      }
+      latestUpdateByTask[task] = nil
+      return changedTasks.contains(task) ? nil : task
     }
   }
 }
@@ -194,7 +198,7 @@ struct ReturnedTasks: Sendable {
 /// The sessions of all frameworks.
 struct FrameworkSessions: Sendable {
   private var rows: [FrameworkSession] = [FrameworkSession()]
-  private var bySession: [SessionNumber: FrameworkNumber] = [:]
+  private var frameworksBySession: [SessionNumber: FrameworkNumber] = [:]
 
   subscript(number: FrameworkNumber) -> FrameworkSession {
     _read { yield rows[number.index] }
@@ -230,22 +234,22 @@ struct FrameworkSessions: Sendable {
     for i in rows.indices where !rows[i].returned.isEmpty { rows[i].returned.remove(removedRanges) }
   }
 
-  func framework(of session: SessionNumber) -> FrameworkNumber? { bySession[session] }
+  func framework(of session: SessionNumber) -> FrameworkNumber? { frameworksBySession[session] }
 
   /// Opens the session of a framework.
   /// - Returns: the older session that it replaces.
   mutating func open(_ session: SessionNumber, _ number: FrameworkNumber) -> SessionNumber? {
     let olderSession = self[number].session
-    if let olderSession { bySession[olderSession] = nil }
+    if let olderSession { frameworksBySession[olderSession] = nil }
     self[number].beginStream(session)
-    bySession[session] = number
+    frameworksBySession[session] = number
     return olderSession
   }
 
   /// Closes a session.
   /// - Returns: its framework, unless a newer session has replaced this one.
   mutating func close(_ session: SessionNumber, at now: Instant) -> FrameworkNumber? {
-    guard let number = bySession.removeValue(forKey: session) else { return nil }
+    guard let number = frameworksBySession.removeValue(forKey: session) else { return nil }
     self[number].endStream(at: now)
     return number
   }

@@ -10,13 +10,13 @@ extension MasterCore {
   ) {
     do throws(Refusal) {
       try checkOwner(of: info.id, is: info.user, field: "framework")
-      let registered = cluster.state.frameworks[info.id]
+      let existingNumber = cluster.state.frameworks[info.id]
       let number: FrameworkNumber
-      if let registered {
-        number = registered
-        try resubscribe(info, registered, into: &effects)
+      if let existingNumber {
+        number = existingNumber
+        try resubscribe(info, existingNumber, into: &effects)
       } else {
-        number = try begin(info, at: now, into: &effects)
+        number = try registerFramework(info, at: now, into: &effects)
       }
       frameworks.grow(to: cluster.state.frameworks.rows.count, disconnectedSince: now.boot)
       takeOffersBack(from: number)
@@ -26,7 +26,7 @@ extension MasterCore {
       let welcome = FrameworkWelcome(
         framework: info.id,
         term: cluster.state.term,
-        isResumed: registered != nil
+        isResumed: existingNumber != nil
       )
       effects.append(.welcomed(session, welcome))
     } catch { effects.append(.refuseFramework(session, error)) }
@@ -59,14 +59,14 @@ extension MasterCore {
 
   /// Reports a framework's new role to all racks, for running attempts and for later launches.
   private mutating func sendRole(of framework: FrameworkNumber) {
-    for rack in cluster.state.registry.rackList { cluster.racks[rack].forgetCarried() }
+    for rack in cluster.state.registry.rackList { cluster.racks[rack].forgetSentTemplates() }
     let attempts = cluster.state.active.filter { cluster.state.jobs[$0.value.job].framework == framework }
     for (task, active) in attempts.sorted(by: { $0.key < $1.key }) {
       sendKnownAttempts(task, active, to: active.rack)
     }
   }
 
-  private mutating func begin(
+  private mutating func registerFramework(
     _ info: FrameworkInfo,
     at now: Now,
     into effects: inout [MasterEffect]
@@ -140,8 +140,15 @@ extension MasterCore {
     case .demand(let shapes):
       try demand(shapes, by: framework, at: now.boot, into: &effects)
       return shapes.count
-    case .accept(let offers, let spec, let hasRoom):
-      return try accept(offers, spec, hasRoom: hasRoom, by: framework, at: now, into: &effects)
+    case .accept(let offers, let spec, let journalHasSpace):
+      return try accept(
+        offers,
+        spec,
+        journalHasSpace: journalHasSpace,
+        by: framework,
+        at: now,
+        into: &effects
+      )
     case .decline(let offers): return try decline(offers, by: framework, at: now.boot)
     case .kill(let tasks): return try kill(tasks, of: framework, at: now, into: &effects)
     case .acknowledge(let updates):
@@ -161,7 +168,7 @@ extension MasterCore {
   }
 
   /// Removes frameworks that have been disconnected for longer than their fail-over time.
-  mutating func removeLeftFrameworks(at now: Now, into effects: inout [MasterEffect]) {
+  mutating func removeExpiredFrameworks(at now: Now, into effects: inout [MasterEffect]) {
     guard frameworks.hasOthers else { return }
     for number in cluster.state.frameworks.live where leaves(number).map({ $0 <= now.boot }) ?? false {
       remove(number, at: now, into: &effects)
@@ -275,7 +282,7 @@ extension MasterCore {
   ) throws(Refusal) -> Int {
     let tasks: [TaskNumber]
     if names.isEmpty {
-      let unended = runs(ofFramework: framework).flatMap { run in
+      let unfinishedRanges = runs(ofFramework: framework).flatMap { run in
         let job = cluster.state.jobs.job(of: run.first)
         return cluster.state.jobs[job].runs(in: cluster.state.jobs[job].taskIndices(run)) { state, _ in
           !state.isTerminal
@@ -285,7 +292,7 @@ extension MasterCore {
         cluster.state.jobs[cluster.state.jobs.job(of: $0)].framework == framework
       }
       tasks =
-        unended.flatMap { run in (run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) } }
+        unfinishedRanges.flatMap { run in (run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) } }
         + endedTasks.sorted()
     } else {
       tasks = try self.tasks(names, of: framework, into: &effects)

@@ -40,10 +40,10 @@ extension MasterCore {
     func isUndemanded(_ name: StarvationTable.Name) -> Bool {
       name.framework == framework && name.key != nil && !demandedShapes.contains(name)
     }
-    let pinned = Set(frameworks[framework].demands.lazy.filter(\.declared.isPinned).map(\.declared.key))
+    let pinnedKeys = Set(frameworks[framework].demands.lazy.filter(\.declared.isPinned).map(\.declared.key))
     // If a demand is now pinned, its offers without a node no longer match it.
     let voidOffers = allocator.offers.all {
-      isUndemanded($0.name) || $0.framework == framework && $0.node == nil && pinned.contains($0.key)
+      isUndemanded($0.name) || $0.framework == framework && $0.node == nil && pinnedKeys.contains($0.key)
     }
     rescind(voidOffers, for: .notDemanded, into: &effects)
     dropReservations { isUndemanded($0.name) }
@@ -150,10 +150,10 @@ extension MasterCore {
 
   /// Pauses the demands of declined or expired offers. The pause doubles each time.
   private mutating func pauseDemands(_ ids: [OfferID], at now: Instant) {
-    var names: Set<UInt64> = []
+    var pausedDemands: Set<UInt64> = []
     for id in ids {
       guard let row = allocator.offers[id],
-        names.insert(UInt64(row.framework.rawValue) << 32 | UInt64(row.key)).inserted
+        pausedDemands.insert(UInt64(row.framework.rawValue) << 32 | UInt64(row.key)).inserted
       else { continue }
       let (first, pauseMax) = (settings.declinePause.microseconds, settings.declinePauseMax.microseconds)
       frameworks[row.framework].changeDemand(row.key, row.shape) { demand in
@@ -180,7 +180,7 @@ extension MasterCore {
   mutating func accept(
     _ ids: [OfferID],
     _ spec: JobSpec,
-    hasRoom: Bool,
+    journalHasSpace: Bool,
     by framework: FrameworkNumber,
     at now: Now,
     into effects: inout [MasterEffect]
@@ -207,7 +207,7 @@ extension MasterCore {
         hint: "accept with fewer tasks at a time"
       )
     }
-    guard hasRoom, !leadership.isDiskLow else { throw Self.diskLow }
+    guard journalHasSpace, !leadership.isDiskLow else { throw Self.diskLow }
     // Send earlier commands first, so that the reservations apply to these launches alone.
     if isPinned { sendCommands(to: rack, at: now, into: &effects) }
     let placements = zip(rows, packing.used).flatMap { cluster.chargeLaunches(for: $0, usedSlices: $1) }

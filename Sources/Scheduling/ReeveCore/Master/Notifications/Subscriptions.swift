@@ -5,11 +5,11 @@ struct Subscriptions: Sendable {
   private var jobWatchers: [JobNumber: [RequestNumber]] = [:]
   private var taskFollowers: [TaskNumber: [RequestNumber]] = [:]
   /// Task that each request follows.
-  private var followed: [RequestNumber: TaskNumber] = [:]
+  private var followedTasks: [RequestNumber: TaskNumber] = [:]
   private var changedJobs: Set<JobNumber> = []
   private var changedTasks: [TaskNumber] = []
   /// Jobs still watched by each request.
-  private var open: [RequestNumber: Set<JobNumber>] = [:]
+  private var watchedJobs: [RequestNumber: Set<JobNumber>] = [:]
   private var nextProgress = Instant(microseconds: 0)
   private var isProgressDue = false
 
@@ -36,7 +36,7 @@ struct Subscriptions: Sendable {
       numbers.insert(number)
     }
     guard !numbers.isEmpty else { return false }
-    open[request] = numbers
+    watchedJobs[request] = numbers
     for job in numbers {
       jobWatchers[job, default: []].append(request)
       changedJobs.insert(job)
@@ -46,7 +46,7 @@ struct Subscriptions: Sendable {
 
   mutating func follow(_ task: TaskNumber, for request: RequestNumber) {
     taskFollowers[task, default: []].append(request)
-    followed[request] = task
+    followedTasks[request] = task
   }
 
   mutating func changed(_ job: JobNumber) { if jobWatchers[job] != nil { changedJobs.insert(job) } }
@@ -68,7 +68,7 @@ struct Subscriptions: Sendable {
   }
 
   mutating func endFollow(_ task: TaskNumber) {
-    for request in taskFollowers.removeValue(forKey: task) ?? [] { followed[request] = nil }
+    for request in taskFollowers.removeValue(forKey: task) ?? [] { followedTasks[request] = nil }
   }
 
   /// Takes the jobs to report now. Ended jobs are reported at once, others after `interval`.
@@ -88,20 +88,20 @@ struct Subscriptions: Sendable {
   /// Ends the subscription of a request to a job.
   /// - Returns: Whether it was the request's last job.
   mutating func endWatch(_ job: JobNumber, for request: RequestNumber) -> Bool {
-    open[request]?.remove(job)
+    watchedJobs[request]?.remove(job)
     jobWatchers[job]?.removeAll { $0 == request }
     if jobWatchers[job]?.isEmpty == true { jobWatchers[job] = nil }
-    guard open[request]?.isEmpty == true else { return false }
-    open[request] = nil
+    guard watchedJobs[request]?.isEmpty == true else { return false }
+    watchedJobs[request] = nil
     return true
   }
 
   mutating func close(_ request: RequestNumber) {
-    for job in open.removeValue(forKey: request) ?? [] {
+    for job in watchedJobs.removeValue(forKey: request) ?? [] {
       jobWatchers[job]?.removeAll { $0 == request }
       if jobWatchers[job]?.isEmpty == true { jobWatchers[job] = nil }
     }
-    if let task = followed.removeValue(forKey: request) {
+    if let task = followedTasks.removeValue(forKey: request) {
       taskFollowers[task]?.removeAll { $0 == request }
       if taskFollowers[task]?.isEmpty == true { taskFollowers[task] = nil }
     }

@@ -3,9 +3,9 @@ import ReeveModel
 /// Describes the nodes for the scaler, and remembers the events between two observations.
 struct NodeObserver: Sendable {
   /// Nodes on which attempts have ended. Short attempts would otherwise be missed.
-  private var used: Set<NodeNumber> = []
+  private var nodesWithEndedAttempts: Set<NodeNumber> = []
   /// For each drained node, an attempt from which on its rack knows of the drain.
-  private var fences: [NodeNumber: AttemptID] = [:]
+  private var drainFenceAttempts: [NodeNumber: AttemptID] = [:]
   private var nextExpiry = Instant(microseconds: .min)
   var saves = FileSaves()
 
@@ -15,12 +15,12 @@ struct NodeObserver: Sendable {
   private static let expiryInterval = TimeSpan.seconds(3_600)
 
   mutating func recordEnds(_ ends: [TaskEnd]) {
-    for end in ends { used.insert(end.node) }
+    for end in ends { nodesWithEndedAttempts.insert(end.node) }
     saves.record(ends)
   }
 
   /// Notes that a node was drained or resumed.
-  mutating func forgetFence(of node: NodeNumber) { fences[node] = nil }
+  mutating func forgetFence(of node: NodeNumber) { drainFenceAttempts[node] = nil }
 
   /// Whether it is time to search for expired files.
   mutating func takeExpiry(at now: Instant) -> Bool {
@@ -46,8 +46,8 @@ struct NodeObserver: Sendable {
       }
     }
     let next = cluster.state.firstFreeAttempt
-    fences = Dictionary(
-      uniqueKeysWithValues: cluster.state.registry.drains.keys.map { ($0, fences[$0] ?? next) }
+    drainFenceAttempts = Dictionary(
+      uniqueKeysWithValues: cluster.state.registry.drains.keys.map { ($0, drainFenceAttempts[$0] ?? next) }
     )
     var nodes: [ObservedNode] = []
     for (i, nodeEntry) in cluster.state.registry.nodes.enumerated() where !nodeEntry.isForgotten {
@@ -55,21 +55,21 @@ struct NodeObserver: Sendable {
       var node = ObservedNode(cluster.status(of: number), rack: cluster.state.registry[nodeEntry.rack].name)
       // The order makes sums of floating-point numbers the same in each run.
       node.attempts = (attempts[number] ?? []).sorted { $0.task < $1.task }.map(\.work)
-      node.wasUsed = used.contains(number)
+      node.wasUsed = nodesWithEndedAttempts.contains(number)
       // A launch that waits for its data may be meant for this node. A drain would send it back to the queue.
       if !node.wasUsed, node.attempts.isEmpty, let templates = waiting[nodeEntry.rack] {
         node.wasUsed = templates.contains { node.canRun(cluster.state.templates[$0.index].shape) }
       }
-      if let fence = fences[number] {
+      if let fence = drainFenceAttempts[number] {
         // A node that has moved may have launches of its former rack.
-        let oldest =
+        let oldestUnstartedAttempt =
           nodeEntry.lowestGeneration == .none ? oldestUnstarted[nodeEntry.rack] : oldestUnstarted.values.min()
         node.isDrained = true
-        node.isFenced = oldest.map { $0 >= fence } ?? true
+        node.isFenced = oldestUnstartedAttempt.map { $0 >= fence } ?? true
       }
       nodes.append(node)
     }
-    used.removeAll(keepingCapacity: true)
+    nodesWithEndedAttempts.removeAll(keepingCapacity: true)
     return nodes
   }
 }

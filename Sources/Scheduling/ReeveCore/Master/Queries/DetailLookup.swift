@@ -2,8 +2,8 @@ import ReeveModel
 
 /// Looks up details of the tasks in one answer. Values that neighbouring tasks share are looked up once.
 struct DetailLookup {
-  private var referred = ReferredValues()
-  private var origins = FailureOrigins()
+  private var referredValues = ReferredValues()
+  private var failureOrigins = FailureOrigins()
 
   /// Replaces placeholders, and finds out why the task never ran. All other values must be there.
   ///
@@ -26,12 +26,12 @@ struct DetailLookup {
       index: view.index,
       value: details.value,
       // Values that aren't set yet, or no longer kept, have a problem instead.
-      outputs: referred.values(of: taskIndex, in: number, state).filter(\.problem.isEmpty)
+      outputs: referredValues.values(of: taskIndex, in: number, state).filter(\.problem.isEmpty)
     )
     details.command = placeholders.expand(all: details.command)
     details.environment = placeholders.expand(variables: details.environment)
     if view.isSkipped, view.state == .failed {
-      details.failedDependency = origins.origin(of: taskIndex, in: number, state)
+      details.failedDependency = failureOrigins.origin(of: taskIndex, in: number, state)
     }
     if state.jobs[number].unstartedEnds[taskIndex]?.reason == .dataMissing {
       details.end = TaskEnd.Detail(message: state.powerCutMessage(of: taskIndex, in: number))

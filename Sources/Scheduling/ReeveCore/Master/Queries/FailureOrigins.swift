@@ -4,7 +4,7 @@ import ReeveModel
 struct FailureOrigins {
   private var job = JobNumber(0)
   private var entry = 0
-  private var shared: TaskView.FailedDependency?
+  private var sharedFailedDependency: TaskView.FailedDependency?
   /// Ranges and edges that may still be examined. It keeps long chains and large arrays from delaying others.
   private var scanBudget = Self.examinedMax
 
@@ -22,7 +22,7 @@ struct FailureOrigins {
     .FailedDependency?
   {
     let entry = state.jobs[job].layout.entry(at: taskIndex)
-    if job == self.job, entry == self.entry { return shared }
+    if job == self.job, entry == self.entry { return sharedFailedDependency }
     var failedMember: Member?
     var next: Member? = Member(job: job, taskIndex: taskIndex)
     while let member = next {
@@ -34,7 +34,7 @@ struct FailureOrigins {
     }
     let origin = failedMember.map { Self.describe($0, for: job, state) }
     let hasEach = state.targets(of: taskIndex, in: job).contains { $0.isEach }
-    if !hasEach { (self.job, self.entry, shared) = (job, entry, origin) }
+    if !hasEach { (self.job, self.entry, sharedFailedDependency) = (job, entry, origin) }
     return origin
   }
 

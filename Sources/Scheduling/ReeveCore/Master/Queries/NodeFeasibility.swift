@@ -3,18 +3,18 @@ import ReeveModel
 /// Checks whether a shape fits on any node when it is empty.
 struct NodeFeasibility: Sendable {
   private let racks: RackSessions
-  private let offered: OfferedNodes
+  private let offeredNodes: OfferedNodes
   private let registry: NodeRegistry
   /// The total resources of the nodes that meet some constraints. Shapes of a job often have the same ones.
   private var totals: [[AttributeConstraint]: [Resources]] = [:]
 
   init(of cluster: Cluster) {
-    (racks, offered, registry) = (cluster.racks, cluster.nodes, cluster.state.registry)
+    (racks, offeredNodes, registry) = (cluster.racks, cluster.nodes, cluster.state.registry)
   }
 
   /// The reason why a shape fits on no empty node. `nil`: it fits, or not all nodes have reported yet.
   mutating func neverFits(_ shape: Shape, field: String) -> Refusal? {
-    guard !offered.hasNode(largeEnoughFor: shape) else { return nil }
+    guard !offeredNodes.hasNode(largeEnoughFor: shape) else { return nil }
     if let refusal = neverHasUnits(shape, field: field) { return refusal }
     // Offers have only the disk space that is free now. A task can wait for more.
     if shape.resources.disk > 0, totals(of: shape.constraints).contains(where: shape.resources.fits) {
@@ -23,7 +23,7 @@ struct NodeFeasibility: Sendable {
     guard !shape.constraints.isEmpty else {
       // Racks that haven't reported their nodes yet may have the largest ones.
       let isUnknown = zip(registry.populations, racks.rows).contains { $0 > 0 && !$1.hasOffered }
-      return isUnknown ? nil : Self.neverFits(shape, Array(offered.sizes), field: field)
+      return isUnknown ? nil : Self.neverFits(shape, Array(offeredNodes.sizes), field: field)
     }
     guard haveAllReported else { return nil }
     if let refusal = unmet(shape.constraints, field: "\(field).constraints") { return refusal }

@@ -5,17 +5,17 @@ import ReeveModel
 struct ShownTasks {
   var views: [TaskView] = []
   /// The size of all texts, except the names of tasks.
-  private var bytes = 0
+  private var textBytes = 0
   private static let bytesMax = 2 << 20
 
   init(_ count: Int) { views.reserveCapacity(count) }
 
-  var isFull: Bool { bytes >= Self.bytesMax }
+  var isFull: Bool { textBytes >= Self.bytesMax }
 
   /// Counts the values that a view shares with the following ones of its template. The message contains them
   /// once.
   mutating func countCommon(of view: TaskView) {
-    bytes +=
+    textBytes +=
       Self.bytes(view.inputs) + Self.bytes(view.outputs) + JobSpec.bytesMax(of: view.labels)
       + view.constraints.wireBytesMax + view.placement.units.wireBytesMax
       + view.placement.antiAffinity.utf8.count
@@ -24,9 +24,9 @@ struct ShownTasks {
 
   /// Counts the value and the details of the last view.
   mutating func countDetails() {
-    bytes += views[views.count - 1].shortValue.utf8.count
+    textBytes += views[views.count - 1].shortValue.utf8.count
     guard let details = views.last?.details else { return }
-    bytes +=
+    textBytes +=
       Self.bytes(details.command) + Self.bytes(details.after) + JobSpec.bytesMax(of: details.environment)
       + (details.value?.utf8.count ?? 0) + (details.container?.wireBytesMax ?? 0)
   }

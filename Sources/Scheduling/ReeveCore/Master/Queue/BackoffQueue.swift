@@ -3,7 +3,7 @@ import ReeveModel
 
 /// Failed tasks whose retry is delayed.
 struct BackoffQueue: Sendable {
-  private var ends: [TaskNumber: Instant] = [:]
+  private var backoffEnds: [TaskNumber: Instant] = [:]
   private var retryTimes = Heap<BackOff>()
 
   private struct BackOff: Comparable {
@@ -12,26 +12,26 @@ struct BackoffQueue: Sendable {
     static func < (a: BackOff, b: BackOff) -> Bool { (a.retryAt, a.task) < (b.retryAt, b.task) }
   }
 
-  var isEmpty: Bool { ends.isEmpty }
+  var isEmpty: Bool { backoffEnds.isEmpty }
 
-  func contains(_ task: TaskNumber) -> Bool { !ends.isEmpty && ends[task] != nil }
+  func contains(_ task: TaskNumber) -> Bool { !backoffEnds.isEmpty && backoffEnds[task] != nil }
 
   /// Tasks of a range that aren't in back-off.
   func undelayed(in run: TaskRange) -> [TaskRange] {
-    guard !ends.isEmpty else { return [run] }
+    guard !backoffEnds.isEmpty else { return [run] }
     var runs: [TaskRange] = []
-    for number in run.first.rawValue..<run.end.rawValue where ends[TaskNumber(number)] == nil {
+    for number in run.first.rawValue..<run.end.rawValue where backoffEnds[TaskNumber(number)] == nil {
       runs.append(TaskNumber(number))
     }
     return runs
   }
 
   mutating func add(_ task: TaskNumber, until instant: Instant) {
-    ends[task] = instant
+    backoffEnds[task] = instant
     retryTimes.insert(BackOff(retryAt: instant, task: task))
   }
 
-  mutating func remove(_ task: TaskNumber) { if !ends.isEmpty { ends[task] = nil } }
+  mutating func remove(_ task: TaskNumber) { if !backoffEnds.isEmpty { backoffEnds[task] = nil } }
 
   /// Removes and returns tasks whose back-off has ended.
   mutating func takeDue(at now: Instant) -> [TaskNumber] {
@@ -39,8 +39,8 @@ struct BackoffQueue: Sendable {
     while let first = retryTimes.min, first.retryAt <= now {
       retryTimes.removeMin()
       // Entries are outdated if the task has ended or failed again since.
-      if ends[first.task] == first.retryAt {
-        ends[first.task] = nil
+      if backoffEnds[first.task] == first.retryAt {
+        backoffEnds[first.task] = nil
         tasks.append(first.task)
       }
     }

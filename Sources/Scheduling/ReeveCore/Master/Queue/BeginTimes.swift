@@ -6,7 +6,7 @@ import ReeveModel
 /// Templates are kept instead of tasks, because an array can have millions of tasks.
 struct BeginTimes: Sendable {
   /// The range that contains the delayed tasks of each template. Other tasks may lie between them.
-  private var waiting: [TemplateNumber: TaskRange] = [:]
+  private var delayedTasksByTemplate: [TemplateNumber: TaskRange] = [:]
   private var begins = Heap<Begin>()
   /// When to look at the wall clock again. `nil`: no template waits.
   private(set) var nextDeadline: Instant?
@@ -28,12 +28,12 @@ struct BeginTimes: Sendable {
     at now: Now
   ) -> Bool {
     guard let begin, now.machineWall < begin else { return false }
-    if let waitingRange = waiting[template] {
+    if let waitingRange = delayedTasksByTemplate[template] {
       let first = min(waitingRange.first, tasks.first)
       let count = max(waitingRange.end, tasks.end).rawValue - first.rawValue
-      waiting[template] = TaskRange(first: first, count: UInt32(count))
+      delayedTasksByTemplate[template] = TaskRange(first: first, count: UInt32(count))
     } else {
-      waiting[template] = tasks
+      delayedTasksByTemplate[template] = tasks
       begins.insert(Begin(beginsAt: begin, template: template))
       schedule(at: now)
     }
@@ -44,7 +44,9 @@ struct BeginTimes: Sendable {
   mutating func takeDue(at now: Now) -> (template: TemplateNumber, tasks: TaskRange)? {
     guard let first = begins.min else { return nil }
     defer { schedule(at: now) }
-    guard first.beginsAt <= now.machineWall, let tasks = waiting.removeValue(forKey: first.template) else {
+    guard first.beginsAt <= now.machineWall,
+      let tasks = delayedTasksByTemplate.removeValue(forKey: first.template)
+    else {
       return nil
     }
     begins.removeMin()

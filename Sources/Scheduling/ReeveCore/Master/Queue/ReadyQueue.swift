@@ -8,19 +8,19 @@ package struct ReadyQueue: Sendable {
   package private(set) var policy: any QueuePolicy = FirstComeFirstServed()
   private var backfills = false
   /// Rank penalty for a user with 100 % share. 0: shares only decide between equal ranks.
-  private var fallback = 0.0
+  private var fullSharePenalty = 0.0
   private(set) var distinguishesUsers = false
   /// The resources of the cluster.
   private var total = ResourceSet.zero
   /// Grows with each turn of a user.
   private var turnCount: UInt64 = 0
   /// Number of ready tasks for each shape.
-  private var counts: [Int] = []
+  private var readyCountsByShape: [Int] = []
   /// Queue of each user, or a single queue if the policy doesn't distinguish users.
   private var queues: [UserQueue] = []
   private var queueOf: [UserNumber: Int] = [:]
   /// First position in each queue.
-  private var fronts = WinnerTree()
+  private var queueFronts = WinnerTree()
   /// Lanes that were passed over since `beginRound`.
   private var skippedLanes: [LaneIndex] = []
 
@@ -60,14 +60,14 @@ package struct ReadyQueue: Sendable {
   /// Empties the queue and sets its policy. The caller must add all tasks again.
   package mutating func begin(_ setting: PolicySetting) {
     policy = setting.policy
-    fallback = policy.fallback
+    fullSharePenalty = policy.fallback
     distinguishesUsers = setting.order == .priority || setting.order == .fair
     backfills = setting.backfills
     queues = []
     queueOf = [:]
-    fronts = WinnerTree()
+    queueFronts = WinnerTree()
     skippedLanes = []
-    counts = Array(repeating: 0, count: counts.count)
+    readyCountsByShape = Array(repeating: 0, count: readyCountsByShape.count)
   }
 
   /// Adds ready tasks.
@@ -89,8 +89,8 @@ package struct ReadyQueue: Sendable {
     let queue = queue(of: distinguishesUsers ? user : UserNumber(0))
     let kind = UserQueue.LaneKey(shape: shape, limit: backfills ? limit : nil, readsData: readsData)
     queues[queue].add(run, of: kind, resources)
-    while counts.count <= shape.index { counts.append(0) }
-    counts[shape.index] += Int(run.count)
+    while readyCountsByShape.count <= shape.index { readyCountsByShape.append(0) }
+    readyCountsByShape[shape.index] += Int(run.count)
     refresh(queue)
   }
 
@@ -101,10 +101,10 @@ package struct ReadyQueue: Sendable {
     return queues.count - 1
   }
 
-  private mutating func refresh(_ queue: Int) { fronts[queue] = queues[queue].front }
+  private mutating func refresh(_ queue: Int) { queueFronts[queue] = queues[queue].front }
 
   /// Whether no lane is left in this round.
-  var isEmpty: Bool { fronts.winner == nil }
+  var isEmpty: Bool { queueFronts.winner == nil }
 
   /// Updates the shares of all users. They depend on current use and on the size of the cluster.
   package mutating func weigh(in total: ResourceSet, _ account: (UserNumber) -> UserAccount) {
@@ -122,12 +122,12 @@ package struct ReadyQueue: Sendable {
   /// Moves a user's tasks back in proportion to the user's share.
   private mutating func moveBack(_ queue: Int) {
     queues[queue].share = abs(queues[queue].account.share(of: total))
-    queues[queue].offset = fallback * queues[queue].share
+    queues[queue].offset = fullSharePenalty * queues[queue].share
     refresh(queue)
   }
 
   /// Next ready tasks in policy order.
-  package var first: LaneRun? { fronts.winner.flatMap(firstRun) }
+  package var first: LaneRun? { queueFronts.winner.flatMap(firstRun) }
 
   private func firstRun(of queue: Int) -> LaneRun? {
     guard let lane = queues[queue].fronts.winner,
@@ -135,10 +135,10 @@ package struct ReadyQueue: Sendable {
     else { return nil }
     run.endPosition = queues[queue].fronts.runnerUp
     run.nextRank = run.endPosition?.rank
-    if let next = fronts.runnerUp {
+    if let next = queueFronts.runnerUp {
       run.tasksMax = max(turn(of: run, until: next), shortestTurn(of: run))
       run.endPosition = min(run.endPosition ?? .last, run.front.position.endOfRank)
-      run.nextRank = min(run.nextRank ?? .infinity, fallback == 0 ? next.rank : run.front.rank)
+      run.nextRank = min(run.nextRank ?? .infinity, fullSharePenalty == 0 ? next.rank : run.front.rank)
     }
     // A task whose shape has changed can be the first of two lanes.
     if run.endPosition == run.front.position { run.endPosition = run.front.position.next }
@@ -166,7 +166,7 @@ package struct ReadyQueue: Sendable {
     guard let poppedRange = queues[run.laneIndex.queue].pop(run.laneIndex.lane, count, before: nil) else {
       return
     }
-    counts[run.shape.index] -= Int(poppedRange.count)
+    readyCountsByShape[run.shape.index] -= Int(poppedRange.count)
     refresh(run.laneIndex.queue)
   }
 
@@ -174,7 +174,7 @@ package struct ReadyQueue: Sendable {
   /// - Parameter removedRanges: The tasks, in ascending order.
   package mutating func remove(_ removedRanges: [TaskRange]) {
     for queue in queues.indices {
-      for (shape, count) in queues[queue].remove(removedRanges) { counts[shape.index] -= count }
+      for (shape, count) in queues[queue].remove(removedRanges) { readyCountsByShape[shape.index] -= count }
       refresh(queue)
     }
   }
@@ -182,10 +182,10 @@ package struct ReadyQueue: Sendable {
   /// Number of tasks in a run before another user comes first.
   private func turn(of run: LaneRun, until next: QueuePosition) -> Int {
     let step = shareStep(of: run)
-    guard step > 0, fallback > 0 || next.rank == run.globalPosition.rank else { return .max }
+    guard step > 0, fullSharePenalty > 0 || next.rank == run.globalPosition.rank else { return .max }
     let lead =
-      fallback > 0
-      ? (next.rank - run.globalPosition.rank) / fallback
+      fullSharePenalty > 0
+      ? (next.rank - run.globalPosition.rank) / fullSharePenalty
       : Double(bitPattern: next.tieBreaker) - queues[run.laneIndex.queue].share
     return 1 + Int(max(0, min(1e9, lead / step)))
   }
@@ -256,12 +256,12 @@ package struct ReadyQueue: Sendable {
   }
 
   package func readyCount(_ shape: ShapeNumber) -> Int {
-    shape.index < counts.count ? counts[shape.index] : 0
+    shape.index < readyCountsByShape.count ? readyCountsByShape[shape.index] : 0
   }
 
   /// Shapes with ready tasks.
   var readyShapes: [ShapeNumber] {
-    counts.indices.lazy.filter { counts[$0] > 0 }.map { ShapeNumber(UInt32($0)) }
+    readyCountsByShape.indices.lazy.filter { readyCountsByShape[$0] > 0 }.map { ShapeNumber(UInt32($0)) }
   }
 
   /// Accepts an offer: takes up to `count` tasks of a run out of the queue.
@@ -282,7 +282,7 @@ package struct ReadyQueue: Sendable {
         before: run.endPosition
       )
     {
-      counts[run.shape.index] -= Int(poppedRange.count)
+      readyCountsByShape[run.shape.index] -= Int(poppedRange.count)
       for number in poppedRange.first.rawValue..<poppedRange.first.rawValue + UInt64(poppedRange.count) {
         if tasks.last != TaskNumber(number), isReady(TaskNumber(number), poppedRange) {
           tasks.append(TaskNumber(number))
@@ -369,7 +369,7 @@ extension ReadyQueue {
     let (countBefore, shape) = (
       count(at: laneIndex), queues[laneIndex.queue].lanes[laneIndex.lane].kind.shape
     )
-    defer { counts[shape.index] += count(at: laneIndex) - countBefore }
+    defer { readyCountsByShape[shape.index] += count(at: laneIndex) - countBefore }
     return queues[laneIndex.queue].changeWindow(of: laneIndex.lane, body)
   }
 }

@@ -72,7 +72,7 @@ package struct QueuePosition: Comparable, Sendable {
 /// Most tasks arrive in order and are appended to a deque. Others, such as retried tasks, go into a heap. Tasks
 /// whose inputs are located move into a window, from which they can leave in any order.
 package struct ReadyTasks: Sendable {
-  private var ordered = Deque<ReadyTaskRange>()
+  private var orderedRanges = Deque<ReadyTaskRange>()
   private var outOfOrder = Heap<ReadyTaskRange>()
   /// Single tasks, sorted. One that has left from the middle stays with a count of 0.
   private var window = Deque<ReadyTaskRange>()
@@ -89,17 +89,17 @@ package struct ReadyTasks: Sendable {
   var isFrontInWindow: Bool { windowCount > 0 && frontOutsideWindow.map { !($0 < window[0]) } ?? true }
 
   private var frontOutsideWindow: ReadyTaskRange? {
-    guard let a = ordered.first else { return outOfOrder.min }
+    guard let a = orderedRanges.first else { return outOfOrder.min }
     guard let b = outOfOrder.min else { return a }
     return min(a, b)
   }
 
   package mutating func push(_ run: ReadyTaskRange) {
     count += Int(run.count)
-    if let last = ordered.last, run < last {
+    if let last = orderedRanges.last, run < last {
       outOfOrder.insert(run)
     } else {
-      ordered.append(run)
+      orderedRanges.append(run)
     }
   }
 
@@ -112,7 +112,7 @@ package struct ReadyTasks: Sendable {
 
   private mutating func popOutsideWindow(_ countMax: Int, before limit: QueuePosition?) -> ReadyTaskRange? {
     guard var run = frontOutsideWindow else { return nil }
-    let isLate = ordered.first.map { run < $0 } ?? true
+    let isLate = orderedRanges.first.map { run < $0 } ?? true
     var allowedCount = min(countMax, Int(run.count), limit.map(run.count(before:)) ?? .max)
     guard allowedCount > 0 else { return nil }
     if isLate { outOfOrder.removeMin() }
@@ -127,10 +127,10 @@ package struct ReadyTasks: Sendable {
     run.count = UInt32(allowedCount)
     if isLate {
       if remainingRange.count > 0 { outOfOrder.insert(remainingRange) }
-    } else if remainingRange.count > 0, ordered.count == 1 || remainingRange < ordered[1] {
-      ordered[0] = remainingRange
+    } else if remainingRange.count > 0, orderedRanges.count == 1 || remainingRange < orderedRanges[1] {
+      orderedRanges[0] = remainingRange
     } else {
-      ordered.removeFirst()
+      orderedRanges.removeFirst()
       // Ranges can overlap, so the rest may belong after the start of the next one.
       if remainingRange.count > 0 { outOfOrder.insert(remainingRange) }
     }
@@ -141,7 +141,7 @@ package struct ReadyTasks: Sendable {
   private func secondPosition(isFirstLate: Bool) -> QueuePosition? {
     let next = isFirstLate ? 0 : 1
     let position = min(
-      next < ordered.count ? ordered[next].position : .last,
+      next < orderedRanges.count ? orderedRanges[next].position : .last,
       outOfOrder.min?.position ?? .last,
       window.first?.position ?? .last
     )
@@ -185,10 +185,10 @@ package struct ReadyTasks: Sendable {
     let countBefore: Int = count
     for task in window.filter({ $0.count > 0 && $0.overlaps(removedRanges) }) { _ = removeFromWindow(task) }
     var overlapping: [ReadyTaskRange] = []
-    for run in ordered where run.overlaps(removedRanges) { overlapping.append(run) }
+    for run in orderedRanges where run.overlaps(removedRanges) { overlapping.append(run) }
     for run in outOfOrder.unordered where run.overlaps(removedRanges) { overlapping.append(run) }
     guard !overlapping.isEmpty else { return countBefore - count }
-    ordered.removeAll { $0.overlaps(removedRanges) }
+    orderedRanges.removeAll { $0.overlaps(removedRanges) }
     outOfOrder = Heap(outOfOrder.unordered.filter { !$0.overlaps(removedRanges) })
     for run in overlapping { count -= Int(run.count) }
     for run in overlapping {
@@ -206,7 +206,7 @@ package struct ReadyTasks: Sendable {
     var tasks = 0
     var next = 0
     while tasks < countMax {
-      let a = next < ordered.count ? ordered[next] : nil
+      let a = next < orderedRanges.count ? orderedRanges[next] : nil
       let b = late.min
       guard let run = [a, b].compactMap({ $0 }).min() else { break }
       if run == b { late.removeMin() } else { next += 1 }
@@ -235,7 +235,7 @@ package struct ReadyTasks: Sendable {
       }
     }
     add(window)
-    add(ordered)
+    add(orderedRanges)
     for run in outOfOrder.unordered {
       guard tasks < countMax else { break }
       tasks += run.count(before: limit)

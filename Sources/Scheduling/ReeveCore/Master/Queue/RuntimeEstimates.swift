@@ -16,7 +16,7 @@ struct RuntimeEstimates: Sendable {
     var templates: Set<TemplateNumber> = []
   }
 
-  private var kinds: [TaskKind: KindEstimate] = [:]
+  private var estimatesByKind: [TaskKind: KindEstimate] = [:]
   /// Number of templates of all kinds.
   private var templateCount = 0
   private static let leastRoom = 1_024
@@ -24,10 +24,10 @@ struct RuntimeEstimates: Sendable {
 
   init() {}
 
-  var isEmpty: Bool { kinds.isEmpty }
+  var isEmpty: Bool { estimatesByKind.isEmpty }
 
   /// Estimate that the queued tasks of a kind were ranked by. `nil`: no task of this kind is queued.
-  subscript(kind: TaskKind) -> TimeSpan?? { kinds[kind].map(\.time) }
+  subscript(kind: TaskKind) -> TimeSpan?? { estimatesByKind[kind].map(\.time) }
 
   /// Records that tasks of a template were enqueued.
   /// - Parameters:
@@ -42,19 +42,21 @@ struct RuntimeEstimates: Sendable {
     _ time: TimeSpan?,
     isWaiting: (TemplateNumber) -> Bool
   ) {
-    let isNew = kinds[kind, default: KindEstimate(time: time)].templates.insert(template).inserted
+    let isNew = estimatesByKind[kind, default: KindEstimate(time: time)].templates.insert(template).inserted
     if isNew { templateCount += 1 }
     guard templateCount > room else { return }
-    kinds = kinds.mapValues { KindEstimate(time: $0.time, templates: $0.templates.filter(isWaiting)) }
-      .filter { !$0.value.templates.isEmpty }
-    templateCount = kinds.values.reduce(0) { $0 + $1.templates.count }
+    estimatesByKind = estimatesByKind.mapValues {
+      KindEstimate(time: $0.time, templates: $0.templates.filter(isWaiting))
+    }
+    .filter { !$0.value.templates.isEmpty }
+    templateCount = estimatesByKind.values.reduce(0) { $0 + $1.templates.count }
     room = max(Self.leastRoom, 2 * templateCount)
   }
 
   /// Removes the estimate of a kind.
   /// - Returns: Templates whose tasks must be requeued, by number.
   mutating func forget(_ kind: TaskKind) -> [TemplateNumber] {
-    let templates = (kinds.removeValue(forKey: kind)?.templates ?? []).sorted()
+    let templates = (estimatesByKind.removeValue(forKey: kind)?.templates ?? []).sorted()
     templateCount -= templates.count
     return templates
   }

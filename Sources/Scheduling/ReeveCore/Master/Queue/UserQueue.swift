@@ -23,8 +23,8 @@ struct UserQueue: Sendable {
 
   /// Lanes by index. Empty lanes are reused.
   private(set) var lanes: [Lane] = []
-  private var numbers: [LaneKey: Int] = [:]
-  private var vacant: [Int] = []
+  private var laneIndexByKey: [LaneKey: Int] = [:]
+  private var vacantLanes: [Int] = []
   private(set) var fronts = WinnerTree()
   let user: UserNumber
   /// Offset of all ranks in this queue, in proportion to the user's share.
@@ -38,7 +38,7 @@ struct UserQueue: Sendable {
 
   init(of user: UserNumber) { self.user = user }
 
-  var isEmpty: Bool { numbers.isEmpty }
+  var isEmpty: Bool { laneIndexByKey.isEmpty }
 
   /// First position of this queue among all users, without lanes that are set aside.
   var front: QueuePosition? { fronts.winner.flatMap { fronts[$0] }.map(globalPosition) }
@@ -62,12 +62,12 @@ struct UserQueue: Sendable {
   }
 
   private mutating func number(of kind: LaneKey, _ resources: ResourceSet) -> Int {
-    if let existingNumber = numbers[kind] { return existingNumber }
-    let lane = vacant.popLast() ?? lanes.count
+    if let existingNumber = laneIndexByKey[kind] { return existingNumber }
+    let lane = vacantLanes.popLast() ?? lanes.count
     if lane == lanes.count { lanes.append(Lane(kind: kind, resources: resources)) }
     lanes[lane].kind = kind
     lanes[lane].resources = resources
-    numbers[kind] = lane
+    laneIndexByKey[kind] = lane
     return lane
   }
 
@@ -96,8 +96,8 @@ struct UserQueue: Sendable {
   private mutating func noteShrunk(_ lane: Int) {
     refresh(lane)
     guard lanes[lane].ready.isEmpty else { return }
-    numbers[lanes[lane].kind] = nil
-    vacant.append(lane)
+    laneIndexByKey[lanes[lane].kind] = nil
+    vacantLanes.append(lane)
   }
 
   /// Excludes a lane until the next `refresh`.

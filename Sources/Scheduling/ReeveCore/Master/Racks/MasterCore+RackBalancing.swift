@@ -27,7 +27,7 @@ extension MasterCore {
   /// The rack with the fewest running tasks moves from the process with most racks to the one with fewest.
   /// Racks that a process claims by name, or that a user has moved, stay.
   private var nextBalance: (RackNumber, String)? {
-    let loads = cluster.racks.loads
+    let loads = cluster.racks.rackCountsByAddress
     let standbyAddresses = Set(cluster.racks.standbys.map(\.hello.address))
     let movableRacks = cluster.state.registry.rackList.filter {
       cluster.racks[$0].session != nil && !cluster.racks[$0].isOwn

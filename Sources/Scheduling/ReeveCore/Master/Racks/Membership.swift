@@ -9,10 +9,10 @@ struct Membership: Sendable {
   /// Whether nodes have changed since the racks were last found even. This avoids a check in each turn.
   var mayBeUneven = false
   /// The node that was moved last.
-  private var moved: NodeNumber?
+  private var lastMovedNode: NodeNumber?
   private var lookups: [PendingNodeLookup] = []
   /// Drained nodes whose deadline has passed. All attempts on them are stopped.
-  private var evicted: Set<NodeNumber> = []
+  private var evictedNodes: Set<NodeNumber> = []
   /// The earliest deadline of the other drained nodes.
   private(set) var nextEviction: Instant?
   /// Nodes that have reported an interruption to this leader. A new rack scheduler doesn't know of it.
@@ -58,9 +58,9 @@ extension Membership {
   ///
   /// Only nodes that name no rack move, each after the previous one has arrived.
   mutating func nextMove(in cluster: Cluster) -> (node: NodeNumber, rack: RackNumber)? {
-    guard mayBeUneven, !unpinned.isEmpty, !isChangingRack(moved, in: cluster) else { return nil }
+    guard mayBeUneven, !unpinned.isEmpty, !isChangingRack(lastMovedNode, in: cluster) else { return nil }
     let next = nextBalance(in: cluster)
-    if let next { moved = next.node } else { mayBeUneven = false }
+    if let next { lastMovedNode = next.node } else { mayBeUneven = false }
     return next
   }
 
@@ -96,7 +96,7 @@ extension Membership {
 extension Membership {
   /// Starts a new deadline for a node that was drained again or resumed.
   mutating func forgetEviction(of node: NodeNumber) {
-    evicted.remove(node)
+    evictedNodes.remove(node)
     observer.forgetFence(of: node)
   }
 
@@ -104,10 +104,10 @@ extension Membership {
   mutating func takeEvictions(_ drains: [NodeNumber: Drain], at now: Now) -> [NodeNumber] {
     nextEviction = nil
     var dueNodes: [NodeNumber] = []
-    for (node, drain) in drains where !evicted.contains(node) {
+    for (node, drain) in drains where !evictedNodes.contains(node) {
       guard let end = drain.endsAt else { continue }
       if end <= now.wall {
-        evicted.insert(node)
+        evictedNodes.insert(node)
         dueNodes.append(node)
       } else {
         let next = now.boot + TimeSpan(microseconds: end.microseconds - now.wall.microseconds)
@@ -138,7 +138,7 @@ extension Membership {
     in cluster: Cluster,
     _ movableByTemplate: inout [TemplateNumber: Bool]
   ) -> Bool {
-    if evicted.contains(activeTask.node) { return true }
+    if evictedNodes.contains(activeTask.node) { return true }
     let template = cluster.state.templates[activeTask.template.index]
     guard cluster.state.registry.drains[activeTask.node] != nil, template.checkpoint != nil else {
       return false

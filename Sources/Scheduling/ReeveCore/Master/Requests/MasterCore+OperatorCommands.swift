@@ -184,16 +184,16 @@ extension MasterCore {
     at wall: WallTime,
     into effects: inout [MasterEffect]
   ) -> Int {
-    let active = runs(selectedRanges) { state, _ in state.hasAttempt }.flatMap { run in
+    let tasksToKill = runs(selectedRanges) { state, _ in state.hasAttempt }.flatMap { run in
       (run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) }
     }.filter { cluster.state.active[$0]?.killReason == FailureReason.none }
-    if !active.isEmpty {
-      commit(.endOrdered(active, reason), into: &effects)
-      for task in active { orderKill(of: task) }
+    if !tasksToKill.isEmpty {
+      commit(.endOrdered(tasksToKill, reason), into: &effects)
+      for task in tasksToKill { orderKill(of: task) }
     }
     let waiting = runs(selectedRanges) { state, _ in !state.isTerminal && !state.hasAttempt }
     endUnstarted(waiting, reason, at: wall, into: &effects)
-    return active.count + waiting.taskCount
+    return tasksToKill.count + waiting.taskCount
   }
 
   private mutating func orderKill(of task: TaskNumber) {

@@ -4,7 +4,7 @@ extension MasterCore {
   mutating func submit(
     _ spec: JobSpec,
     for request: RequestNumber,
-    hasRoom: Bool,
+    journalHasSpace: Bool,
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
@@ -15,7 +15,7 @@ extension MasterCore {
         throw isOfFramework(spec.id)
       }
       let duplicate = try isDuplicate(spec)
-      if !duplicate { try acceptJob(spec, hasRoom: hasRoom, at: now, into: &effects) }
+      if !duplicate { try acceptJob(spec, journalHasSpace: journalHasSpace, at: now, into: &effects) }
       let submission = Submission(
         id: spec.id,
         tasks: spec.count,
@@ -60,11 +60,13 @@ extension MasterCore {
 
   private mutating func acceptJob(
     _ spec: JobSpec,
-    hasRoom: Bool,
+    journalHasSpace: Bool,
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) {
-    if let refusal = leadership.isDiskLow || !hasRoom ? Self.diskLow : neverFits(spec) { throw refusal }
+    if let refusal = leadership.isDiskLow || !journalHasSpace ? Self.diskLow : neverFits(spec) {
+      throw refusal
+    }
     var job = try submitted(spec, at: now.wall)
     // Tasks of frameworks don't get this, because they must keep the shape of their offer.
     job.needsTimeLeft = needsTimeLeft(spec)

@@ -38,7 +38,7 @@ struct ReferredValues {
   private var job = JobNumber(0)
   private var entry = 0
   /// Value of each reference of `entry`. `nil`: each task of the array has its own.
-  private var shared: [ReferredOutput?] = []
+  private var sharedOutputs: [ReferredOutput?] = []
 
   /// Values for a task's placeholders, such as `%{fetch.rows}`. The values of an array's tasks are joined by
   /// spaces in index order.
@@ -48,13 +48,14 @@ struct ReferredValues {
     guard !references.isEmpty else { return [] }
     if job != self.job || entry != self.entry {
       (self.job, self.entry) = (job, entry)
-      shared = references.map { reference in
+      sharedOutputs = references.map { reference in
         state.target(of: reference, in: job).map { state.value(of: reference, from: $0) }
       }
     }
     let element = taskIndex - state.jobs[job].layout.indices(ofEntry: entry).lowerBound
-    let values = zip(references, shared).compactMap { reference, shared in
-      shared ?? state.target(of: reference, in: job, element).map { state.value(of: reference, from: $0) }
+    let values = zip(references, sharedOutputs).compactMap { reference, sharedOutput in
+      sharedOutput
+        ?? state.target(of: reference, in: job, element).map { state.value(of: reference, from: $0) }
     }
     return Self.bounded(values)
   }

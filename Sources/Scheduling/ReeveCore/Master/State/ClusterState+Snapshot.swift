@@ -136,7 +136,7 @@ extension ClusterState {
       priorities: job.priorities.runs,
       unstartedEnds: job.unstartedEnds.runs,
       memorySteps: job.memorySteps.runs,
-      wasReopened: job.wasReopened,
+      hasRetriedEndedTasks: job.hasRetriedEndedTasks,
       lastEnd: job.lastEnd,
       locality: job.locality
     )

@@ -23,33 +23,35 @@ struct ExternalDependents: Equatable, Sendable {
   /// Edges that wait for the whole job.
   private(set) var wholeEdges: [ExternalEdge] = []
   /// Edges to arrays, by the entry of the array.
-  private var arrays: [Int: OfArray] = [:]
+  private var edgesByArray: [Int: OfArray] = [:]
   /// Edges to single tasks, by the index of the task.
-  private var tasks: [Int: [ExternalEdge]] = [:]
+  private var edgesByTask: [Int: [ExternalEdge]] = [:]
 
   mutating func append(_ edge: ExternalEdge, _ layout: TaskLayout) {
     if edge.target.isWhole { return wholeEdges.append(edge) }
     let taskIndex = edge.target.indices.lowerBound
     if edge.kind.isEach {
-      arrays[layout.entry(at: taskIndex), default: OfArray()].eachEdges.append(edge)
+      edgesByArray[layout.entry(at: taskIndex), default: OfArray()].eachEdges.append(edge)
     } else if edge.target.count > 1 {
-      arrays[layout.entry(at: taskIndex), default: OfArray()].wholeEdges.append(edge)
+      edgesByArray[layout.entry(at: taskIndex), default: OfArray()].wholeEdges.append(edge)
     } else {
-      tasks[taskIndex, default: []].append(edge)
+      edgesByTask[taskIndex, default: []].append(edge)
     }
   }
 
   /// Calls `body` with the edges to each single task in a range.
   func forEachTask(in taskIndices: Range<Int>, _ body: ([ExternalEdge]) -> Void) {
-    for key in Self.keys(of: tasks, in: taskIndices) { if let edges = tasks[key] { body(edges) } }
+    for key in Self.keys(of: edgesByTask, in: taskIndices) { if let edges = edgesByTask[key] { body(edges) } }
   }
 
   /// Calls `body` with the edges to each array that contains tasks of a range.
   func forEachArray(of taskIndices: Range<Int>, _ layout: TaskLayout, _ body: (_ entry: Int, OfArray) -> Void)
   {
-    guard !arrays.isEmpty, let last = taskIndices.last else { return }
+    guard !edgesByArray.isEmpty, let last = taskIndices.last else { return }
     let entries = layout.entry(at: taskIndices.lowerBound)..<layout.entry(at: last) + 1
-    for key in Self.keys(of: arrays, in: entries) { if let edges = arrays[key] { body(key, edges) } }
+    for key in Self.keys(of: edgesByArray, in: entries) {
+      if let edges = edgesByArray[key] { body(key, edges) }
+    }
   }
 
   /// Keys within a range, sorted. Looks at the range or at the keys, whichever has fewer elements.
@@ -64,6 +66,6 @@ struct ExternalDependents: Equatable, Sendable {
 
   /// Edges to tasks and arrays of the job, without those to the whole job. Their order is undefined.
   var edges: [ExternalEdge] {
-    tasks.values.flatMap(\.self) + arrays.values.flatMap { $0.eachEdges + $0.wholeEdges }
+    edgesByTask.values.flatMap(\.self) + edgesByArray.values.flatMap { $0.eachEdges + $0.wholeEdges }
   }
 }

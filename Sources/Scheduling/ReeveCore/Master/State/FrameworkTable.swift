@@ -22,7 +22,7 @@ package struct FrameworkTable: Equatable, Sendable {
   ]
   /// Frameworks that aren't removed or still hold resources, by number.
   package private(set) var live = [FrameworkNumber.batch]
-  private var numbers: [JobID: FrameworkNumber] = [:]
+  private var numbersByID: [JobID: FrameworkNumber] = [:]
   private var byJob: [JobNumber: FrameworkNumber] = [:]
   /// Configured roles. A role that only frameworks name has weight 1, no guarantee and no limit.
   package private(set) var roles: [String: Role] = [:]
@@ -33,7 +33,7 @@ package struct FrameworkTable: Equatable, Sendable {
 
   package subscript(number: FrameworkNumber) -> RegisteredFramework { rows[number.index] }
 
-  package subscript(id: JobID) -> FrameworkNumber? { numbers[id] }
+  package subscript(id: JobID) -> FrameworkNumber? { numbersByID[id] }
 
   package var next: FrameworkNumber { FrameworkNumber(UInt32(rows.count)) }
 
@@ -53,7 +53,7 @@ package struct FrameworkTable: Equatable, Sendable {
   mutating func subscribe(_ framework: SubscribedFramework) {
     if framework.number == next {
       rows.append(RegisteredFramework(info: framework.info, job: framework.job))
-      numbers[framework.info.id] = framework.number
+      numbersByID[framework.info.id] = framework.number
       byJob[framework.job] = framework.number
       live.append(framework.number)
     } else {

@@ -34,7 +34,7 @@ package struct Job: Equatable, Sendable {
   /// Index in `TaskTemplate.memorySteps` of tasks that ran out of memory, counted from 1.
   package private(set) var memorySteps = RunLengthMap<UInt8>()
   /// Whether ended tasks of this job were retried.
-  private(set) var wasReopened = false
+  private(set) var hasRetriedEndedTasks = false
   /// Index of each template's first memory step among the job's templates. Empty: no template has steps.
   private let stepTemplates: [UInt32]
   /// Lowest and highest priority of the templates.
@@ -153,7 +153,7 @@ extension Job {
     lastEnd = savedJob.lastEnd
     locality = savedJob.locality
     (self.priorities, self.unstartedEnds, self.memorySteps) = (priorities, unstartedEnds, memorySteps)
-    wasReopened = savedJob.wasReopened
+    hasRetriedEndedTasks = savedJob.hasRetriedEndedTasks
     countDependencyFailures()
     states = savedJob.states
     counts = TaskCounts()
@@ -242,7 +242,7 @@ extension Job {
     unstartedEnds.set(indexRanges, to: nil)
     countDependencyFailures()
     ended = .none
-    wasReopened = true
+    hasRetriedEndedTasks = true
   }
 
   private mutating func countDependencyFailures() {

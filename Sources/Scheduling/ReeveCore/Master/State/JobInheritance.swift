@@ -16,27 +16,31 @@ struct InheritedPriority: Hashable, Sendable {
 /// arrays.
 struct JobInheritance: Sendable {
   private var wholeJobPriority: InheritedPriority?
-  private var entries: [Int: InheritedPriority] = [:]
+  private var prioritiesByEntry: [Int: InheritedPriority] = [:]
   /// Priorities of single tasks in arrays.
-  private var parts = RunLengthMap<InheritedPriority>()
+  private var arrayTaskPriorities = RunLengthMap<InheritedPriority>()
 
   func value(at taskIndex: Int, _ layout: TaskLayout) -> InheritedPriority? {
     var highest = wholeJobPriority
-    if !entries.isEmpty, let value = entries[layout.entry(at: taskIndex)], value.isAbove(highest) {
+    if !prioritiesByEntry.isEmpty, let value = prioritiesByEntry[layout.entry(at: taskIndex)],
+      value.isAbove(highest)
+    {
       highest = value
     }
-    if !parts.isEmpty, let value = parts[taskIndex], value.isAbove(highest) { highest = value }
+    if !arrayTaskPriorities.isEmpty, let value = arrayTaskPriorities[taskIndex], value.isAbove(highest) {
+      highest = value
+    }
     return highest
   }
 
   /// Priority of the first task in a range, and the tasks that share it.
   func run(in range: Range<Int>, _ layout: TaskLayout) -> (priority: Int32?, taskIndices: Range<Int>) {
     let priority = value(at: range.lowerBound, layout)?.priority
-    guard !entries.isEmpty || !parts.isEmpty else { return (priority, range) }
+    guard !prioritiesByEntry.isEmpty || !arrayTaskPriorities.isEmpty else { return (priority, range) }
     var end = range.lowerBound
     repeat {
       let entry = layout.indices(ofEntry: layout.entry(at: end))
-      end = parts.run(in: end..<min(range.upperBound, entry.upperBound)).indices.upperBound
+      end = arrayTaskPriorities.run(in: end..<min(range.upperBound, entry.upperBound)).indices.upperBound
     } while end < range.upperBound && value(at: end, layout)?.priority == priority
     return (priority, range.lowerBound..<end)
   }
@@ -53,19 +57,19 @@ struct JobInheritance: Sendable {
   /// - Returns: Whether a task had a lower priority.
   mutating func raise(_ taskIndices: Range<Int>, to value: InheritedPriority, _ layout: TaskLayout) -> Bool {
     let entry = layout.entry(at: taskIndices.lowerBound)
-    guard value.isAbove(wholeJobPriority), value.isAbove(entries[entry]) else { return false }
+    guard value.isAbove(wholeJobPriority), value.isAbove(prioritiesByEntry[entry]) else { return false }
     guard taskIndices != layout.indices(ofEntry: entry) else {
-      entries[entry] = value
+      prioritiesByEntry[entry] = value
       return true
     }
     var lower: [Range<Int>] = []
     var remainingIndices = taskIndices
     while !remainingIndices.isEmpty {
-      let run = parts.run(in: remainingIndices)
+      let run = arrayTaskPriorities.run(in: remainingIndices)
       if value.isAbove(run.value) { lower.append(run.indices) }
       remainingIndices = run.indices.upperBound..<remainingIndices.upperBound
     }
-    parts.set(lower, to: value)
+    arrayTaskPriorities.set(lower, to: value)
     return !lower.isEmpty
   }
 }

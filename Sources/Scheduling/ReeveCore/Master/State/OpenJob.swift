@@ -16,7 +16,7 @@ package struct OpenJob: Equatable, Sendable {
   /// Entries by name. Empty once the job is closed, because no more names can conflict.
   private var entries: [String: Location] = [:]
   /// Entry names that end in a number, such as `tile.3`: the numbers by the part before the dot.
-  private var numbered: [String: Set<UInt32>] = [:]
+  private var numericSuffixesByStem: [String: Set<UInt32>] = [:]
 
   /// Index of an entry in a part of the job.
   struct Location: Equatable, Sendable {
@@ -39,7 +39,7 @@ package struct OpenJob: Equatable, Sendable {
 
   mutating func close(_ reason: FailureReason, at wall: WallTime) {
     (closed, closedFor) = (wall, reason)
-    (entries, numbered) = ([:], [:])
+    (entries, numericSuffixesByStem) = ([:], [:])
   }
 
   func part(named name: String) -> JobNumber? { partNames[name] }
@@ -49,14 +49,16 @@ package struct OpenJob: Equatable, Sendable {
 
   /// Whether an entry has the name of a task in an array. Always `false` once the job is closed.
   func hasEntry(calledLikeATaskOf array: TaskArray, named name: String) -> Bool {
-    numbered[name]?.contains { array.element(ofIndex: $0) != nil } ?? false
+    numericSuffixesByStem[name]?.contains { array.element(ofIndex: $0) != nil } ?? false
   }
 
   private mutating func noteNames(of part: Job) {
     for entry in 0..<part.spec.entryCount {
       let name = part.spec.taskNames[entry]
       entries[name] = Location(part: part.number, entry: entry)
-      if let (stem, number) = JobSpec.numbered(name) { numbered[stem, default: []].insert(number) }
+      if let (stem, number) = JobSpec.numbered(name) {
+        numericSuffixesByStem[stem, default: []].insert(number)
+      }
     }
   }
 }

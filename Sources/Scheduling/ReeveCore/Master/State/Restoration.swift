@@ -25,7 +25,7 @@ package struct Restoration: Sendable {
   private var cancellations = CancellationTable()
   private var pools = PoolState()
   private var writes = WriteTable()
-  private var closed: [(JobNumber, FailureReason, WallTime)] = []
+  private var closedJobs: [(JobNumber, FailureReason, WallTime)] = []
 
   package init() {}
 
@@ -57,7 +57,7 @@ package struct Restoration: Sendable {
           + "but its header says \(head.jobCount), \(head.taskCount) and \(head.activeCount)"
       )
     }
-    for (job, reason, wall) in closed { jobs.close(job, reason, at: wall) }
+    for (job, reason, wall) in closedJobs { jobs.close(job, reason, at: wall) }
     frameworks.settle()
     var state = ClusterState(
       head,
@@ -184,7 +184,7 @@ package struct Restoration: Sendable {
       )
     }
     guard jobs.append(newJob) else { throw SnapshotFlaw("duplicate job ID \"\(job.spec.id)\"") }
-    if savedJob.closed != .none { closed.append((job.number, savedJob.closedFor, savedJob.closed)) }
+    if savedJob.closed != .none { closedJobs.append((job.number, savedJob.closedFor, savedJob.closed)) }
     templates.append(contentsOf: job.templates)
   }
 

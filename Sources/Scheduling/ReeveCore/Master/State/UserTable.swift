@@ -11,7 +11,7 @@ struct UserTable: Equatable, Sendable {
   }
 
   private var users: [RegisteredUser] = []
-  private var numbers: [String: UserNumber] = [:]
+  private var numbersByName: [String: UserNumber] = [:]
 
   var all: [UserNumber] { users.indices.map { UserNumber(UInt32($0) + 1) } }
 
@@ -25,10 +25,10 @@ struct UserTable: Equatable, Sendable {
 
   /// Number of a user. Users are numbered from 1 when their name first occurs.
   mutating func number(of name: String) -> UserNumber {
-    if let existingNumber = numbers[name] { return existingNumber }
+    if let existingNumber = numbersByName[name] { return existingNumber }
     users.append(RegisteredUser(name: name))
     let number = UserNumber(UInt32(users.count))
-    numbers[name] = number
+    numbersByName[name] = number
     return number
   }
 }

@@ -7,9 +7,9 @@ import ReeveModel
 struct DependencyCascade {
   private var doomed: [TaskNumber: FailureReason] = [:]
   /// Tasks whose dependents haven't been visited yet.
-  private var open: [Lost] = []
+  private var unvisitedTasks: [Lost] = []
   /// Arrays and jobs whose edges to all their tasks were visited.
-  private var visited: Set<Whole> = []
+  private var visitedArraysAndJobs: Set<Whole> = []
 
   /// Tasks of one entry that have ended. With a reason: tasks that will end because of it.
   private struct Lost {
@@ -87,12 +87,12 @@ struct DependencyCascade {
     let task = state.jobs[job].task(taskIndex)
     guard state.jobs[job].states[taskIndex] == .blocked, doomed[task] == nil else { return }
     doomed[task] = reason
-    open.append(Lost(job: job, taskIndices: taskIndex..<taskIndex + 1, reason: reason))
+    unvisitedTasks.append(Lost(job: job, taskIndices: taskIndex..<taskIndex + 1, reason: reason))
   }
 
-  /// Visits the dependents of all tasks in `open`.
+  /// Visits the dependents of all tasks in `unvisitedTasks`.
   private mutating func visitDependents(in state: ClusterState) {
-    while let lostTasks = open.popLast() { visitDependents(from: lostTasks, in: state) }
+    while let lostTasks = unvisitedTasks.popLast() { visitDependents(from: lostTasks, in: state) }
   }
 
   private mutating func visitDependents(from lostTasks: Lost, in state: ClusterState) {
@@ -133,7 +133,9 @@ struct DependencyCascade {
   ///
   /// `false`: they already were, or no condition has become impossible.
   private mutating func isNew(_ target: ExternalTarget, _ lostTasks: Lost, in state: ClusterState) -> Bool {
-    if target.count != 1, !visited.insert(Whole(target: target, reason: lostTasks.reason)).inserted {
+    if target.count != 1,
+      !visitedArraysAndJobs.insert(Whole(target: target, reason: lostTasks.reason)).inserted
+    {
       return false
     }
     return DependencyKind.Condition.allCases.contains { verdict($0, target, lostTasks, in: state) != .none }

@@ -6,11 +6,11 @@ import ReeveModel
 struct UnrunDependents {
   private var collectedTasks: Set<TaskNumber> = []
   /// Tasks whose dependents haven't been visited yet.
-  private var open: [(job: JobNumber, index: Int)] = []
+  private var unvisitedTasks: [(job: JobNumber, index: Int)] = []
   /// The first tasks of entries whose edges to all their tasks were followed.
-  private var followed: Set<TaskNumber> = []
+  private var followedEntries: Set<TaskNumber> = []
   /// The first tasks of entries that were added as a whole.
-  private var added: Set<TaskNumber> = []
+  private var addedEntries: Set<TaskNumber> = []
 
   /// - Complexity: O(tasks + edges) of the visited part of the graph.
   init(of failed: [TaskRange], in state: ClusterState) {
@@ -18,7 +18,7 @@ struct UnrunDependents {
     where state.jobs[job].hasDependents || state.externalDependents[job] != nil {
       for index in ranges.joined() { visit(index, of: job, in: state) }
     }
-    while let next = open.popLast() { visit(next.index, of: next.job, in: state) }
+    while let next = unvisitedTasks.popLast() { visit(next.index, of: next.job, in: state) }
   }
 
   /// The tasks in ascending order. Each range belongs to one job.
@@ -28,7 +28,7 @@ struct UnrunDependents {
     let layout = state.jobs[job].layout
     let entry = layout.entry(at: index)
     let entryTarget = ExternalTarget(layout.indices(ofEntry: entry), of: job)
-    let isFirst = followed.insert(state.jobs[job].task(entryTarget.indices.lowerBound)).inserted
+    let isFirst = followedEntries.insert(state.jobs[job].task(entryTarget.indices.lowerBound)).inserted
     let row = state.jobs[job].dependents(ofEntry: entry)
     var edges = (isFirst ? row.eachEdges + row.wholeEdges : row.eachEdges).map {
       ExternalEdge(of: $0, to: entryTarget)
@@ -41,7 +41,7 @@ struct UnrunDependents {
       let waiting = state.jobs[edge.job].layout.indices(ofEntry: edge.entry)
       if edge.kind.isEach {
         add(waiting.lowerBound + index - edge.target.indices.lowerBound, of: edge.job, in: state)
-      } else if added.insert(state.jobs[edge.job].task(waiting.lowerBound)).inserted {
+      } else if addedEntries.insert(state.jobs[edge.job].task(waiting.lowerBound)).inserted {
         for index in waiting { add(index, of: edge.job, in: state) }
       }
     }
@@ -50,6 +50,6 @@ struct UnrunDependents {
   private mutating func add(_ index: Int, of job: JobNumber, in state: ClusterState) {
     let reason = state.jobs[job].unstartedEnds[index]?.reason
     guard reason == .dependencyFailed || reason == .notNeeded || reason == .dataMissing else { return }
-    if collectedTasks.insert(state.jobs[job].task(index)).inserted { open.append((job, index)) }
+    if collectedTasks.insert(state.jobs[job].task(index)).inserted { unvisitedTasks.append((job, index)) }
   }
 }

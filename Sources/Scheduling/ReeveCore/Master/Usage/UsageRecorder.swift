@@ -6,7 +6,7 @@ struct UsageRecorder: Sendable {
   private var roleShares = ShareRecorder()
   private var userShares = ShareRecorder()
   /// Work lost by each role.
-  private var wasted: [String: WastedWork] = [:]
+  private var wastedWorkByRole: [String: WastedWork] = [:]
   /// The task for which each attempt is being preempted.
   private var preemptors: [AttemptID: TaskNumber] = [:]
 
@@ -31,17 +31,17 @@ struct UsageRecorder: Sendable {
       let role = state.role(ofJob: activeTask.job)
       let cores = state.templates[activeTask.template.index].resources.cpuMillis
       let span = end.started == .none ? 0 : max(0, end.runTime.microseconds)
-      let previousWaste = wasted[role] ?? WastedWork()
+      let previousWaste = wastedWorkByRole[role] ?? WastedWork()
       // If the clock of a node was wrong, the times can be decades apart.
       let coreTime = previousWaste.coreTime.microseconds.saturatingAdd(cores.saturatingMultiply(span) / 1_000)
-      wasted[role] = WastedWork(
+      wastedWorkByRole[role] = WastedWork(
         preempted: previousWaste.preempted + 1,
         coreTime: TimeSpan(microseconds: coreTime.clamped(to: Limits.amounts))
       )
     }
   }
 
-  func wasted(ofRole name: String) -> WastedWork { wasted[name] ?? WastedWork() }
+  func wasted(ofRole name: String) -> WastedWork { wastedWorkByRole[name] ?? WastedWork() }
 
   // MARK: Shares
 

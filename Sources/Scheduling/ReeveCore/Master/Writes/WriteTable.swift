@@ -10,10 +10,10 @@ struct WriteTable: Equatable, Sendable {
   /// The tasks that a power cut has hit, until a user retries them.
   private(set) var marked = NodesOfTasks()
   /// For each job, the number of unsynced or marked tasks that refer to values of other tasks.
-  private var readers: [JobNumber: Int] = [:]
+  private var outputReaderCounts: [JobNumber: Int] = [:]
 
   /// Whether a retry after a power cut may need the values that tasks of a job have set.
-  func needsValues(of head: JobNumber) -> Bool { readers[head] != nil }
+  func needsValues(of head: JobNumber) -> Bool { outputReaderCounts[head] != nil }
 
   /// Whether a node's report changes the table.
   func isChanged(by writes: NodeWrites, of node: NodeNumber) -> Bool {
@@ -23,7 +23,7 @@ struct WriteTable: Equatable, Sendable {
 
   mutating func add(_ end: TaskEnd, at taskIndex: Int, of job: JobNumber, in jobs: JobTable) {
     let task = TaskRange(first: end.task, count: 1)
-    if !jobs[job].references.isEmpty { readers[jobs[job].head, default: 0] += 1 }
+    if !jobs[job].references.isEmpty { outputReaderCounts[jobs[job].head, default: 0] += 1 }
     if lost[end.node]?.contains(end.epoch) == true { return marked.set(end.node, of: [task], in: jobs) }
     // No range may span two jobs.
     Self.add(task, in: end.epoch, joining: taskIndex > 0, to: &unsynced[end.node, default: []])
@@ -47,7 +47,7 @@ struct WriteTable: Equatable, Sendable {
         marked.set(node, of: row.tasks, in: jobs)
       } else if writes?.unsynced.contains(row.epoch) == true {
         remainingEpochs.append(row)
-      } else if !readers.isEmpty {
+      } else if !outputReaderCounts.isEmpty {
         released += countReaders(among: row.tasks, -1, in: jobs)
       }
     }
@@ -91,8 +91,8 @@ struct WriteTable: Equatable, Sendable {
     var released: [JobNumber] = []
     for (job, ranges) in jobs.taskIndices(of: tasks) where !jobs[job].references.isEmpty {
       let head = jobs[job].head
-      let count = ranges.reduce(readers[head] ?? 0) { $0 + sign * $1.count }
-      readers[head] = count == 0 ? nil : count
+      let count = ranges.reduce(outputReaderCounts[head] ?? 0) { $0 + sign * $1.count }
+      outputReaderCounts[head] = count == 0 ? nil : count
       if count == 0 { released.append(head) }
     }
     return released

@@ -236,14 +236,14 @@ struct ShapeQueue: Sendable {
   /// Since when the first launch has fitted on no node.
   var blockedSince: Instant?
   private var items = Deque<QueuedAttempt>()
-  private var removed = 0
+  private var removedCount = 0
 
   init(shape: RackShape, inputs: InputsNumber) {
     self.shape = shape
     self.inputs = inputs
   }
 
-  var count: Int { items.count - removed }
+  var count: Int { items.count - removedCount }
   /// The first and the last item are never marks.
   var firstSequence: UInt64? { items.first?.sequence }
   var first: Int? { items.first?.index }
@@ -257,41 +257,41 @@ struct ShapeQueue: Sendable {
     guard items[i].sequence == item.sequence else { return items.insert(item, at: i) }
     // The launch has left from the middle, and its node has returned it.
     items[i] = item
-    removed -= 1
+    removedCount -= 1
   }
 
   mutating func remove(_ sequence: UInt64) -> Bool {
     let i = index(of: sequence)
     guard i < items.count, items[i].sequence == sequence, items[i].index >= 0 else { return false }
     items[i].index = -1
-    removed += 1
+    removedCount += 1
     dropMarksAtTheEnds()
     // Otherwise marks would accumulate when launches are cancelled behind one that never fits.
-    if removed > count + 64 { dropAllMarks() }
+    if removedCount > count + 64 { dropAllMarks() }
     return true
   }
 
   mutating func popFirst() -> Int? {
     blockedSince = nil
     let index = items.popFirst()?.index
-    if removed > 0 { dropMarksAtTheEnds() }
+    if removedCount > 0 { dropMarksAtTheEnds() }
     return index
   }
 
   mutating func popLast() -> Int? {
     let index = items.popLast()?.index
-    if removed > 0 { dropMarksAtTheEnds() }
+    if removedCount > 0 { dropMarksAtTheEnds() }
     return index
   }
 
   private mutating func dropMarksAtTheEnds() {
-    while let first = items.first, first.index < 0 { removed -= items.popFirst() == nil ? 0 : 1 }
-    while let last = items.last, last.index < 0 { removed -= items.popLast() == nil ? 0 : 1 }
+    while let first = items.first, first.index < 0 { removedCount -= items.popFirst() == nil ? 0 : 1 }
+    while let last = items.last, last.index < 0 { removedCount -= items.popLast() == nil ? 0 : 1 }
   }
 
   private mutating func dropAllMarks() {
     items.removeAll { $0.index < 0 }
-    removed = 0
+    removedCount = 0
   }
 
   /// The first index with at least this sequence number.
@@ -306,7 +306,7 @@ struct ShapeQueue: Sendable {
 
   func violations() -> [String] {
     var violations: [String] = []
-    if items.count(where: { $0.index < 0 }) != removed {
+    if items.count(where: { $0.index < 0 }) != removedCount {
       violations.append("shape \(shape): marks miscounted")
     }
     if let first = items.first, let last = items.last, first.index < 0 || last.index < 0 {

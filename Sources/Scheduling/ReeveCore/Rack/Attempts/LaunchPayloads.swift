@@ -6,7 +6,7 @@ package import ReeveModel
 /// case, each waiting launch keeps a whole batch in memory.
 package struct LaunchPayloads: Sendable {
   private var batches: [Kept] = []
-  private var vacant: [Int] = []
+  private var vacantIndices: [Int] = []
 
   private struct Kept: Sendable {
     var batch: LaunchBatch
@@ -19,7 +19,7 @@ package struct LaunchPayloads: Sendable {
   /// Stores a batch for `needed` launches, which must be at least one.
   /// - Returns: its index.
   package mutating func keep(_ batch: LaunchBatch, needed: Int) -> Int {
-    guard let index = vacant.popLast() else {
+    guard let index = vacantIndices.popLast() else {
       batches.append(Kept(batch: batch, needed: needed))
       return batches.count - 1
     }
@@ -31,7 +31,7 @@ package struct LaunchPayloads: Sendable {
     batches[index].needed -= 1
     guard batches[index].needed == 0 else { return }
     batches[index].batch = LaunchBatch()
-    vacant.append(index)
+    vacantIndices.append(index)
   }
 
   package mutating func copy(_ line: Int, of index: Int, into other: inout LaunchBatch) {

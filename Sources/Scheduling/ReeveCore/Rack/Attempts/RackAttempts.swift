@@ -75,7 +75,7 @@ package struct RackAttempts: Sendable {
   package private(set) var strays: [Stray] = []
   /// Grows when the master changes a priority, because offers depend on it.
   package private(set) var prioritiesVersion: UInt64 = 0
-  private var launched: UInt64 = 0
+  private var launchCount: UInt64 = 0
   /// Number of attempts that hold resources, by role and priority.
   package private(set) var usageByPriority = UsageByPriority()
 
@@ -94,10 +94,10 @@ package struct RackAttempts: Sendable {
     shape: RackShape,
     payload: PayloadRef
   ) -> Int {
-    launched += 1
+    launchCount += 1
     var row = Attempt(name: name, phase: .waiting, resources: shape.resources, payload: payload)
     row.constraints = shape.constraints
-    row.sequence = Self.sequence(launched, priority)
+    row.sequence = Self.sequence(launchCount, priority)
     (row.role, row.priority) = (role, priority)
     row.kind = kind
     return insert(row)
@@ -107,9 +107,9 @@ package struct RackAttempts: Sendable {
   ///
   /// Tasks that may no longer be preempted have a priority outside `Limits.priority`. They count as priority
   /// 0, because the launch doesn't contain their real one.
-  private static func sequence(_ launched: UInt64, _ priority: Int32) -> UInt64 {
+  private static func sequence(_ launchCount: UInt64, _ priority: Int32) -> UInt64 {
     let priority = Limits.priority.contains(priority) ? priority : 0
-    return UInt64(Limits.priority.upperBound - priority) << 40 | launched
+    return UInt64(Limits.priority.upperBound - priority) << 40 | launchCount
   }
 
   /// The part of a sequence number that encodes the priority. Lower values are more urgent.

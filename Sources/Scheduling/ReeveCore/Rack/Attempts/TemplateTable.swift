@@ -7,7 +7,7 @@ package import ReeveModel
 /// reused, and each node's session carries the new template.
 package struct TemplateTable: Sendable {
   private var records: [Row] = []
-  private var vacant: [TemplateNumber] = []
+  private var vacantNumbers: [TemplateNumber] = []
   /// The rack's own numbers by the master's numbers in this session.
   private var ownNumber: [TemplateNumber: TemplateNumber] = [:]
   private var lastKind: FailureTracker.Kind = 0
@@ -40,7 +40,7 @@ package struct TemplateTable: Sendable {
     _ constraints: ConstraintNumber = .none
   ) -> TemplateNumber {
     if let oldNumber = ownNumber[incoming.number] { leaveSession(oldNumber) }
-    let localNumber = vacant.popLast() ?? TemplateNumber(UInt32(records.count))
+    let localNumber = vacantNumbers.popLast() ?? TemplateNumber(UInt32(records.count))
     lastKind &+= 1
     var template = incoming.template
     template.shareEnvironment(with: &lastEnvironment)
@@ -96,10 +96,10 @@ package struct TemplateTable: Sendable {
     guard records[localNumber.index].useCount == 0, !records[localNumber.index].isOfSession else { return }
     records[localNumber.index].template.template = TaskTemplate()
     records[localNumber.index].constraints = .none
-    vacant.append(localNumber)
+    vacantNumbers.append(localNumber)
   }
 
   /// Number of unstarted launches per template, by the rack's own number.
   package var useCounts: [Int] { records.map(\.useCount) }
-  package var count: Int { records.count - vacant.count }
+  package var count: Int { records.count - vacantNumbers.count }
 }

@@ -20,11 +20,11 @@ package struct SlotReleaseRates: Sendable {
   }
 
   /// Weight of the latest interval in the smoothed one.
-  private static let weight = 0.3
+  private static let smoothingWeight = 0.3
   /// Wait in mean intervals: -ln(1 - 0.86).
-  private static let means = 2.0
+  private static let waitInMeanIntervals = 2.0
   /// Approximate duration of a fetch on a busy node, with lookup, connection and checksum.
-  private static let shortest = TimeSpan.milliseconds(200)
+  private static let typicalFetchTime = TimeSpan.milliseconds(200)
 
   package init() {}
 
@@ -33,7 +33,7 @@ package struct SlotReleaseRates: Sendable {
     if let last = releaseRates[node].lastEnd {
       let interval = Double((now - last).microseconds)
       releaseRates[node].interval =
-        releaseRates[node].interval.map { $0 + Self.weight * (interval - $0) } ?? interval
+        releaseRates[node].interval.map { $0 + Self.smoothingWeight * (interval - $0) } ?? interval
     }
     releaseRates[node].lastEnd = now
   }
@@ -52,7 +52,10 @@ package struct SlotReleaseRates: Sendable {
       rate += 1 / max(1, interval, Double((now - last).microseconds))
     }
     guard isKnown else { return longest }
-    guard 1 / rate <= Double(longest.microseconds) else { return min(longest, Self.shortest) }
-    return min(longest, max(Self.shortest, .microseconds(Int64((Self.means / rate).rounded()))))
+    guard 1 / rate <= Double(longest.microseconds) else { return min(longest, Self.typicalFetchTime) }
+    return min(
+      longest,
+      max(Self.typicalFetchTime, .microseconds(Int64((Self.waitInMeanIntervals / rate).rounded())))
+    )
   }
 }

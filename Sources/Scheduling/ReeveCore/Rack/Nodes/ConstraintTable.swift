@@ -25,7 +25,7 @@ package struct RackShape: Hashable, Sendable {
 /// strings.
 package struct ConstraintTable: Sendable {
   private var records: [Row] = []
-  private var vacant: [Int] = []
+  private var vacantIndices: [Int] = []
   private var numbers: [Requirements: ConstraintNumber] = [:]
   /// By node index in `NodeTable`.
   private var nodes: [NodeAttributes] = []
@@ -58,7 +58,7 @@ package struct ConstraintTable: Sendable {
       needs: TaskNeeds(.zero, placement),
       isMet: nodes.map { constraints.areMet(by: $0) }
     )
-    let number = ConstraintNumber(rawValue: vacant.popLast() ?? records.count)
+    let number = ConstraintNumber(rawValue: vacantIndices.popLast() ?? records.count)
     if number.rawValue < records.count { records[number.rawValue] = record } else { records.append(record) }
     numbers[requirements] = number
     return number
@@ -117,9 +117,9 @@ package struct ConstraintTable: Sendable {
     for (requirements, number) in numbers where !usedConstraints.contains(number) {
       numbers[requirements] = nil
       records[number.rawValue].requirements = Requirements()
-      vacant.append(number.rawValue)
+      vacantIndices.append(number.rawValue)
     }
     // Sorted, so that each run assigns the same numbers.
-    vacant.sort()
+    vacantIndices.sort()
   }
 }
