@@ -7,6 +7,8 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "held_pipes.h"
+
 struct path {
   char text[40];
 };
@@ -17,9 +19,28 @@ static struct path path_of(uint64_t attempt) {
   return path;
 }
 
-int input_hold(uint64_t attempt) {
+/// The number under which the guard holds the pipe. No attempt has it.
+static uint64_t key_of(uint64_t attempt) { return ~attempt; }
+
+static int open_writing_end(uint64_t attempt) {
   // This fails if the pipe has no reader.
   return open(path_of(attempt).text, O_WRONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
+}
+
+int input_adopt(uint64_t attempt) {
+  int hold = open_writing_end(attempt), inherited[2];
+  if (hold >= 0 && held_pipes_inherit(key_of(attempt), inherited)) {
+    close(inherited[0]);
+    close(inherited[1]);
+  }
+  return hold;
+}
+
+void input_end(uint64_t attempt, int *hold) {
+  if (*hold < 0) return;
+  close(*hold);
+  *hold = -1;
+  held_pipes_remove(key_of(attempt), true);
 }
 
 int input_open(uint64_t attempt, enum input kind, int *hold) {
@@ -33,8 +54,11 @@ int input_open(uint64_t attempt, enum input kind, int *hold) {
     unlink(path.text);
     return file;
   }
-  *hold = input_hold(attempt);
-  if (*hold >= 0) return file;
+  *hold = open_writing_end(attempt);
+  if (*hold >= 0) {
+    held_pipes_add(key_of(attempt), (int[]){*hold, *hold});
+    return file;
+  }
   int error = errno;
   close(file);
   errno = error;

@@ -48,14 +48,9 @@ void tasks_leave_group(struct task *task) {
   task->group = NULL;
 }
 
-static void end_input(struct task *task) {
-  if (task->input >= 0) close(task->input);
-  task->input = -1;
-}
-
 void tasks_end_input(uint64_t attempt) {
   struct task *task = table_find(attempt);
-  if (task != NULL) end_input(task);
+  if (task != NULL) input_end(task->attempt, &task->input);
 }
 
 /// Creates the process, in its control group.
@@ -166,7 +161,7 @@ void tasks_spawn(const struct command *command, const uint8_t *kill_reason, stru
   task->output_most = command->output;
   struct launch_result result = start(task, command);
   if (result.pid == 0) {
-    end_input(task);
+    input_end(task->attempt, &task->input);
     output_close(&task->output);
     shared_memory_give_back(&task->shm);
     slot_release(task->slot, true);
@@ -184,7 +179,7 @@ void tasks_spawn(const struct command *command, const uint8_t *kill_reason, stru
 }
 
 void tasks_adopt(struct task *task) {
-  task->input = input_hold(task->attempt);
+  task->input = input_adopt(task->attempt);
   // Without a reader, the task's next write fails. It must then run again.
   if (!output_adopt(&task->output, task->attempt, task->slot) && task->reason == 0) task->reason = REASON_UNKNOWN;
   table_add_pid(task);
