@@ -30,6 +30,10 @@
 #define ADOPTED_LOOK_MS 1000
 // The time in which the agent can make room for a task's last output, if the disk is full.
 #define OUTPUT_PATIENCE_MS 10000
+// The longest time in which a filter, as in `exec > >(tee log)`, can pass on the last output of its command.
+#define FLUSH_MAX_MS 2000
+// One check can miss output that is on its way between two processes.
+#define FLUSH_IDLE_LOOKS 3
 // `reboot` and service managers send SIGTERM to all processes, and it may reach a task before the supervisor.
 // Results that this could explain are delayed until the supervisor would have received its own SIGTERM.
 // The delay is longest if the status shows a signal. In other cases it is a fraction of the run time.
@@ -141,7 +145,21 @@ static bool continue_grace(struct task *task) {
   return false;
 }
 
+/// Whether leftover processes may still be passing on output. Kills them as soon as they are idle.
+static bool continue_flush(struct task *task) {
+  bool has_unread;
+  if (boot_ms() < task->flush_until_ms && output_has_writer(&task->output, &has_unread)) {
+    task->idle_looks = has_unread || processes_are_busy(task) ? 0 : task->idle_looks + 1;
+    if (task->idle_looks < FLUSH_IDLE_LOOKS) return true;
+  }
+  task->flush_until_ms = 0;
+  task->session_strays = true;
+  kill(-task->pid, SIGKILL);
+  return false;
+}
+
 static bool is_gone(struct task *task) {
+  if (task->flush_until_ms != 0 && continue_flush(task)) return false;
   if (task->is_spared && continue_grace(task)) return false;
   // Don't wait for the leftovers of a missing process, because other parents may reap them at any time.
   if (task->is_missing) return true;
@@ -243,11 +261,16 @@ static void drain(struct buffer *out) {
 
 // MARK: Reaping
 
-/// Kills the other processes at the exit of the main process, unless the task is being stopped.
+/// Kills the other processes at the exit of the main process, unless the task is being stopped or they have its output.
 static void kill_or_spare_rest(struct task *task, bool died_of_term) {
   // In a shutdown, SIGTERM may reach a wrapper script before the supervisor. See HELD_FOR_SIGNAL_MS.
   task->is_spared = !task->is_stopped_by_driver && (task->kill_at_ms != 0 || task->order_waits || died_of_term);
   if (task->is_spared) return;
+  bool has_unread;
+  if (task->reason == 0 && output_has_writer(&task->output, &has_unread)) {
+    task->flush_until_ms = boot_ms() + FLUSH_MAX_MS;
+    return;
+  }
   // No member can escape this by forking.
   kill(-task->pid, SIGKILL);
   if (task->searched_ms != 0 || boot_ms() - task->started_ms >= SHORT_TASK_MS) task->session_strays = kill_strays(task->pid);

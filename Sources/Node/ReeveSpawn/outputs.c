@@ -147,6 +147,13 @@ void outputs_tick(uint64_t now) {
 
 // MARK: At its end
 
+bool output_has_writer(const struct output *output, bool *has_unread) {
+  struct pollfd ends[2] = {{output->streams[0].copy.pipe, POLLIN, 0}, {output->streams[1].copy.pipe, POLLIN, 0}};
+  if (!output->is_open || poll(ends, 2, 0) < 0) return false;
+  *has_unread = ((ends[0].revents | ends[1].revents) & POLLIN) != 0;
+  return (ends[0].revents & ends[1].revents & POLLHUP) == 0;
+}
+
 static enum output_state finish(struct stream *stream) {
   if (stream->is_done) return OUTPUT_STORED;
   __atomic_store_n(&stream->is_ending, true, __ATOMIC_RELAXED);

@@ -49,6 +49,9 @@ void outputs_serve(void);
 void outputs_tick(uint64_t now);
 uint64_t outputs_next_tick(void);
 
+/// Whether a process still has one of the pipes. `*has_unread` tells whether it may be waiting for room there.
+bool output_has_writer(const struct output *output, bool *has_unread);
+
 /// Stores the last output of a task whose processes are gone. Call it again until it returns OUTPUT_STORED.
 enum output_state output_finish(struct output *output);
 

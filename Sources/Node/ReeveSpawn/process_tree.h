@@ -28,6 +28,7 @@ enum reaction {
 struct tree_process {
   pid_t pid, parent, group, session;
   bool is_selected;
+  bool is_busy;  // it runs, or waits for a CPU or a disk
   enum reaction reaction;
 };
 
@@ -60,6 +61,7 @@ static inline bool process_describe(pid_t pid, struct tree_process *process) {
   if (fields == NULL) return false;
   int count = sscanf(fields, ") %c %d %d %d %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %d", &state,
                      &process->parent, &process->group, &process->session, &threads);
+  process->is_busy = count == 5 && (state == 'R' || state == 'D');
   // A process looks like a zombie as soon as its first thread has exited.
   return count == 5 && (state != 'Z' || threads > 1);
 }

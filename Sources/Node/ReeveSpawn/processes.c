@@ -104,6 +104,14 @@ void processes_signal(struct task *task, int number) {
   signal_selection(task, number);
 }
 
+bool processes_are_busy(struct task *task) {
+  select_processes(task);
+  TREE_EACH(process, &tree) {
+    if (process->is_selected && process->is_busy) return true;
+  }
+  return false;
+}
+
 bool processes_remain(struct task *task) {
   struct tree_process survivor;
   bool is_recent = boot_ms() - task->searched_ms < SESSIONS_CHECK_MS;

@@ -18,5 +18,8 @@ void processes_warn(struct task *task, int number);
 /// Sends a signal that a driver can't pass on, such as SIGKILL, to all processes.
 void processes_signal(struct task *task, int number);
 
+/// Whether any process is at work, and doesn't just wait for an event.
+bool processes_are_busy(struct task *task);
+
 /// Whether any process still runs. After `processes_stop`, call it at least once a second.
 bool processes_remain(struct task *task);

@@ -42,6 +42,8 @@ struct task {
   bool answers_term;             // its exit code 0 may be a response to SIGTERM
   bool gets_oom_score;           // see oom_scores.h
   uint64_t tell_at_ms;           // its result is delayed until then
+  uint64_t flush_until_ms;       // its other processes may pass on output until then; 0: they may not
+  uint8_t idle_looks;            // checks in a row at which they did nothing
   uint32_t grace_ms;
   uint64_t kill_at_ms;           // when to send SIGKILL; 0: no kill command, or SIGKILL was sent
   uint64_t over_at_ms;           // deadline of its time limit; 0: no limit, or the deadline was handled
