@@ -82,6 +82,20 @@ import Testing
     }
   }
 
+  @Test func `the files of a moved directory are results`() async throws {
+    try await TestNode.run { node in
+      let work = "\(node.directory)/slot/work"
+      try node.write(["slot/work/site/deep/page": "old", "slot/work/src/deep/same": "old"])
+      try UploadMark.set(on: work)
+      try FileManager.default.moveItem(atPath: "\(work)/site", toPath: "\(work)/dist")
+      var listing = try #require(try SandboxReader(work)).list([])
+      let results = ["dist", "dist/deep", "dist/deep/page"]
+      #expect(listing.next(atMost: 9).map(\.path) == results)
+      UploadMark.removeUploads(from: work)
+      #expect(try FileManager.default.subpathsOfDirectory(atPath: work).sorted() == results)
+    }
+  }
+
   @Test func `only files that the task has changed are listed, and stay after its end`() async throws {
     try await TestNode.run { node in
       let work = "\(node.directory)/slot/work"

@@ -69,7 +69,7 @@ package final class SandboxReader: Sendable {
     let (parent, name) = files.openParent(of: path)
     guard parent >= 0 else { return nil }
     defer { close(parent) }
-    return entry(name, in: parent, path: path).map { SandboxEntry(file: $0.file, isUploaded: false) }
+    return entry(name, in: parent, path: path, nil)
   }
 
   /// Lists a directory, sorted by name.
@@ -81,6 +81,7 @@ package final class SandboxReader: Sendable {
       throw DataError(.system, reason)
     }
     defer { closedir(stream) }
+    let upload = upload?.isInPlace(directory, at: path) == true ? upload : nil
     var sandboxEntries: [SandboxEntry] = []
     while let next = readdir(stream) {
       let name = withUnsafeBytes(of: &next.pointee.d_name) { ForeignText($0.prefix { $0 != 0 }) }
@@ -93,13 +94,15 @@ package final class SandboxReader: Sendable {
       }
       if text == "." || text == ".." || path.isEmpty && Slot.isOwnFile(text) { continue }
       let fullPath = path.isEmpty ? text : "\(path)/\(text)"
-      if let entry = entry(text, in: directory, path: fullPath) { sandboxEntries.append(entry) }
+      if let entry = entry(text, in: directory, path: fullPath, upload) { sandboxEntries.append(entry) }
     }
     return sandboxEntries.sorted { $0.file.path < $1.file.path }
   }
 
   /// - Returns: `nil` if the file was deleted meanwhile.
-  private func entry(_ name: String, in directory: Int32, path: String) -> SandboxEntry? {
+  private func entry(_ name: String, in directory: Int32, path: String, _ upload: UploadMark?)
+    -> SandboxEntry?
+  {
     var fileStatus = stat()
     guard fstatat(directory, name, &fileStatus, AT_SYMLINK_NOFOLLOW) == 0 else { return nil }
     var file = TaskFile(path: path, kind: .other, modified: WallTime(fileStatus.st_mtim))

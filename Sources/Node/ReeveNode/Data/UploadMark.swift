@@ -3,24 +3,70 @@ import Glibc
 /// The time at which a sandbox had got its uploaded files.
 ///
 /// Files that have changed since then are the task's own. The change time can't be set by programs, unlike
-/// the modification time. The mark is a file beside the sandbox.
+/// the modification time. The mark is a file beside the sandbox. It lists the directories, because
+/// moving one doesn't change the files in it.
 package struct UploadMark: Sendable {
   private let time: timespec
+  /// The `identity` of each uploaded directory.
+  private let directories: Set<Substring>
 
   private static func path(of sandbox: String) -> String { "\(sandbox)/../uploaded" }
 
   /// `nil`: the sandbox has no uploaded files.
   init?(of sandbox: String) {
     var fileStatus = stat()
-    guard lstat(Self.path(of: sandbox), &fileStatus) == 0 else { return nil }
+    guard lstat(Self.path(of: sandbox), &fileStatus) == 0, fileStatus.st_mode & S_IFMT == S_IFREG,
+      let text = Files.text(Self.path(of: sandbox))
+    else { return nil }
     time = fileStatus.st_ctim
+    directories = Set(text.split(separator: "\0"))
   }
 
   /// Marks a sandbox whose uploaded files are complete.
   package static func set(on sandbox: String) throws(FileError) {
     // File systems count time in steps of up to 10 ms. Otherwise the last files would count as changed.
     usleep(20_000)
+    var text = ""
+    listDirectories(open(sandbox, directoryFlags), at: "", depth: 0, into: &text)
     try Files.makeEmptyFile(path(of: sandbox))
+    try Files.writeSetting(text, to: path(of: sandbox))
+  }
+
+  /// Closes `directory`.
+  private static func listDirectories(
+    _ directory: Int32,
+    at path: String,
+    depth: Int,
+    into text: inout String
+  ) {
+    guard directory >= 0 else { return }
+    text += "\(identity(of: directory, at: path))\0"
+    Files.visit(directory) { name in
+      guard depth < depthMax else { return }
+      listDirectories(
+        openat(directory, name, directoryFlags),
+        at: join(path, name),
+        depth: depth + 1,
+        into: &text
+      )
+    }
+  }
+
+  private static let directoryFlags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC
+
+  private static func join(_ path: String, _ name: UnsafePointer<CChar>) -> String {
+    (path.isEmpty ? "" : "\(path)/") + String(cString: name)
+  }
+
+  private static func identity(of directory: Int32, at path: String) -> Substring {
+    var fileStatus = stat()
+    fstat(directory, &fileStatus)
+    return "\(fileStatus.st_ino) \(path)"
+  }
+
+  /// Whether the upload had this directory at this path. All files of other directories are the task's own.
+  func isInPlace(_ directory: Int32, at path: String) -> Bool {
+    directories.contains(Self.identity(of: directory, at: path))
   }
 
   /// Whether a file is an uploaded one. An unchanged directory can still contain changed files.
@@ -31,8 +77,8 @@ package struct UploadMark: Sendable {
   /// Deletes the unchanged files of an ended task, because each task has a copy of them.
   package static func removeUploads(from sandbox: String) {
     guard let mark = UploadMark(of: sandbox) else { return }
-    let directory = open(sandbox, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-    if directory >= 0 { mark.clean(directory, depth: 0) }
+    let directory = open(sandbox, directoryFlags)
+    if directory >= 0 { mark.clean(directory, at: "", depth: 0) }
     // All other files are the task's own. With the mark, the slot couldn't be used again.
     unlink(path(of: sandbox))
   }
@@ -41,7 +87,11 @@ package struct UploadMark: Sendable {
   private static let depthMax = 500
 
   /// Closes `directory`.
-  private func clean(_ directory: Int32, depth: Int) {
+  private func clean(_ directory: Int32, at path: String, depth: Int) {
+    guard isInPlace(directory, at: path) else {
+      close(directory)
+      return
+    }
     Files.visit(directory) { name in
       var fileStatus = stat()
       guard fstatat(directory, name, &fileStatus, AT_SYMLINK_NOFOLLOW) == 0 else { return }
@@ -50,9 +100,9 @@ package struct UploadMark: Sendable {
         return
       }
       guard depth < Self.depthMax else { return }
-      let next = openat(directory, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+      let next = openat(directory, name, Self.directoryFlags)
       guard next >= 0 else { return }
-      clean(next, depth: depth + 1)
+      clean(next, at: Self.join(path, name), depth: depth + 1)
       // Fails if the directory has other files. An empty one that the task has made stays.
       if isUnchanged(fileStatus) { unlinkat(directory, name, AT_REMOVEDIR) }
     }
