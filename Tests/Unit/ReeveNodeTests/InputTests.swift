@@ -104,6 +104,29 @@ import Testing
     }
   }
 
+  @Test func `the input stays open if the supervisor is killed while no agent holds it`() async throws {
+    try await TestNode.run { node in
+      try node.makeSlots()
+      let (before, after) = (Events(), Events())
+      let (first, _) = try node.connect(before)
+      let inputs = try inputs(node)
+      try inputs.createPipe(for: 1, owner: nil)
+      var reader = node.shell(1, "echo a; exec cat")
+      reader.input = .pipe
+      first.spawn([reader])
+      try await waitUntil("it has begun") { node.text("slots/1/stdout") == "a\n" }
+      kill(try #require(node.supervisorPID), SIGKILL)
+      try await waitUntil("the connection ends") { before.all.contains(.disconnected) }
+      let (second, _) = try node.connect(after)
+      defer { second.close() }
+      try await write(Array("b".utf8), to: 1, inputs)
+      second.endInput(1)
+      inputs.remove(1)
+      #expect(try await after.end(of: 1).exit == .code(0))
+      #expect(node.text("slots/1/stdout") == "a\nb")
+    }
+  }
+
   /// The supervisor and the agent both hold the pipe.
   @Test func `a program gets its input once, even if the agent and then the supervisor are killed`()
     async throws

@@ -64,6 +64,19 @@ import Testing
     }
   }
 
+  @Test func `a filter passes on the last output, although a sleeping process keeps it open`() async throws {
+    try await TestNode.run { node in
+      try node.makeSlots()
+      let events = Events()
+      let (supervisor, _) = try node.connect(events)
+      defer { supervisor.close() }
+      for attempt in UInt64(1)...5 {
+        supervisor.spawn([node.shell(attempt, "exec > >(tee log) 2>&1; sleep 1000 & echo last")])
+        #expect(try await events.end(of: attempt).stdoutBytes == 5)
+      }
+    }
+  }
+
   @Test func `an escaped writer neither keeps its task from ending nor reaches the next one`() async throws {
     try await TestNode.run { node in
       try node.makeSlots()
