@@ -13,6 +13,8 @@ extension UserCall {
   private static let uploadCopyCount = 2
   /// The master has each part in memory until the nodes have answered.
   private static let uploadPartBytesMax = 4 << 20
+  /// The time in which racks report their nodes to a new leader.
+  private static let reconnectionTimeout = Duration.seconds(3)
 
   /// Passes a part of an archive on.
   ///
@@ -25,13 +27,10 @@ extension UserCall {
     let part = Reeve_V1_WriteInputRequest.with {
       ($0.upload, $0.offset, $0.data) = (Reeve_V1_Upload(archive), UInt64(request.offset), request.data)
     }
-    let holders = await runtime.ask(runtime.holders) {
-      .holdersSought($0, archive.seed, node: "")
-    }.value
     var replies: [Reeve_V1_WriteInputReply] = []
     var mismatches: [Refusal] = []
     var problem = "no node is up to store the uploaded files"
-    for holder in holders.holders where !holder.address.isEmpty {
+    for holder in try await holders(of: archive) {
       do {
         let reply = try await runtime.nodes.call(holder.address) { node in
           try await node.writeInput(part, options: callOptions)
@@ -60,6 +59,17 @@ extension UserCall {
     }
     return .with {
       ($0.receivedBytes, $0.complete) = (Int64(clamping: received), replies.allSatisfy(\.stored))
+    }
+  }
+
+  /// The connected nodes that should keep an archive, the best first. After a failover, it waits for them.
+  private func holders(of archive: UploadedArchive) async throws -> [(node: String, address: String)] {
+    let deadline = ContinuousClock.now + Self.reconnectionTimeout
+    while true {
+      let answer = await runtime.ask(runtime.holders) { .holdersSought($0, archive.seed, node: "") }.value
+      let connected = answer.holders.filter { !$0.address.isEmpty }.map { ($0.node, $0.address) }
+      guard connected.isEmpty, ContinuousClock.now < deadline else { return connected }
+      try await Task.sleep(for: .milliseconds(100))
     }
   }
 
