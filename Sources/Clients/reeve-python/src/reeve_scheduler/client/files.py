@@ -57,7 +57,7 @@ class Sandbox:
     def __init__(self, connection: Connection, ids: dict[str, Any], path: str) -> None:
         self.files: list[TaskFile] = []
         self._connection = connection
-        request = pb.ListFilesRequest(**ids, path=path)
+        request = pb.ListFilesRequest(**ids, path=path.removeprefix("./").removesuffix("/") or path)
         for page in connection.stream("FileService/ListFiles", lambda: request, pb.ListFilesResponse, is_long=False):
             # After an outage, the list begins again.
             self.files[page.offset :] = map(_decode, page.files)
