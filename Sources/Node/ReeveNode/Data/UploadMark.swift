@@ -28,8 +28,15 @@ package struct UploadMark: Sendable {
     usleep(20_000)
     var text = ""
     listDirectories(open(sandbox, directoryFlags), at: "", depth: 0, into: &text)
-    try Files.makeEmptyFile(path(of: sandbox))
-    try Files.writeSetting(text, to: path(of: sandbox))
+    let file = open(
+      path(of: sandbox),
+      O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC,
+      0o600
+    )
+    defer { if file >= 0 { close(file) } }
+    guard file >= 0, Files.write(ArraySlice(text.utf8), to: file) else {
+      throw FileError(action: "create \(path(of: sandbox))", errno: errno)
+    }
   }
 
   /// Closes `directory`.
