@@ -19,7 +19,10 @@ def configured_variables(name: str, path: Path, home: str) -> dict[str, str] | N
     """
     try:
         # Nodes keep their lines and their text. Loading would turn the name `no` into `False`.
-        root = yaml.compose(path.read_bytes(), yaml.SafeLoader)
+        content = path.read_bytes()
+        # Only libyaml accepts tabs between tokens, but only the parser in Python limits the nesting.
+        needs_libyaml = b"\t" in content and yaml.__with_libyaml__
+        root = yaml.compose(content, yaml.CSafeLoader if needs_libyaml else yaml.SafeLoader)
     except (FileNotFoundError, NotADirectoryError):
         return None
     except OSError as error:
