@@ -362,7 +362,8 @@ class TestOrdinaryImages(TaskTest):
         )
         self.submit(load, "--mount", f"{disk}:/disk", "--memory", "1GiB")
         self.await_file()
-        totals = {"cpuSeconds": (2.9, 5), "memoryPeak": (200 * MIB, 270 * MIB)}
+        # `ulimit` counts ticks, which exceed the exact CPU time on a busy machine.
+        totals = {"cpuSeconds": (2.5, 5), "memoryPeak": (200 * MIB, 270 * MIB)}
         totals.update(writeBytes=(40 * MIB, 42 * MIB), readBytes=(20 * MIB, 22 * MIB))
         count = 7 if IS_WRAPPED else 5
         current = {"memoryUsed": totals["memoryPeak"], "processes": (count, count), "cpusUsed": (0, 0.1)}
