@@ -9,6 +9,9 @@ extension ClusterTests.ParallelTests {
   /// Runs example frameworks in Swift, C and Python on real clusters. Each checks its own result and exits
   /// with 0 if it is right.
   @Suite("Frameworks", .timeLimit(.minutes(10))) struct FrameworkTests {
+    /// The first run of an example also builds or installs it, which takes minutes on a busy machine.
+    private static let exampleTimeout = Duration.seconds(480)
+
     @Test func `three frameworks and the queue share a cluster, and all results are right`() async throws {
       try await TemporaryCluster.run(nodes: 4, racks: 2, cpus: 4) { cluster in
         #expect(try await cluster.reeve("roles", "set", "swift", "--weight", "2").status == 0)
@@ -16,7 +19,7 @@ extension ClusterTests.ParallelTests {
         let job = try await cluster.reeve("submit", "--wait", "--array", "0-99", "--", "sleep", "0.01")
         #expect(job.status == 0, "\(job)")
         for (example, program) in zip(Example.allCases, examples) {
-          let ended = try await program.end(within: .seconds(240))
+          let ended = try await program.end(within: Self.exampleTimeout)
           #expect(ended.status == 0, "\(example): \(ended)")
         }
         let jobs = try await cluster.reeve("ps", "--all", "-o", "name").stdout
@@ -33,7 +36,7 @@ extension ClusterTests.ParallelTests {
         // With the whole cluster, the framework could finish before it is killed.
         #expect(try await cluster.reeve("roles", "set", "default", "--limit", "cpus=1").status == 0)
         let first = try cluster.begin(example, role: "default", id: "killed")
-        try await waitUntil("some of its tasks run", within: .seconds(120)) {
+        try await waitUntil("some of its tasks run", within: Self.exampleTimeout) {
           try await cluster.started(of: "killed") > 0
         }
         kill(first.pid, SIGKILL)
@@ -41,7 +44,9 @@ extension ClusterTests.ParallelTests {
         let away = try await cluster.reeve("frameworks", "-o", "jsonl").stdout
         #expect(away.contains("killed"))
         #expect(try await cluster.reeve("roles", "set", "default", "--limit", "cpus=8").status == 0)
-        let ended = try await cluster.begin(example, role: "default", id: "killed").end(within: .seconds(240))
+        let ended = try await cluster.begin(example, role: "default", id: "killed").end(
+          within: Self.exampleTimeout
+        )
         #expect(ended.status == 0, "\(ended)")
         let job = try await cluster.job("killed")
         #expect(job.pending + job.running == 0)
@@ -51,11 +56,11 @@ extension ClusterTests.ParallelTests {
     @Test func `a framework survives the death of the master`() async throws {
       try await TemporaryCluster.run(nodes: 2, racks: 1, cpus: 4) { cluster in
         let sweep = try cluster.begin(.c, role: "default", id: "sweep")
-        try await waitUntil("some of its tasks have ended", within: .seconds(120)) {
+        try await waitUntil("some of its tasks have ended", within: Self.exampleTimeout) {
           try await cluster.started(of: "sweep") > 2
         }
         try await cluster.killRole("master")
-        let ended = try await sweep.end(within: .seconds(240))
+        let ended = try await sweep.end(within: Self.exampleTimeout)
         #expect(ended.status == 0, "\(ended)")
       }
     }
