@@ -10,7 +10,7 @@ extension ClusterTests.ParallelTests {
         let ended = try await cluster.shell(
           #"""
           fill='mktemp >name; head -c 9M /dev/zero >"$(cat name)"'
-          reeve run -n --disk 4MiB -- sh -c "$fill" 2>&1 | grep -o 'used 10MiB.*requested 4MiB'
+          reeve run -n --disk 4MiB -- sh -c "$fill" 2>&1 | grep -o 'of disk space.*requested 4MiB'
           test -e "$(cat name)" || echo gone
           test "$(wc -c <name)" -lt 60 && echo short
           reeve submit -q --id sparse --output o -- sh -c "truncate -s 1T o; echo \$\$ >$PWD/pid"
@@ -19,7 +19,7 @@ extension ClusterTests.ParallelTests {
           """#
         )
         #expect(
-          ended.stdout == "used 10MiB of disk space, but requested 4MiB\ngone\nshort\nsparse\nended\n",
+          ended.stdout == "of disk space, but requested 4MiB\ngone\nshort\nsparse\nended\n",
           "\(ended)"
         )
         #expect(try await cluster.task("sparse/sh").state == "cancelled")

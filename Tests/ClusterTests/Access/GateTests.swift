@@ -103,7 +103,7 @@ extension ClusterTests.ParallelTests {
       for part in [
         #""action":"submit","object":"own","result":"ok""#,
         #""action":"cancel","object":"@a=b","result":"ok""#,
-        #""action":"cancel","object":"done","result":"denied""#, #""actor":"nobody","peer":"127.0.0.1:"#,
+        #""action":"cancel","object":"done.0","result":"denied""#, #""actor":"nobody","peer":"127.0.0.1:"#,
       ] { #expect(audit.contains(part), "\(part)") }
       #expect(!audit.contains(Self.secret) && !audit.contains("reeve1."))
     }
