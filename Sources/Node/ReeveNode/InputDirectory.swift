@@ -4,8 +4,8 @@ import Synchronization
 /// The standard input of a node's attempts: files named after them, in `input` in the node's directory.
 ///
 /// A whole input is a regular file, which the supervisor deletes when it has opened it. Otherwise it is a
-/// named pipe. Both this process and the supervisor keep it open, so that the task still waits for more if
-/// one of them is killed.
+/// named pipe. This process, the supervisor and its guard keep it open, so that the task still waits for more
+/// if one of them is killed.
 package final class InputDirectory: Sendable {
   private struct InputPipe {
     /// `nil`: the task hasn't opened the pipe yet.

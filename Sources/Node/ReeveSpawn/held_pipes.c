@@ -50,7 +50,7 @@ bool held_pipes_inherit(uint64_t attempt, int pipes[2]) {
   return false;
 }
 
-static void close_pipes(uint64_t attempt) {
+void held_pipes_close(uint64_t attempt) {
   int pipes[2];
   if (!held_pipes_inherit(attempt, pipes)) return;
   close(pipes[0]);
@@ -65,7 +65,7 @@ void held_pipes_receive(void) {
     struct msghdr header = {.msg_iov = &body, .msg_iovlen = 1, .msg_control = &rights, .msg_controllen = sizeof rights};
     ssize_t length = recvmsg(ends[0], &header, MSG_CMSG_CLOEXEC);
     if (length <= 0) return;
-    for (size_t i = 0; i + 1 < (size_t)length / sizeof(uint64_t); i++) close_pipes(message.removed[i]);
+    for (size_t i = 0; i + 1 < (size_t)length / sizeof(uint64_t); i++) held_pipes_close(message.removed[i]);
     if (header.msg_controllen == 0) continue;
     struct held row = {.attempt = message.added, .pipes = {-1, -1}};
     memcpy(row.pipes, CMSG_DATA(&rights.header), rights.header.cmsg_len - CMSG_LEN(0));
@@ -105,7 +105,7 @@ void held_pipes_remove(uint64_t attempt, bool is_urgent) {
 void held_pipes_close_inherited(void) {
   while (all.length > 0) {
     uint64_t attempt = ((struct held *)all.bytes)->attempt;
-    close_pipes(attempt);
+    held_pipes_close(attempt);
     held_pipes_remove(attempt, all.length == 0);
   }
 }

@@ -1,5 +1,6 @@
 // The guard holds the reading ends of all output pipes, too, and the next supervisor inherits them.
 // While a killed supervisor is replaced, tasks therefore get no SIGPIPE, and unread output outlives its task.
+// The guard also holds the writing end of each input pipe, so that the task sees no false end of its input.
 //
 // The descriptors travel over a socket. They already count as open there, so the guard is woken only now and then.
 #pragma once
@@ -28,6 +29,9 @@ void held_pipes_remove(uint64_t attempt, bool is_urgent);
 
 /// Takes the inherited pipes of an attempt. False: the guard never got them.
 bool held_pipes_inherit(uint64_t attempt, int pipes[2]);
+
+/// Closes this process's copies of the pipes that the guard holds for an attempt.
+void held_pipes_close(uint64_t attempt);
 
 /// Closes the inherited pipes that no attempt has taken.
 void held_pipes_close_inherited(void);

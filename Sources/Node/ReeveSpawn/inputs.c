@@ -28,11 +28,8 @@ static int open_writing_end(uint64_t attempt) {
 }
 
 int input_adopt(uint64_t attempt) {
-  int hold = open_writing_end(attempt), inherited[2];
-  if (hold >= 0 && held_pipes_inherit(key_of(attempt), inherited)) {
-    close(inherited[0]);
-    close(inherited[1]);
-  }
+  int hold = open_writing_end(attempt);
+  if (hold >= 0) held_pipes_close(key_of(attempt));
   return hold;
 }
 

@@ -43,7 +43,7 @@ struct SandboxFiles {
     }
   }
 
-  private static let directoryFlags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC
+  static let directoryFlags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC
 
   private func openRoot() -> Int32 { Glibc.open(root, Self.directoryFlags) }
 

@@ -27,7 +27,7 @@ package struct UploadMark: Sendable {
     // File systems count time in steps of up to 10 ms. Otherwise the last files would count as changed.
     usleep(20_000)
     var text = ""
-    listDirectories(open(sandbox, directoryFlags), at: "", depth: 0, into: &text)
+    listDirectories(open(sandbox, SandboxFiles.directoryFlags), at: "", depth: 0, into: &text)
     let file = open(
       path(of: sandbox),
       O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC,
@@ -51,15 +51,13 @@ package struct UploadMark: Sendable {
     Files.visit(directory) { name in
       guard depth < depthMax else { return }
       listDirectories(
-        openat(directory, name, directoryFlags),
+        openat(directory, name, SandboxFiles.directoryFlags),
         at: join(path, name),
         depth: depth + 1,
         into: &text
       )
     }
   }
-
-  private static let directoryFlags = O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC
 
   private static func join(_ path: String, _ name: UnsafePointer<CChar>) -> String {
     (path.isEmpty ? "" : "\(path)/") + String(cString: name)
@@ -84,7 +82,7 @@ package struct UploadMark: Sendable {
   /// Deletes the unchanged files of an ended task, because each task has a copy of them.
   package static func removeUploads(from sandbox: String) {
     guard let mark = UploadMark(of: sandbox) else { return }
-    let directory = open(sandbox, directoryFlags)
+    let directory = open(sandbox, SandboxFiles.directoryFlags)
     if directory >= 0 { mark.clean(directory, at: "", depth: 0) }
     // All other files are the task's own. With the mark, the slot couldn't be used again.
     unlink(path(of: sandbox))
@@ -107,7 +105,7 @@ package struct UploadMark: Sendable {
         return
       }
       guard depth < Self.depthMax else { return }
-      let next = openat(directory, name, Self.directoryFlags)
+      let next = openat(directory, name, SandboxFiles.directoryFlags)
       guard next >= 0 else { return }
       clean(next, at: Self.join(path, name), depth: depth + 1)
       // Fails if the directory has other files. An empty one that the task has made stays.
