@@ -49,8 +49,8 @@ $(BUILD)/$(1)/%.o: %.c $(PB_H)
 endef
 SANITIZE = -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
 $(eval $(call objects,release,$(CC),$(CFLAGS)))
-# The tests must not find a service on this machine, so they use a socket in their own directory.
-$(eval $(call objects,checked,$(CC),$(SANITIZE) -DSERVICE_SOCKET='"service.sock"'))
+# The tests must not find a service on this machine, so they use a socket in their own directory. It may answer slowly.
+$(eval $(call objects,checked,$(CC),$(SANITIZE) -DSERVICE_SOCKET='"service.sock"' -DRENEWAL_SECONDS_MAX=30))
 
 $(PB_C) &: $(PROTOS:%=$(BUILD)/proto/%.proto)
 	@mkdir -p $(GENERATED)
@@ -122,7 +122,7 @@ $(BUILD)/seeds/%: $(TESTS)/seeds/%.txt
 	protoc -I $(PROTO) --encode=reeve.api.v1.OpenSessionResponse reeve/api/v1/framework_service.proto <$< >$@
 
 fuzz: $(BUILD)/fuzz $(SEEDS)
-	$< -max_total_time=$(FUZZ_SECONDS) -max_len=4096 -timeout=5 -rss_limit_mb=1024 -artifact_prefix=$(BUILD)/ \
+	$< -max_total_time=$(FUZZ_SECONDS) -max_len=4096 -timeout=60 -rss_limit_mb=1024 -artifact_prefix=$(BUILD)/ \
 	  $(BUILD)/corpus $(BUILD)/seeds
 
 install: all

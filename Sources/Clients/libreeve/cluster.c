@@ -23,7 +23,9 @@
 // An agent waits for a master before it answers.
 #define LOGIN_SECONDS_MAX 15
 // A renewal has a shorter limit, because the old token may still work and `reeve_close` waits for the renewal.
+#ifndef RENEWAL_SECONDS_MAX
 #define RENEWAL_SECONDS_MAX 3
+#endif
 
 /// Returns an environment variable. NULL: it is unset or empty.
 static const char *variable(const char *name) {

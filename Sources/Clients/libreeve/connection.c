@@ -324,7 +324,8 @@ static void *run(void *argument) {
 // MARK: Starting and stopping
 
 void connection_start(struct connection *c, struct cluster cluster, struct message *subscribe, int wake) {
-  *c = (struct connection){.cluster = cluster, .subscribe = subscribe, .wake = wake, .phase = WAITING, .heartbeat = HEARTBEAT};
+  *c = (struct connection){
+      .cluster = cluster, .subscribe = subscribe, .wake = wake, .phase = WAITING, .heartbeat = HEARTBEAT, .goodbye = GOODBYE};
   if (getrandom(&c->seed, sizeof c->seed, 0) < 0) c->seed = (unsigned)getpid();
   pthread_mutex_init(&c->lock, NULL);
   pthread_condattr_t monotonic;
@@ -350,7 +351,7 @@ static void say_goodbye(struct connection *c) {
   } else {
     leave(c, "closed");
   }
-  int64_t until = now_micros() + GOODBYE;
+  int64_t until = now_micros() + c->goodbye;
   struct timespec deadline = {.tv_sec = until / SECOND, .tv_nsec = until % SECOND * 1000};
   while (c->stream.call != NULL && pthread_cond_timedwait(&c->left, &c->lock, &deadline) == 0) continue;
   if (c->stream.call != NULL) leave(c, "closed");

@@ -35,6 +35,7 @@ struct connection {
   int64_t retry_at, answer_by, last_sent, last_heard;
   int64_t subscribed_at;  // 0: the stream isn't subscribed
   int64_t heartbeat;      // the interval, in microseconds
+  int64_t goodbye;        // the time for sending the queued messages at the end, in microseconds
   size_t address;         // the index of the next address to try
   unsigned failures;  // the number of consecutive failures
   unsigned seed;      // for the jitter of the backoff

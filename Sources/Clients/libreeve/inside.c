@@ -17,12 +17,6 @@
 #define PATIENCE_MS 10000
 #define PAUSE_MS 50
 
-static int64_t now_ms(void) {
-  struct timespec now;
-  clock_gettime(CLOCK_MONOTONIC, &now);
-  return (int64_t)now.tv_sec * 1000 + now.tv_nsec / 1000000;
-}
-
 /// Returns how long to wait for a restarting agent. REEVE_CONNECT_TIMEOUT sets it, for example to 500ms, 30s or 1m30s.
 static int64_t patience_ms(void) {
   static const struct {
@@ -98,17 +92,15 @@ static int ask(Reeve__Internal__V1__TaskRequest *request, Reeve__Internal__V1__T
   request->attempt = getenv("REEVE_ATTEMPT");
   if (path == NULL || request->attempt == NULL) return REEVE_OK;
   // Retrying is safe, because every request is idempotent.
-  for (int64_t end = now_ms() + patience_ms();;) {
+  // Only the pauses use up the patience, because the wait for a warning may take days.
+  for (int64_t left = patience_ms();; left -= PAUSE_MS) {
     int line = unix_socket_connect(path, 0);
     if (line >= 0) {
-      int64_t asked = now_ms();
       *reply = exchange(line, request);
       close(line);
-      // Time spent connected to the agent doesn't count, because the wait for a warning may take days.
-      end += now_ms() - asked;
     }
     if (*reply != NULL) break;
-    if (now_ms() >= end) return REEVE_UNAVAILABLE;
+    if (left <= 0) return REEVE_UNAVAILABLE;
     nanosleep(&(struct timespec){.tv_nsec = PAUSE_MS * 1000000}, NULL);
   }
   return *(*reply)->error == 0 ? REEVE_OK : REEVE_INVALID;

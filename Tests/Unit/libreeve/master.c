@@ -4,9 +4,11 @@
 #include <grpc/byte_buffer_reader.h>
 #include <grpc/grpc_security.h>
 #include <grpc/support/alloc.h>
+#include <netinet/in.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 
 void check(int holds, const char *what, const char *file, int line) {
   if (holds) return;
@@ -31,6 +33,17 @@ static int perform(struct master *m, const grpc_op *operations, size_t count) {
   return await(m, m->call);
 }
 
+/// Keeps a port until the process ends. Otherwise another process could take it while its master is stopped.
+static int reserve_port(void) {
+  struct sockaddr_in address = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+  socklen_t length = sizeof address;
+  int holder = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), on = 1;
+  CHECK(setsockopt(holder, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0);
+  CHECK(bind(holder, (struct sockaddr *)&address, length) == 0);
+  CHECK(getsockname(holder, (struct sockaddr *)&address, &length) == 0);
+  return ntohs(address.sin_port);
+}
+
 void master_start(struct master *m, int port) { master_start_as(m, port, &certificates()->master); }
 
 void master_start_as(struct master *m, int port, const struct identity *identity) {
@@ -44,13 +57,12 @@ void master_start_as(struct master *m, int port, const struct identity *identity
   m->queue = grpc_completion_queue_create_for_next(NULL);
   m->server = grpc_server_create(&all, NULL);
   grpc_server_register_completion_queue(m->server, m->queue, NULL);
-  snprintf(m->address, sizeof m->address, "127.0.0.1:%d", port);
+  snprintf(m->address, sizeof m->address, "127.0.0.1:%d", port == 0 ? reserve_port() : port);
   grpc_ssl_pem_key_cert_pair pair = {.private_key = identity->key, .cert_chain = identity->certificate};
   grpc_server_credentials *tls = grpc_ssl_server_credentials_create(NULL, &pair, 1, 0, NULL);
   m->port = grpc_server_add_http2_port(m->server, m->address, tls);
   grpc_server_credentials_release(tls);
   CHECK(m->port > 0);
-  snprintf(m->address, sizeof m->address, "127.0.0.1:%d", m->port);
   grpc_server_start(m->server);
 }
 

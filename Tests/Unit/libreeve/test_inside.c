@@ -130,6 +130,7 @@ static void *move_back(void *unused) {
 }
 
 static void an_agent_that_restarts_is_waited_for(void) {
+  setenv("REEVE_CONNECT_TIMEOUT", "1m", 1);
   begin("\0\0\0\0", 4);
   snprintf(away, sizeof away, "%s/away", node.directory);
   CHECK(rename(node.address.sun_path, away) == 0);
@@ -138,6 +139,7 @@ static void an_agent_that_restarts_is_waited_for(void) {
   CHECK(reeve_task_progress(0.25, NULL) == REEVE_OK);
   CHECK(pthread_join(thread, NULL) == 0);
   end();
+  unsetenv("REEVE_CONNECT_TIMEOUT");
 }
 
 static void a_long_wait_for_an_answer_uses_up_no_patience(void) {

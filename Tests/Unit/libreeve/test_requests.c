@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "story.h"
 #include "tests.h"
@@ -233,7 +234,7 @@ static void a_framework_that_was_torn_down_is_done(void) {
   expect(&s, "reply 1: 0 tasks");
   // The stream ends shortly after the reply. Until then, requests return 0 but get no reply.
   const char *task = "a";
-  while (reeve_kill(s.r, &task, 1, NULL) == 0) continue;
+  while (reeve_kill(s.r, &task, 1, NULL) == 0) usleep(1000);
   CHECK(strcmp(reeve_error(s.r), "the session is over: the framework was torn down") == 0);
   story_end(&s);
 }

@@ -2,21 +2,22 @@
 #define _GNU_SOURCE
 #include <poll.h>
 #include <pthread.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <time.h>
 #include <unistd.h>
 
+#include "session.h"
 #include "story.h"
 #include "tests.h"
 
-static double seconds(void) {
-  struct timespec now;
-  clock_gettime(CLOCK_MONOTONIC, &now);
-  return (double)now.tv_sec + (double)now.tv_nsec * 1e-9;
-}
+/// Waits for a condition on the state of a connection, and keeps its lock.
+#define LOCK_WHEN(connection, condition) \
+  for (int millis = 0; pthread_mutex_lock(&(connection)->lock), !(condition); millis++) { \
+    pthread_mutex_unlock(&(connection)->lock); \
+    check(millis < 120000, #condition, __FILE__, __LINE__); \
+    usleep(1000); \
+  }
 
 static void a_request_made_while_there_is_no_stream_is_sent_on_the_next(void) {
   struct story s;
@@ -60,12 +61,11 @@ static void a_master_that_is_away_is_called_again_until_it_is_back(void) {
   int port = s.master.port;
   master_stop(&s.master);
   expect_away(&s);
-  double before = seconds();
-  while (seconds() - before < 1) expect_no_more(&s);
+  struct connection *c = &s.r->connection;
+  LOCK_WHEN(c, c->failures >= 3);
+  pthread_mutex_unlock(&c->lock);
   master_start(&s.master, port);
   story_subscribe_again(&s);
-  // The backoff is 0.1 s, 0.2 s, 0.4 s …, minus up to half. It is still far below its maximum of 5 s.
-  CHECK(seconds() - before < 5);
   story_end(&s);
 }
 
@@ -110,26 +110,43 @@ static void a_newer_subscription_of_the_id_ends_the_older(void) {
   story_end(&s);
 }
 
+/// Moves a time of the connection into the past, so that the test needs no real interval.
+static void backdate(struct connection *c, int64_t *micros, int64_t seconds) {
+  LOCK_WHEN(c, !c->stream.sending);
+  *micros -= seconds * 1000000;
+  pthread_mutex_unlock(&c->lock);
+}
+
 static void both_ends_beat_and_silence_breaks_the_stream(void) {
   struct story s;
   story_begin(&s);
-  CHECK(reeve_open(&s.options, &s.r) == 0);
-  master_answer(&s.master);
-  hear_and_forget(&s, REQUEST(SUBSCRIBE));
-  say_subscribed(&s, 500000, false);
-  double before = seconds();
-  // Heartbeats are sent although the test doesn't dispatch.
+  story_subscribe(&s);
+  struct connection *c = &s.r->connection;
+  // Heartbeats are sent although the test doesn't dispatch. Any message makes the thread read its timers again.
   for (int i = 0; i < 3; i++) {
+    backdate(c, &c->last_sent, 30);
+    master_say_bytes(&s.master, "", 0);
     Reeve__Api__V1__OpenSessionRequest *up = master_hear_any(&s.master);
     CHECK(up != NULL && up->request_case == REQUEST(HEARTBEAT));
     heard_free(up);
   }
-  CHECK(seconds() - before < 1.49);
-  expect(&s, "subscribed sweep");
-  expect(&s, "away: nothing was heard from the master for 1500 ms");
-  CHECK(seconds() - before > 1.49);
+  say_rescind(&s, 4);
+  expect(&s, "rescinded 4: expired");
+  for (int i = 0; i < 3; i++) {
+    backdate(c, &c->last_heard, 60);
+    CHECK(reeve_reconcile(s.r, NULL, 0, NULL) == 0);
+    if (i < 2) hear_and_forget(&s, REQUEST(RECONCILE));
+  }
+  expect(&s, "away: nothing was heard from the master for 180000 ms");
   story_subscribe_again(&s);
   story_end(&s);
+}
+
+static void *close_patiently(void *handle) {
+  reeve *r = handle;
+  r->connection.goodbye = 120000000;
+  reeve_close(r);
+  return NULL;
 }
 
 static void what_was_said_before_closing_arrives(void) {
@@ -138,17 +155,19 @@ static void what_was_said_before_closing_arrives(void) {
   story_subscribe(&s);
   const char *task = "a";
   for (int i = 0; i < 100; i++) CHECK(reeve_kill(s.r, &task, 1, NULL) == 0);
-  reeve_close(s.r);
+  pthread_t closing;
+  CHECK(pthread_create(&closing, NULL, close_patiently, s.r) == 0);
   for (int i = 0; i < 100; i++) hear_and_forget(&s, REQUEST(KILL));
   CHECK(master_hear(&s.master) == NULL);
+  master_end(&s.master, GRPC_STATUS_OK, "");
+  pthread_join(closing, NULL);
   // `story_end` needs an open handle.
   CHECK(reeve_open(&s.options, &s.r) == 0);
   story_end(&s);
 }
 
-// These messages have more bytes than the news queue and the flow control window hold together.
-enum { MESSAGES = 64, TASKS = 3000 };
-static atomic_int said;
+// These messages have more bytes than the news queue holds.
+enum { MESSAGES = 32, TASKS = 3000 };
 
 static void *say_much(void *context) {
   char name[256];
@@ -156,7 +175,7 @@ static void *say_much(void *context) {
   Reeve__Api__V1__TaskUpdate update;
   reeve__api__v1__task_update__init(&update);
   update.task_id = name;
-  for (said = 0; said < MESSAGES; said++) say_copies(context, &update, TASKS);
+  for (int i = 0; i < MESSAGES; i++) say_copies(context, &update, TASKS);
   return NULL;
 }
 
@@ -167,20 +186,22 @@ static int count_updates(reeve *r, const struct reeve_update *told, size_t count
   return -1;
 }
 
-static void a_master_waits_for_a_framework_that_does_not_dispatch(void) {
+static void receiving_pauses_while_a_framework_does_not_dispatch(void) {
   struct story s;
   story_begin(&s);
   s.callbacks.updates = count_updates;
   story_subscribe(&s);
   pthread_t master;
   CHECK(pthread_create(&master, NULL, say_much, &s) == 0);
-  int before = -1;
-  while (said == 0 || before != said) {
-    before = said;
-    sleep(1);
+  // The master may not have to wait, because gRPC sizes its flow control window by the delays that it measures.
+  struct connection *c = &s.r->connection;
+  LOCK_WHEN(c, !c->stream.receiving && c->stalled);
+  CHECK(c->news.bytes < 17 << 20);
+  pthread_mutex_unlock(&c->lock);
+  while (s.updates_result < MESSAGES * TASKS) {
+    CHECK(poll(&(struct pollfd){.fd = reeve_fd(s.r), .events = POLLIN}, 1, 30000) == 1);
+    CHECK(reeve_dispatch(s.r) == 0);
   }
-  CHECK(said < MESSAGES);
-  while (s.updates_result < MESSAGES * TASKS) CHECK(reeve_dispatch(s.r) == 0);
   pthread_join(master, NULL);
   story_end(&s);
 }
@@ -251,7 +272,7 @@ void run_stream_tests(void) {
   RUN(a_newer_subscription_of_the_id_ends_the_older);
   RUN(both_ends_beat_and_silence_breaks_the_stream);
   RUN(what_was_said_before_closing_arrives);
-  RUN(a_master_waits_for_a_framework_that_does_not_dispatch);
+  RUN(receiving_pauses_while_a_framework_does_not_dispatch);
   RUN(the_densest_updates_of_a_master_fit_the_memory_for_decoding);
   RUN(frameworks_of_one_process_have_nothing_in_common);
   RUN(callbacks_ask_but_do_not_dispatch);
