@@ -124,7 +124,14 @@ let package = Package(
       dependencies: ["ReeveModel"] + protobuf + [grpcCore],
       swiftSettings: strict
     ),
-    .target(name: "ReeveAPI", dependencies: protobuf + [grpcCore], swiftSettings: strict),
+    .target(
+      name: "ReeveAPI",
+      dependencies: protobuf + [grpcCore],
+      // Large messages keep their fields in a private class. Checking each access to it takes a tenth of a listing's time.
+      swiftSettings: strict + [
+        .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))
+      ]
+    ),
     .systemLibrary(name: "CZstd", providers: [.apt(["libzstd-dev"])]),
     .target(name: "ReeveReplication", dependencies: ["ReeveModel", "CZstd"], swiftSettings: strict),
     .target(
