@@ -2,6 +2,7 @@ import Foundation
 import GRPCCore
 import ReeveAPI
 import ReeveClient
+import ReeveCommandClient
 import SwiftProtobuf
 import Synchronization
 import Testing
@@ -27,6 +28,7 @@ extension ClusterTests.ParallelTests {
         try await findFailures(client)
         try await runWorkflow(client)
         try await changeLargeJob(client)
+        try await listLargeJobWithOutage(client)
         try await copyFiles(client, cluster)
         let error = await #expect(throws: ClusterError.self) { try await client.job("missing") }
         #expect(error?.code == "not-found")
@@ -81,6 +83,20 @@ extension ClusterTests.ParallelTests {
       }
       #expect(completed.withLock { $0 } == ["first", "second"])
       #expect(!FileManager.default.fileExists(atPath: "two"), "a task with outputs starts in its sandbox")
+    }
+
+    private func listLargeJobWithOutage(_ client: ClusterClient) async throws {
+      let listed = Mutex<[String]>([])
+      let isInterrupted = Atomic(false)
+      let request = Reeve_Api_V1_ListTasksRequest.with { ($0.jobID, $0.pageSize) = ("large", 1_000) }
+      try await client.tasks(request) { tasks in
+        if listed.withLock({ !$0.isEmpty }), !isInterrupted.exchange(true, ordering: .relaxed) {
+          throw RPCError(code: .unavailable, message: "the connection was lost")
+        }
+        listed.withLock { $0 += tasks.map(\.taskID) }
+      }
+      let names = listed.withLock { $0 }
+      #expect(names.count == 2_500 && Set(names).count == 2_500)
     }
 
     private func copyFiles(_ client: ClusterClient, _ cluster: TemporaryCluster) async throws {

@@ -3,6 +3,7 @@ package import ReeveAPI
 package import ReeveClient
 package import ReeveModel
 import ReeveOutput
+import ReeveRuntime
 import SwiftProtobuf
 
 // Finds jobs and tasks as the command line selects them.
@@ -75,21 +76,26 @@ extension ClusterClient {
     return Array(matches.prefix(count))
   }
 
-  /// Calls `onPage` with all matching tasks, page by page.
+  /// Calls `onPage` with all matching tasks, page by page. The master prepares the next pages meanwhile.
+  ///
+  /// After an outage, the list continues behind the last page for which `onPage` has returned.
   @concurrent package func tasks(
     _ request: Reeve_Api_V1_ListTasksRequest,
-    onPage: @Sendable ([Reeve_Api_V1_Task]) async throws -> Void
+    onPage: @escaping @Sendable ([Reeve_Api_V1_Task]) async throws -> Void
   ) async throws {
-    var response = try await page(request)
-    while !response.nextPageToken.isEmpty {
-      var next = request
-      next.pageToken = response.nextPageToken
-      // The master prepares the next page while this one is processed.
-      async let nextPage = page(next)
-      try await onPage(response.tasks)
-      response = try await nextPage
+    let nextToken = LatestValue<String>()
+    try await call { services -> Void in
+      // The stream can break after its last page.
+      guard nextToken.value != "" else { return }
+      var request = request
+      request.pageToken = nextToken.value ?? request.pageToken
+      try await services.tasks.streamTasks(request, options: services.options) { response in
+        for try await page in response.messages {
+          try await onPage(page.tasks)
+          nextToken.value = page.nextPageToken
+        }
+      }
     }
-    try await onPage(response.tasks)
   }
 
   /// Returns one page of tasks. `outagePolicy` replaces the policy for short calls.

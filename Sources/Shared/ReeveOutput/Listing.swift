@@ -64,10 +64,7 @@ package struct Listing<R: Row>: Sendable {
     if hasOptionalColumn {
       for i in rows.indices { cells[i].append(Cell.word(rows[i].optionalCell)) }
     }
-    let colours = colours
-    return table.page(cells) { column, cell, padded in
-      colours && column == R.stateColumn ? Colour.paint(padded, state: cell) : padded
-    }
+    return table.page(cells, colouredColumn: colours ? R.stateColumn : nil)
   }
 }
 

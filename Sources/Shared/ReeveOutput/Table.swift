@@ -24,32 +24,41 @@ package struct Table: Sendable {
 
   /// Formats more rows. The first page starts with the titles.
   ///
-  /// `paint` adds colour codes to padded cells. They don't count for the width.
-  package mutating func page(
-    _ rows: [[String]],
-    paint: (_ column: Int, _ cell: String, _ padded: String) -> String = { $2 }
-  ) -> String {
+  /// The states in `colouredColumn` get colour codes, which don't count for the width.
+  package mutating func page(_ rows: [[String]], colouredColumn: Int? = nil) -> String {
     for row in rows {
-      for (i, cell) in row.enumerated() { widths[i] = max(widths[i], cell.count) }
+      for (i, cell) in row.enumerated() { widths[i] = max(widths[i], Self.width(of: cell)) }
     }
-    var text = ""
+    var bytes: [UInt8] = []
     if !isTitled {
       isTitled = true
-      text += line(columns.map(\.title)) { $2 }
+      appendLine(columns.map(\.title), colouredColumn: nil, to: &bytes)
     }
-    for row in rows { text += line(row, paint) }
-    return text
+    for row in rows { appendLine(row, colouredColumn: colouredColumn, to: &bytes) }
+    return String(decoding: bytes, as: UTF8.self)
   }
 
-  private func line(_ cells: [String], _ paint: (Int, String, String) -> String) -> String {
-    var text = ""
+  private func appendLine(_ cells: [String], colouredColumn: Int?, to bytes: inout [UInt8]) {
     for (i, cell) in cells.enumerated() {
-      if i > 0 { text += "  " }
-      let fill = String(repeating: " ", count: max(0, widths[i] - cell.count))
+      if i > 0 { bytes.append("  ") }
+      let start = bytes.count
+      let fill = repeatElement(UInt8(ascii: " "), count: widths[i] - Self.width(of: cell))
+      if columns[i].isNumber { bytes += fill }
+      bytes.append(cell)
       // The last cell has no trailing spaces. Lines are then easy to compare and copy.
-      let isLast = i == cells.count - 1
-      text += paint(i, cell, columns[i].isNumber ? fill + cell : isLast ? cell : cell + fill)
+      if !columns[i].isNumber, i < cells.count - 1 { bytes += fill }
+      if i == colouredColumn {
+        let painted = Colour.paint(String(decoding: bytes[start...], as: UTF8.self), state: cell)
+        bytes.replaceSubrange(start..., with: painted.utf8)
+      }
     }
-    return text + "\n"
+    bytes.append(UInt8(ascii: "\n"))
+  }
+
+  /// The number of characters. Printable ASCII needs no slow search for their boundaries.
+  private static func width(of cell: String) -> Int {
+    var cell = cell
+    let isPrintableASCII = cell.withUTF8 { $0.allSatisfy { (0x20..<0x7f).contains($0) } }
+    return isPrintableASCII ? cell.utf8.count : cell.count
   }
 }

@@ -72,6 +72,12 @@ import Testing
     #expect(table.page([["b", "333", ""]]) == "b     333  \n")
   }
 
+  @Test func `widths count characters, but no colour codes`() {
+    var table = Table([Table.Column("N"), Table.Column("STATE"), Table.Column("X")])
+    let text = table.page([["äe\u{301}", "up", "x"]], colouredColumn: 1)
+    #expect(text == "N   STATE  X\näe\u{301}  \u{1b}[32mup   \u{1b}[0m  x\n")
+  }
+
   @Test(
     arguments: [
       ("node-9", "node-10", true), ("node-10", "node-9", false), ("node-1", "node-1", false),

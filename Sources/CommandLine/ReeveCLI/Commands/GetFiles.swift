@@ -80,9 +80,12 @@ struct GetFiles: Command {
   private func fetchAll(_ taskSelector: TaskSelector, with fetch: SandboxFetch, _ client: ClusterClient)
     async throws
   {
-    try await client.tasks(.init(taskSelector, pageSize: Self.tasksPerPage)) { tasks in
+    var request = Reeve_Api_V1_ListTasksRequest(taskSelector, pageSize: Self.tasksPerPage)
+    repeat {
+      let page = try await client.page(request)
+      request.pageToken = page.nextPageToken
       try await withThrowingTaskGroup(of: Void.self) { group in
-        for (i, task) in tasks.enumerated() {
+        for (i, task) in page.tasks.enumerated() {
           if i >= Self.parallelMax { try await group.next() }
           // A label can select tasks of several jobs.
           let name = taskSelector.job.isEmpty ? task.fullName : task.taskID
@@ -90,7 +93,7 @@ struct GetFiles: Command {
         }
         try await group.waitForAll()
       }
-    }
+    } while !request.pageToken.isEmpty
   }
 
   private func report(_ result: FetchResult) -> Int32 {

@@ -46,7 +46,17 @@ package struct TaskView: Hashable, Sendable {
   package var ended: WallTime
   package var usage: TaskEnd.Usage
   /// `nil`: not requested.
-  package var details: Details?
+  package var details: Details? {
+    get { if case .kept(let details) = boxedDetails { details } else { nil } }
+    set { boxedDetails = newValue.map { BoxedDetails.kept($0) } ?? .absent }
+  }
+  private var boxedDetails = BoxedDetails.absent
+
+  /// Long lists have no details, which would double the size of each view.
+  indirect enum BoxedDetails: Hashable, Sendable {
+    case absent
+    case kept(Details)
+  }
 
   /// A priority that the task inherits from another one that depends on it.
   package struct PrioritySource: Hashable, Sendable {
