@@ -24,13 +24,26 @@ package final class EventHub: Sendable {
   }
 
   /// A state of a topic, encoded once for all subscribers.
-  package struct TopicEvent: Sendable {
+  ///
+  /// This is a class, because the buffer and the suspended calls of each subscriber would keep room for 20 copies.
+  package final class TopicEvent: Sendable {
     /// Increases with each event.
     package let serial: UInt64
     package let content: TopicContent
     package let response: PublicResponse
     fileprivate let topic: Topic
     fileprivate let time: WallTime
+
+    fileprivate init(
+      _ content: TopicContent,
+      about topic: Topic,
+      serial: UInt64,
+      at time: WallTime,
+      convert: Convert
+    ) {
+      (self.content, self.topic, self.serial, self.time) = (content, topic, serial, time)
+      response = PublicResponse(convert(content, topic, time))
+    }
 
     var task: TaskView? { if case .task(let task) = content { task } else { nil } }
   }
@@ -92,14 +105,7 @@ package final class EventHub: Sendable {
   func redacted(_ event: TopicEvent) -> TopicEvent {
     guard var task = event.task else { return event }
     task.redact()
-    return makeEvent(.task(task), about: event.topic, serial: event.serial, at: event.time)
-  }
-
-  private func makeEvent(_ content: TopicContent, about topic: Topic, serial: UInt64, at time: WallTime)
-    -> TopicEvent
-  {
-    let response = PublicResponse(convert(content, topic, time))
-    return TopicEvent(serial: serial, content: content, response: response, topic: topic, time: time)
+    return TopicEvent(.task(task), about: event.topic, serial: event.serial, at: event.time, convert: convert)
   }
 
   private func publish(_ content: TopicContent, about topic: Topic) {
@@ -107,7 +113,7 @@ package final class EventHub: Sendable {
     state.withLock { state in
       guard let source = state.sources[topic], source.last?.content != content else { return }
       state.serial += 1
-      let event = makeEvent(content, about: topic, serial: state.serial, at: time)
+      let event = TopicEvent(content, about: topic, serial: state.serial, at: time, convert: convert)
       state.sources[topic]?.last = event
       for listener in source.listeners.values { listener.notify(topic, event) }
     }
