@@ -111,6 +111,17 @@ import Testing
     #expect(search.isComplete && search.firstPageToken == "after t3")
   }
 
+  @Test func `followed tasks share one range, and a list from the start doesn't repeat them`() {
+    var search = LogSearch()
+    let tasks = (1...100).map { task($0, .succeeded) }
+    #expect(list(Array(tasks[..<50]), in: &search).count == 50)
+    #expect(list(Array(tasks[50..<99]), in: &search).count == 49)
+    search.rewind()
+    #expect(search.firstPageToken == "")
+    #expect(list(tasks, in: &search) == [100])
+    #expect(search.followedIndices.ranges.count == 1)
+  }
+
   @Test func `a task that finds no room is followed later`() {
     var search = LogSearch()
     #expect(list([task(1, .succeeded), task(2, .running)], in: &search, hasRoom: false) == [])

@@ -119,7 +119,10 @@ struct LogReader: Sendable {
       var renewed = ContinuousClock.now
       while true {
         let start = ContinuousClock.now
-        if start - renewed > Self.tokenAgeMax { (search.firstPageToken, renewed) = ("", start) }
+        if start - renewed > Self.tokenAgeMax {
+          search.rewind()
+          renewed = start
+        }
         search.begin()
         var next: String? = search.firstPageToken
         while let token = next {
