@@ -12,6 +12,8 @@ extension ClusterTests.ParallelTests {
       "clusters:\n  a: {address: &host 'h:1', &key data: /x}\n  b: {address: *host, *key : ~/y}",
       "clusters:\n  a: &a {address: 'h:1', data: /x}\n  b: {<<: *a, data: ~/y}",
       "clusters:\n  a: &a {<<: {address: 'h:1'}, data: /x}\n  b: {<<: [{data: ~/y}, *a]}",
+      "%TAG !e! tag:example.com,2000:\n--- !file\nclusters: !e!all\n  a: &a {address: !host 'h:1', !key data: /x}\n"
+        + "  b: {!!merge <<: !list [*a], data: !path ~/y}",
     ])
     func `each style of YAML gives the same clusters`(text: String) throws {
       #expect(try clusters(in: text) == [["a", "h:1", "/x", nil], ["b", "h:1", "/home/ada/y", nil]])
@@ -45,16 +47,31 @@ extension ClusterTests.ParallelTests {
       #expect(refusal?.message.contains("the aliases expand to more than") == true)
     }
 
+    @Test(arguments: ["data: /nowhere", "data: /nowhere, address: 'h:1'", "tokenFile: /nowhere/token"])
+    func `a wrong path gets a hint about the file, and none about variables`(settings: String) throws {
+      let refusal = try #require(throws: Refusal.self) {
+        try withConfiguration("clusters: {a: {\(settings)}}") { try ClusterAddress.find(environment: $0) }
+      }
+      #expect(refusal.message.contains("/nowhere/") && !refusal.message.contains("REEVE_"))
+      #expect(refusal.hint == "start the cluster a, or correct it in ~/.config/reeve/config.yaml")
+    }
+
     private func clusters(in text: String) throws -> [[String?]] {
+      let configuration = try withConfiguration(text) { try ClusterConfiguration(environment: $0) }
+      return configuration.clusters.map { [$0.name, $0.address, $0.data, $0.tokenFile] }
+    }
+
+    /// Runs `body` with an environment that selects the cluster `a` of a file.
+    private func withConfiguration<T>(_ text: String, _ body: (@escaping (String) -> String?) throws -> T)
+      throws -> T
+    {
       let files = FileManager.default
       let root = files.temporaryDirectory.appending(path: "reeve-config-\(UUID().uuidString)")
       try files.createDirectory(at: root.appending(path: "reeve"), withIntermediateDirectories: true)
       defer { try? files.removeItem(at: root) }
       try Data(text.utf8).write(to: root.appending(path: "reeve/config.yaml"))
-      let variables = ["XDG_CONFIG_HOME": root.path, "HOME": "/home/ada"]
-      return try ClusterConfiguration { variables[$0] }.clusters.map {
-        [$0.name, $0.address, $0.data, $0.tokenFile]
-      }
+      let variables = ["XDG_CONFIG_HOME": root.path, "HOME": "/home/ada", "REEVE_CLUSTER": "a"]
+      return try body { variables[$0] }
     }
   }
 }

@@ -66,9 +66,16 @@ package struct ClusterAddress: Sendable {
     if !exists("\(clustersDirectory(environment: environment))/\(name)"),
       let configured = try ClusterConfiguration(environment: environment)[name]
     {
-      var cluster = try find { configured.variable($0, in: environment) }
-      cluster.advice = "start the cluster \(name), or correct it in ~/.config/reeve/config.yaml"
-      return cluster
+      let advice = "start the cluster \(name), or correct it in ~/.config/reeve/config.yaml"
+      do throws(Refusal) {
+        var cluster = try find { configured.variable($0, in: environment) }
+        cluster.advice = advice
+        return cluster
+      } catch {
+        // The file takes the place of the variables.
+        guard error.hint.contains("REEVE_") else { throw error }
+        throw Refusal(error.code, field: error.field, error.message, hint: advice)
+      }
     }
     return try read(file: try loginFile(of: name, environment: environment), environment)
   }
@@ -204,7 +211,7 @@ package struct ClusterAddress: Sendable {
     guard let file = fopen(path, "re") else {
       throw Refusal(
         .unavailable,
-        "no cluster found: REEVE_ADDRESS isn't set, and \"\(path)\" doesn't exist",
+        "no cluster found: \"\(path)\" doesn't exist",
         hint: "start one with `reeve up`, or set REEVE_ADDRESS and REEVE_TOKEN_FILE"
       )
     }

@@ -13,6 +13,7 @@ extension YAMLParser {
     at offset: Int
   ) throws(Refusal) -> Document.ValueKind {
     guard let tag = Self.name(of: tag) else { return isPlain ? Self.plainKind(of: text) : .string }
+    if isSettings { return tag == Self.coreTag + "null" ? .null : .string }
     let expectedKind: Document.ValueKind
     switch tag {
     case Self.coreTag + "str", "!": return .string
@@ -28,9 +29,11 @@ extension YAMLParser {
     return expectedKind
   }
 
-  /// Throws unless the tag is missing or is the default tag `expectedTag`.
+  /// Throws unless the tag is missing or is the default tag `expectedTag`. Settings can have any tag.
   func checkTag(_ tag: UnsafePointer<UInt8>?, is expectedTag: String, at offset: Int) throws(Refusal) {
-    guard let tag = Self.name(of: tag), tag != Self.coreTag + expectedTag, tag != "!" else { return }
+    guard !isSettings, let tag = Self.name(of: tag), tag != Self.coreTag + expectedTag, tag != "!" else {
+      return
+    }
     throw unreadTag(tag, at: offset)
   }
 

@@ -20,7 +20,7 @@ package struct YAMLParser {
 
   /// `nil`: aliases and merge keys are errors.
   private var anchors: YAMLAnchors?
-  private var isSettings: Bool { anchors != nil }
+  var isSettings: Bool { anchors != nil }
 
   private struct Container {
     var node: Int
@@ -33,6 +33,7 @@ package struct YAMLParser {
   package static func parse(_ source: [UInt8]) throws(Refusal) -> Document { try parse(source, anchors: nil) }
 
   /// Reads a small file of settings, which may also be empty or have aliases. `<<` is a key like any other.
+  /// A tag only says whether a scalar is null, because all other settings are text.
   /// - Throws: The errors of `parse`.
   package static func parseSettings(_ source: [UInt8]) throws(Refusal) -> Document {
     try parse(source, anchors: YAMLAnchors())
@@ -50,7 +51,7 @@ package struct YAMLParser {
     return try source.withUnsafeBufferPointer { bytes throws(Refusal) in
       var parser = YAMLParser(source: source, offsets: OffsetCursor(source, from: start))
       parser.anchors = anchors
-      try parser.refuseTagDirectives(bytes)
+      if !parser.isSettings { try parser.refuseTagDirectives(bytes) }
       let stream = YAMLStream(UnsafeBufferPointer(rebasing: bytes[start...]))
       return try parser.document(stream, from: start)
     }

@@ -125,7 +125,14 @@ def _from_name(name: str, environment: Mapping[str, str]) -> Cluster:
         raise ReeveError("not-found", f'cluster "{name}" not found', hint="list your clusters with `reeve clusters`")
     if address := environment.get("REEVE_ADDRESS"):
         variables["REEVE_ADDRESS"] = address
-    return Cluster.find(variables)
+    try:
+        return Cluster.find(variables)
+    except ReeveError as error:
+        # The file takes the place of the variables.
+        if "REEVE_" not in error.hint:
+            raise
+        hint = f"start the cluster {name}, or correct it in ~/.config/reeve/config.yaml"
+        raise ReeveError(error.code, error.message, error.field, hint) from None
 
 
 def _data_directory(environment: Mapping[str, str]) -> Path:
@@ -153,8 +160,8 @@ def _read_address(path: Path) -> str:
     except OSError:
         raise ReeveError(
             "unavailable",
-            f"no cluster found: REEVE_ADDRESS isn't set, and \"{path}\" doesn't exist",
-            hint="start a cluster with `reeve up`, or connect to one with `reeve login`",
+            f'no cluster found: "{path}" doesn\'t exist',
+            hint="start a cluster with `reeve up`, connect to one with `reeve login`, or set REEVE_ADDRESS",
         ) from None
 
 
