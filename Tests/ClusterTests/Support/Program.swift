@@ -4,13 +4,19 @@ import ReeveProcess
 import Synchronization
 
 /// The result of a program with all its output.
-struct Ended {
+struct Ended: CustomStringConvertible, CustomReflectable {
   /// The exit code. 128 + n: signal n ended the program.
   var status: Int32
   var output: [UInt8]
   var stderr: String
 
   var stdout: String { String(decoding: output, as: UTF8.self) }
+
+  var description: String {
+    "status \(status), stdout \(stdout.debugDescription), stderr \(stderr.debugDescription)"
+  }
+  /// Otherwise a failed expectation would list each byte of the output.
+  var customMirror: Mirror { Mirror(self, children: []) }
 
   /// Decodes the output of `--json`.
   func decoded<T: Decodable>(_ type: T.Type = T.self) throws -> T {
