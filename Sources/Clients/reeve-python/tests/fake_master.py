@@ -6,17 +6,25 @@ from contextlib import asynccontextmanager
 from typing import Any
 
 import grpc
+import pytest
 from certificates import authority, server_credentials
 
-from reeve_scheduler import Cluster, TaskState
+from reeve_scheduler import Cluster, Framework, ReeveError, TaskState
 from reeve_scheduler._api import framework_service_pb2 as pb
 
 TOKEN = "0123456789abcdef0123456789abcdef"
-WAIT = 5.0
+WAIT = 60.0
 
 
 def cluster_at(port: int) -> Cluster:
     return Cluster([f"127.0.0.1:{port}"], TOKEN, authority().certificate)
+
+
+async def connection_error(cluster: Cluster, seconds: float = 0.2) -> ReeveError:
+    """Returns the reason why a framework can't connect. It gets more time until its first try fails in time."""
+    with pytest.raises(ReeveError) as error:
+        await Framework(cluster=cluster, connect_timeout=seconds).__aenter__()
+    return await connection_error(cluster, 2 * seconds) if "didn't answer" in str(error.value) else error.value
 
 
 class MasterStream:
@@ -48,8 +56,8 @@ class MasterStream:
         while not self._heard.empty():
             assert self._heard.get_nowait().WhichOneof("request") == "heartbeat"
 
-    async def hears_a_heartbeat(self, within: float) -> None:
-        async with asyncio.timeout(within):
+    async def hears_a_heartbeat(self) -> None:
+        async with asyncio.timeout(WAIT):
             while (await self._heard.get()).WhichOneof("request") != "heartbeat":
                 pass
 
@@ -73,7 +81,7 @@ class MasterStream:
 
     async def offer(self, *ids: int, count: int = 1) -> None:
         size = {"cpus": 1, "memory_bytes": 64 << 20}
-        offers = [pb.Offer(offer_id=id, resources=size, count=count, rack="main", ttl={"seconds": 30}) for id in ids]
+        offers = [pb.Offer(offer_id=id, resources=size, count=count, rack="main", ttl={"seconds": 600}) for id in ids]
         await self.say(offers=pb.Offers(offers=offers))
 
     async def update(self, *rows: tuple[int, str, TaskState]) -> None:

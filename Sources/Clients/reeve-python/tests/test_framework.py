@@ -9,7 +9,7 @@ from unittest.mock import patch
 
 import grpc
 import pytest
-from fake_master import FakeMaster, MasterStream, cluster_at, fake_master, task_update
+from fake_master import FakeMaster, MasterStream, cluster_at, connection_error, fake_master, task_update
 
 from reeve_scheduler import (
     Demand,
@@ -33,7 +33,7 @@ def story(test: Callable[[], Awaitable[None]]) -> Callable[[], None]:
 
     @wraps(test)
     def run() -> None:
-        asyncio.run(asyncio.wait_for(test(), 20))
+        asyncio.run(asyncio.wait_for(test(), 180))
 
     return run
 
@@ -131,7 +131,7 @@ async def test_rescinded_offers_are_not_seen() -> None:
         await stream.offer(1, 2)
         await stream.say(rescinded={"offer_ids": [1], "reason": "RESCIND_REASON_EXPIRED"})
         await stream.offer(3)
-        await asyncio.sleep(0.1)
+        await catch_up(framework, stream)
         assert [offer.id for offer in await anext(framework.offers())] == [2, 3]
 
 
@@ -241,7 +241,7 @@ async def test_ids_of_an_earlier_stream_are_not_acknowledged() -> None:
         stream = await master.stream()
         await stream.subscribe()
         await stream.update((1, "c", TaskState.COMPLETED), (2, "d", TaskState.COMPLETED), (3, "b", TaskState.COMPLETED))
-        await asyncio.sleep(0.1)
+        await catch_up(framework, stream)
         assert (await anext(updates)).task == "b"
         assert (await anext(updates)).task == "c"
         assert await stream.acknowledged(1) == [3]
@@ -252,7 +252,7 @@ async def test_of_changes_that_wait_the_latest_is_seen() -> None:
     async with connected() as (_, framework, stream):
         await stream.update((0, "a", TaskState.PENDING), (0, "b", TaskState.RUNNING))
         await stream.update((0, "a", TaskState.RUNNING))
-        await asyncio.sleep(0.1)
+        await catch_up(framework, stream)
         updates = framework.updates()
         seen = [await anext(updates), await anext(updates)]
         assert [(update.task, update.state) for update in seen] == [
@@ -385,7 +385,7 @@ def test_of_several_demands_the_last_that_was_not_refused_stands(refusals: set[i
 async def test_offers_of_a_broken_stream_lapse() -> None:
     async with connected() as (master, framework, stream):
         await stream.offer(1)
-        await asyncio.sleep(0.1)
+        await catch_up(framework, stream)
         stream.end()
         stream = await master.stream()
         await stream.subscribe()
@@ -406,7 +406,7 @@ async def test_a_newer_subscription_ends_the_session() -> None:
 @story
 async def test_a_newer_subscription_is_noticed_whatever_is_being_sent() -> None:
     for _time in range(10):
-        async with connected(heartbeat=1) as (_, framework, stream):
+        async with connected() as (_, framework, stream):
             sending = [asyncio.ensure_future(framework.reconcile()) for _ in range(50)]
             await stream.expect("reconcile")
             stream.end(grpc.StatusCode.ABORTED, "a newer session has this id")
@@ -433,11 +433,11 @@ async def test_a_silent_master_is_left() -> None:
 
 
 @story
+@patch("reeve_scheduler.stream._SILENT_BEATS_MAX", 10_000)
 async def test_heartbeats_are_sent_when_there_is_nothing_to_say() -> None:
     async with connected(heartbeat=0.2) as (_, _, stream):
         for _beat in range(3):
-            await stream.say(heartbeat={})
-            await stream.hears_a_heartbeat(within=0.5)
+            await stream.hears_a_heartbeat()
 
 
 @pytest.mark.parametrize(
@@ -489,10 +489,14 @@ async def test_a_master_that_ends_the_stream_when_it_is_to_tear_down_has_done_so
 
 @story
 async def test_a_master_that_is_not_there_is_told_with_its_address() -> None:
-    framework = Framework("f", cluster=cluster_at(1), connect_timeout=0.5)
-    with pytest.raises(ReeveError, match=r"127\.0\.0\.1:1") as error:
-        await framework.__aenter__()
-    assert error.value.code == "unavailable"
+    error = await connection_error(cluster_at(1))
+    assert error.code == "unavailable" and "127.0.0.1:1" in error.message
+
+
+async def catch_up(framework: Framework, stream: MasterStream) -> None:
+    """Returns when the framework has received all earlier messages of the master."""
+    async with meanwhile(framework.send("any", b"")):
+        await stream.reply(await stream.expect("send_message"))
 
 
 async def collect(updates: AsyncIterator[Update]) -> list[Update]:

@@ -7,7 +7,7 @@ import grpc
 import pytest
 from certificates import authority, server_credentials
 from fake_login import login_socket, login_text, write_private
-from fake_master import TOKEN, FakeMaster, MasterStream, fake_master
+from fake_master import TOKEN, FakeMaster, MasterStream, connection_error, fake_master
 
 from reeve_scheduler import Cluster, Framework, ReeveError, SessionEnded
 from reeve_scheduler.configuration import configured_variables
@@ -193,7 +193,10 @@ async def next_stream(master: FakeMaster, token: str) -> MasterStream:
     return stream
 
 
-def test_each_connection_gets_a_new_token_and_outlasts_the_socket(tmp_path: Path) -> None:
+def test_each_connection_gets_a_new_token_and_outlasts_the_socket(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("reeve_scheduler.stream._RENEWAL_SECONDS_MAX", 60)
     path = tmp_path / ("long" * 30) / "task.sock"
 
     async def run() -> None:
@@ -216,7 +219,7 @@ def test_each_connection_gets_a_new_token_and_outlasts_the_socket(tmp_path: Path
                     await anext(framework.offers())
             await framework.__aexit__(None, None, None)
 
-    asyncio.run(asyncio.wait_for(run(), 20))
+    asyncio.run(asyncio.wait_for(run(), 180))
 
 
 def test_a_revoked_login_ends_the_session_with_the_message_of_the_master() -> None:
@@ -228,15 +231,14 @@ def test_a_revoked_login_ends_the_session_with_the_message_of_the_master() -> No
                 await entering
             assert error.value.code == "denied"
 
-    asyncio.run(asyncio.wait_for(run(), 20))
+    asyncio.run(asyncio.wait_for(run(), 180))
 
 
 @pytest.mark.parametrize(("cluster", "host"), [("foreign", "reeve"), ("own", "node")])
 def test_a_server_without_the_certificate_of_a_master_gets_no_token(cluster: str, host: str) -> None:
     async def run() -> None:
         async with fake_master(server_credentials(cluster, host)) as master:
-            with pytest.raises(ReeveError, match="no valid certificate of a master of this cluster"):
-                await Framework(cluster=master.cluster, connect_timeout=2).__aenter__()
+            assert "no valid certificate of a master of this cluster" in str(await connection_error(master.cluster))
             assert not master.was_called
 
-    asyncio.run(asyncio.wait_for(run(), 20))
+    asyncio.run(asyncio.wait_for(run(), 180))

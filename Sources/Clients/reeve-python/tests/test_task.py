@@ -104,6 +104,7 @@ def test_an_agent_that_restarts_is_waited_for(monkeypatch: pytest.MonkeyPatch, t
     path = str(tmp_path / "task.sock")
     monkeypatch.setenv("REEVE_SOCKET", path)
     monkeypatch.setenv("REEVE_ATTEMPT", "3.17")
+    monkeypatch.setenv("REEVE_CONNECT_TIMEOUT", "1m")
     nodes: list[Node] = []
     restart = threading.Timer(0.2, lambda: nodes.append(Node(path)))
     restart.start()

@@ -97,12 +97,11 @@ def _ask(request: task_pb2.TaskRequest) -> task_pb2.TaskReply | None:
         return None
     request.attempt = os.environ["REEVE_ATTEMPT"]
     patience = os.environ.get("REEVE_CONNECT_TIMEOUT") or _PATIENCE
-    end = time.monotonic() + quantity.micros(patience, "REEVE_CONNECT_TIMEOUT") / 1e6
+    left = quantity.micros(patience, "REEVE_CONNECT_TIMEOUT") / 1e6
     change = request.resize
     is_relative = any(amount.relative for amount in (change.cpu_millis, change.memory, change.disk))
     while True:
         may_have_arrived = False
-        asked = time.monotonic()
         try:
             with socket.socket(socket.AF_UNIX) as line:
                 unix_socket.connect(line, path)
@@ -110,13 +109,12 @@ def _ask(request: task_pb2.TaskRequest) -> task_pb2.TaskReply | None:
                 reply = _exchange(line, request)
             break
         except (OSError, struct.error) as error:
-            if may_have_arrived:
-                # Time spent connected to the agent doesn't count, because the wait for a warning may take days.
-                end += time.monotonic() - asked
             # A relative change must not be applied twice.
-            if time.monotonic() >= end or (is_relative and may_have_arrived):
+            if left <= 0 or (is_relative and may_have_arrived):
                 raise TaskError(f"the node doesn't answer: {error}") from error
+            # Only the pauses use up the patience, because the wait for a warning may take days.
             time.sleep(_PAUSE)
+            left -= _PAUSE
     if reply.error:
         raise TaskError(reply.error)
     return reply
