@@ -73,7 +73,9 @@ package struct APISchema: Sendable {
     let name = "\(scope).\(message.name)"
     let maps = Set(message.nestedType.filter(\.options.mapEntry).map { ".\(name).\($0.name)" })
     let fields = message.field.enumerated().map { i, field in
-      FieldSchema(
+      let hasAlternatives =
+        field.hasOneofIndex && message.oneofDecl[Int(field.oneofIndex)].name != "optional_\(field.name)"
+      return FieldSchema(
         name: field.name,
         jsonName: field.jsonName,
         number: Int(field.number),
@@ -81,7 +83,7 @@ package struct APISchema: Sendable {
         typeName: String(field.typeName.dropFirst()),
         isRepeated: field.label == .repeated,
         isMap: maps.contains(field.typeName),
-        oneof: field.hasOneofIndex && !field.proto3Optional ? Int(field.oneofIndex) : nil,
+        oneof: hasAlternatives ? Int(field.oneofIndex) : nil,
         isOptional: field.hasOneofIndex || field.type == .message && field.label != .repeated,
         comment: comments[path + [CommentStep.member, Int32(i)]] ?? ""
       )
@@ -152,7 +154,7 @@ struct FieldSchema: Sendable {
   /// Also `true` for maps, whose entries are messages with a key and a value.
   let isRepeated: Bool
   let isMap: Bool
-  /// The index of the field's `oneof`. `nil`: it is in none.
+  /// The index of the field's `oneof`. `nil`: it excludes no other field.
   let oneof: Int?
   /// Whether an absent field differs from one with the default value.
   let isOptional: Bool
