@@ -29,7 +29,7 @@ struct sweep {
   struct points points;
   char directory[PATH_MAX], program[PATH_MAX + 16];
   const char *steps, *seconds;
-  uint64_t tear_down;
+  uint64_t demand, tear_down;  // the serials of these requests
   bool is_over;
 };
 
@@ -39,11 +39,11 @@ static void must(struct sweep *sweep, int status) {
 
 // MARK: Requests
 
-static const struct reeve_resources shape = {.cpu_millis = 1000, .memory = 32 << 20};
-
 static void demand(struct sweep *sweep) {
+  // Each task gets the size of its slice.
+  struct reeve_resources shape = {.cpu_millis = 1000, .memory = 32 << 20};
   struct reeve_demand demand = {.size = sizeof demand, .shape = shape, .count = (uint32_t)sweep->points.unplaced};
-  must(sweep, reeve_demand(sweep->r, &demand, demand.count > 0 ? 1 : 0, NULL));
+  must(sweep, reeve_demand(sweep->r, &demand, demand.count > 0 ? 1 : 0, &sweep->demand));
 }
 
 /// Sends the tasks of a part. A repeated call sends the same tasks.
@@ -58,7 +58,7 @@ static void accept_part(struct sweep *sweep, int number, const uint64_t *offer) 
     snprintf(ids[i], sizeof ids[i], "point-%d", part->points[i]);
     const char *words[] = {sweep->program, sweep->directory, ids[i] + strlen("point-"), points, sweep->steps, sweep->seconds};
     memcpy(argv[i], words, sizeof words);
-    tasks[i] = (struct reeve_task){.size = sizeof *tasks, .id = ids[i], .argv = argv[i], .resources = shape, .retries = 2};
+    tasks[i] = (struct reeve_task){.size = sizeof *tasks, .id = ids[i], .argv = argv[i], .retries = 2};
   }
   size_t offers = offer == NULL ? 0 : 1;
   if (offer != NULL) part->offer = *offer;
@@ -72,8 +72,11 @@ static void accept_part(struct sweep *sweep, int number, const uint64_t *offer) 
 
 static void subscribed(reeve *r, const struct reeve_subscription *subscription, void *context) {
   (void)r;
-  (void)context;
-  fprintf(stderr, "%s as job %s\n", subscription->resumed ? "subscribed again" : "subscribed", subscription->framework);
+  const struct points *points = &((struct sweep *)context)->points;
+  if (!subscription->resumed && points->unplaced + points->done < points->count) {
+    errx(1, "the tasks of the earlier sweep are gone; start again with an empty --directory");
+  }
+  fprintf(stderr, "%s as job %s\n", subscription->resumed ? "subscribed again" : "subscribed", subscription->job);
 }
 
 static void offered(reeve *r, const struct reeve_offer *offers, size_t count, void *context) {
@@ -95,6 +98,7 @@ static void replied(reeve *r, const struct reeve_reply *reply, void *context) {
     sweep->is_over = true;
     return;
   }
+  if (reply->code != NULL && reply->serial == sweep->demand) errx(1, "%s", reply->message);
   if (reply->code != NULL) fprintf(stderr, "%s: %s\n", reply->code, reply->message);
   for (int i = 0; i < sweep->points.part_count; i++) {
     struct part *part = &sweep->points.parts[i];
@@ -115,7 +119,6 @@ static int point_of_task(const struct sweep *sweep, const char *task) {
 }
 
 static int updated(reeve *r, const struct reeve_update *updates, size_t count, void *context) {
-  (void)r;
   struct sweep *sweep = context;
   int *done = malloc(count * sizeof *done), done_count = 0;
   for (size_t i = 0; i < count; i++) {
@@ -131,6 +134,7 @@ static int updated(reeve *r, const struct reeve_update *updates, size_t count, v
   points_finish(&sweep->points, done, done_count);
   free(done);
   fprintf(stderr, "%d of %d points are done\n", sweep->points.done, sweep->points.count);
+  reeve_progress(r, &(struct reeve_work){.unit = "points", .total = sweep->points.count, .completed = sweep->points.done});
   return 0;
 }
 
@@ -291,7 +295,7 @@ int main(int count, char **arguments) {
   }
   while (sweep.points.done < sweep.points.count) wait_for_news(&sweep);
   check(&sweep);
-  must(&sweep, reeve_tear_down(sweep.r, &sweep.tear_down));
+  must(&sweep, reeve_tear_down(sweep.r, REEVE_PHASE_COMPLETED, &sweep.tear_down));
   while (!sweep.is_over) wait_for_news(&sweep);
   reeve_close(sweep.r);
   if (is_own_directory) remove_all(&sweep);

@@ -7,7 +7,7 @@
 #   make install     PREFIX (/usr/local), DESTDIR
 #
 # Wants Debian's libgrpc-dev, libprotobuf-dev, libprotobuf-c-dev, libssl-dev, libyaml-dev and protobuf-c-compiler, or as much from
-# elsewhere. The tests also need openssl.
+# elsewhere. The tests also need openssl and protobuf-compiler.
 
 BUILD ?= ../../../.build/libreeve
 PREFIX ?= /usr/local
@@ -24,21 +24,19 @@ LIBRARIES = $(shell pkg-config --libs libprotobuf-c yaml-0.1) -lgrpc -lgpr -lcry
 # and refuses others.
 GENERATED = $(BUILD)/generated
 PROTO = ../../../proto
-# The protocol between a task and its node.
-PROTOS = $(addprefix reeve/internal/v1/,job task)
+# The internal files have the protocol between a task and its node.
+PROTOS = $(addprefix reeve/api/v1/,common file_service framework_service http job job_service task task_service) \
+  reeve/internal/v1/job reeve/internal/v1/task google/protobuf/duration google/protobuf/timestamp
 PB_C = $(PROTOS:%=$(GENERATED)/%.pb-c.c)
-API = $(addprefix reeve/api/v1/,common file_service framework_service http job job_service task task_service)
-API_PROTOS = $(API) google/protobuf/duration google/protobuf/timestamp
-API_C = $(API_PROTOS:%=$(GENERATED)/%.pb-c.c)
-PB_H = $(PB_C:.c=.h) $(API_C:.c=.h)
+PB_H = $(PB_C:.c=.h)
 
-SOURCES = client cluster configuration connection file_calls incoming inside job_calls login messages news offers outbox requests session slices stream tasks unix_socket upload
+SOURCES = client cluster configuration connection file_calls incoming inside job_calls login messages news offers outbox requests session stream tasks unix_socket upload
 
 all: $(BUILD)/libreeve.a $(BUILD)/libreeve.so
 
 # objects(VARIANT, COMPILER, FLAGS): builds everything one way, into a folder of its own.
 define objects
-$(1)_OBJECTS = $(SOURCES:%=$(BUILD)/$(1)/%.o) $(PROTOS:%=$(BUILD)/$(1)/%.pb-c.o) $(API_PROTOS:%=$(BUILD)/$(1)/%.pb-c.o)
+$(1)_OBJECTS = $(SOURCES:%=$(BUILD)/$(1)/%.o) $(PROTOS:%=$(BUILD)/$(1)/%.pb-c.o)
 $(BUILD)/$(1)/%.pb-c.o: $(GENERATED)/%.pb-c.c
 	@mkdir -p $$(@D)
 	$(2) $(COMMON) $(3) -c -o $$@ $$<
@@ -52,22 +50,11 @@ $(eval $(call objects,release,$(CC),$(CFLAGS)))
 # The tests must not find a service on this machine, so they use a socket in their own directory. It may answer slowly.
 $(eval $(call objects,checked,$(CC),$(SANITIZE) -DSERVICE_SOCKET='"service.sock"' -DRENEWAL_SECONDS_MAX=30))
 
-$(PB_C) &: $(PROTOS:%=$(BUILD)/proto/%.proto)
+# All public files are generated, which checks that protoc-c accepts them.
+$(PB_C) $(PB_H) &: $(wildcard $(PROTO)/reeve/api/v1/*.proto) $(addprefix $(PROTO)/reeve/internal/v1/,job.proto task.proto)
 	@mkdir -p $(GENERATED)
-	protoc-c -I $(BUILD)/proto --c_out=$(GENERATED) $^
-
-# protoc-c 1.4 rejects `optional` in proto3. A oneof with one field has the same encoding. The HTTP paths aren't needed.
-# Batches are removed, because the library doesn't request them, and protobuf-c would decode nested ones without a limit.
-# A public import causes no warning if it is unused.
-$(BUILD)/proto/%.proto: $(PROTO)/%.proto Makefile
-	@mkdir -p $(@D)
-	sed -E -e 's/^ *optional ([a-z0-9]+ ([a-z_]+) = [0-9]+;)/oneof has_\2 { \1 }/' -e '/^extend /,/^}/d' \
-	  -e '/option \(http\)|\/descriptor.proto"|Batch batch = /d' -e 's/^import (.*http.proto)/import public \1/' $< >$@
-
-$(API_C) &: $(API:%=$(BUILD)/proto/%.proto)
-	@mkdir -p $(GENERATED)
-	protoc-c -I $(BUILD)/proto -I $(shell pkg-config --variable=includedir protobuf) --c_out=$(GENERATED) $(API_PROTOS:%=%.proto)
-$(PB_H): $(PB_C) $(API_C)
+	protoc-c -I $(PROTO) -I $(shell pkg-config --variable=includedir protobuf) --c_out=$(GENERATED) $^ \
+	  $(addprefix google/protobuf/,descriptor.proto duration.proto timestamp.proto)
 
 $(BUILD)/libreeve.a: $(release_OBJECTS)
 	rm -f $@
@@ -79,7 +66,7 @@ $(BUILD)/libreeve.so: $(release_OBJECTS)
 # MARK: Tests
 
 TESTS = ../../../Tests/Unit/libreeve
-TEST_SOURCES = certificates main master story test_demands test_inside test_logins test_nonsense test_requests test_slices test_streams
+TEST_SOURCES = certificates main master story test_demands test_inside test_logins test_nonsense test_offers test_requests test_streams
 TEST_OBJECTS = $(TEST_SOURCES:%=$(BUILD)/checked/tests/%.o)
 -include $(TEST_OBJECTS:.o=.d)
 
@@ -91,7 +78,7 @@ $(BUILD)/check: $(TEST_OBJECTS) $(checked_OBJECTS)
 	$(CC) $(SANITIZE) -o $@ $^ $(LIBRARIES) -lssl
 
 check: $(BUILD)/check
-	$<
+	PROTO=$(abspath $(PROTO)) $<
 
 # These two need a cluster, so ClusterTests runs them.
 $(BUILD)/check-client: $(TESTS)/client.c $(checked_OBJECTS)
@@ -110,7 +97,7 @@ bench: $(BUILD)/bench
 
 # Swift's toolchain brings a clang with libFuzzer, which Debian's gcc lacks.
 CLANG ?= $(shell command -v clang || dirname "$$(readlink -f "$$(command -v swift)")" | sed 's|$$|/clang|')
-FUZZED = $(TESTS)/fuzz.c incoming.c messages.c $(API_C)
+FUZZED = $(TESTS)/fuzz.c incoming.c messages.c $(PB_C)
 
 $(BUILD)/fuzz: $(FUZZED) incoming.h messages.h reeve.h
 	$(CLANG) $(COMMON) -O1 -g -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all -fuse-ld=lld -o $@ $(FUZZED) $(LIBRARIES)
@@ -132,7 +119,7 @@ install: all
 	ln -sf libreeve.so.$(VERSION) $(DESTDIR)$(PREFIX)/lib/libreeve.so.$(MAJOR)
 	ln -sf libreeve.so.$(MAJOR) $(DESTDIR)$(PREFIX)/lib/libreeve.so
 	mkdir -p $(DESTDIR)$(PREFIX)/lib/pkgconfig
-	sed -e 's|@PREFIX@|$(PREFIX)|' -e 's|@VERSION@|$(VERSION)|' reeve.pc.in >$(DESTDIR)$(PREFIX)/lib/pkgconfig/reeve.pc
+	sed 's|@VERSION@|$(VERSION)|' reeve.pc.in >$(DESTDIR)$(PREFIX)/lib/pkgconfig/reeve.pc
 
 .PHONY: all bench check clients fuzz install
 .SECONDARY:

@@ -75,7 +75,7 @@ static void beat(struct connection *c) {
 
 enum send_result connection_send(struct connection *c, struct message *message) {
   pthread_mutex_lock(&c->lock);
-  bool is_bound = message->serial == 0;
+  bool is_bound = message->stream != 0;
   enum send_result result = SENT;
   if (c->phase == OVER) {
     result = SEND_OVER;
@@ -124,7 +124,7 @@ static void connect(struct connection *c) {
   stream_open(
       &c->stream, "/reeve.api.v1.FrameworkService/OpenSession", c->cluster.addresses[c->address], c->cluster.authority,
       c->cluster.authorization);
-  stream_send(&c->stream, c->subscribe->bytes, c->subscribe->length);
+  stream_send(&c->stream, c->outbox.subscribe->bytes, c->outbox.subscribe->length);
   c->answer_by = now_micros() + ANSWER_WITHIN;
   c->phase = CALLING;
 }
@@ -138,7 +138,7 @@ static void subscribe(struct connection *c, const Reeve__Api__V1__Subscribed *su
   c->subscribed_at = c->last_sent = now_micros();
   c->told_away = false;
   c->phase = SUBSCRIBED;
-  outbox_begin(&c->outbox, subscribed->resumed);
+  outbox_begin(&c->outbox, subscribed);
   pump(c);
 }
 
@@ -325,7 +325,8 @@ static void *run(void *argument) {
 
 void connection_start(struct connection *c, struct cluster cluster, struct message *subscribe, int wake) {
   *c = (struct connection){
-      .cluster = cluster, .subscribe = subscribe, .wake = wake, .phase = WAITING, .heartbeat = HEARTBEAT, .goodbye = GOODBYE};
+      .cluster = cluster, .outbox.subscribe = subscribe, .wake = wake, .phase = WAITING,
+      .heartbeat = HEARTBEAT, .goodbye = GOODBYE};
   if (getrandom(&c->seed, sizeof c->seed, 0) < 0) c->seed = (unsigned)getpid();
   pthread_mutex_init(&c->lock, NULL);
   pthread_condattr_t monotonic;
@@ -375,7 +376,6 @@ void connection_stop(struct connection *c) {
     next = news->next;
     news_free(news);
   }
-  gpr_free(c->subscribe);
   cluster_free(&c->cluster);
   pthread_cond_destroy(&c->left);
   pthread_mutex_destroy(&c->lock);

@@ -21,7 +21,6 @@ struct connection {
   char login_failure[512];  // the reason why the token wasn't renewed. Empty: it was
 
   // Set before the thread starts.
-  struct message *subscribe;
   int wake;  // an eventfd that signals queued news
   pthread_t thread;
 

@@ -11,9 +11,10 @@
 
 // Limits the memory for decoding, because an empty offer takes two bytes on the wire and a hundred times that in memory.
 // An update takes about 170 bytes. On the wire it has at least 12, except for the 10,000 that can report unknown tasks.
-#define MEMORY_A_BYTE 16
+// `is_flat` needs one of these bytes.
+#define MEMORY_A_BYTE 17
 #define MEMORY_AT_LEAST (2 << 20)
-// An offer with more CPUs or seconds is invalid. The bound prevents an overflow in thousandths and microseconds.
+// An offer with more CPUs, GPUs or seconds is invalid. The bound prevents an overflow in thousandths and microseconds.
 #define AMOUNT_MAX INT32_MAX
 
 struct budget {
@@ -55,14 +56,27 @@ static bool check_updates(const Reeve__Api__V1__TaskUpdates *updates, char *why,
   return true;
 }
 
+static bool is_amount(double amount) { return amount >= 0 && amount <= AMOUNT_MAX; }
+
+static bool is_duration(const Google__Protobuf__Duration *duration) {
+  return duration != NULL && duration->seconds >= -AMOUNT_MAX && duration->seconds <= AMOUNT_MAX;
+}
+
 static bool check_offers(const Reeve__Api__V1__Offers *offers, char *why, size_t size) {
   for (size_t i = 0; i < offers->n_offers; i++) {
     const Reeve__Api__V1__Offer *offer = offers->offers[i];
     if (offer->resources == NULL) return wrong(why, size, "offer %" PRIu64 " has no shape", offer->offer_id);
     if (offer->count <= 0) return wrong(why, size, "offer %" PRIu64 " is of nothing", offer->offer_id);
-    bool has_cpus = offer->resources->cpus >= 0 && offer->resources->cpus <= AMOUNT_MAX;
-    bool has_ttl = offer->ttl != NULL && offer->ttl->seconds >= -AMOUNT_MAX && offer->ttl->seconds <= AMOUNT_MAX;
-    if (!has_cpus || !has_ttl) return wrong(why, size, "offer %" PRIu64 " has invalid cpus or ttl", offer->offer_id);
+    if (!is_amount(offer->resources->cpus) || !is_amount(offer->gpus) || !is_duration(offer->ttl)) {
+      return wrong(why, size, "offer %" PRIu64 " has invalid cpus, gpus or ttl", offer->offer_id);
+    }
+  }
+  return true;
+}
+
+static bool check_reply(const Reeve__Api__V1__SessionReply *reply, char *why, size_t size) {
+  for (size_t i = 0; i < reply->n_locations; i++) {
+    if (reply->locations[i]->n_racks < reply->locations[i]->n_nodes) return wrong(why, size, "location %zu lacks a rack", i);
   }
   return true;
 }
@@ -71,15 +85,27 @@ static bool check(const Reeve__Api__V1__OpenSessionResponse *down, char *why, si
   switch (down->event_case) {
     case EVENT(UPDATES): return check_updates(down->updates, why, size);
     case EVENT(OFFERS): return check_offers(down->offers, why, size);
+    case EVENT(REPLY): return check_reply(down->reply, why, size);
     // The other kinds of message are valid with any content. Unknown kinds are ignored.
     default: return true;
   }
 }
 
+/// Whether a message has no batch. The library requests none, and nested ones would overflow the stack of protobuf-c.
+static bool is_flat(ProtobufCAllocator *allocator, const uint8_t *bytes, size_t length) {
+  // A type without fields lists the outer fields as unknown, and doesn't decode them.
+  ProtobufCMessage *outer = protobuf_c_message_unpack(&reeve__api__v1__heartbeat__descriptor, allocator, length, bytes);
+  bool result = outer != NULL;
+  for (size_t i = 0; result && i < outer->n_unknown_fields; i++) result = outer->unknown_fields[i].tag != EVENT(BATCH);
+  protobuf_c_message_free_unpacked(outer, allocator);
+  return result;
+}
+
 Reeve__Api__V1__OpenSessionResponse *incoming_decode(const uint8_t *bytes, size_t length, char *why, size_t why_size) {
   struct budget budget = {.left = MEMORY_AT_LEAST + MEMORY_A_BYTE * length};
   ProtobufCAllocator allocator = {.alloc = budget_allocate, .free = budget_free, .allocator_data = &budget};
-  Reeve__Api__V1__OpenSessionResponse *down = reeve__api__v1__open_session_response__unpack(&allocator, length, bytes);
+  Reeve__Api__V1__OpenSessionResponse *down =
+      is_flat(&allocator, bytes, length) ? reeve__api__v1__open_session_response__unpack(&allocator, length, bytes) : NULL;
   if (down == NULL) {
     wrong(why, why_size, budget.exceeded ? "it is blown up: %zu bytes" : "it cannot be decoded: %zu bytes", length);
     return NULL;
@@ -137,8 +163,8 @@ static void tell_updates(
         .task = update->task_id,
         .state = (enum reeve_phase)update->state,
         .reason = reasons[i].text,
-        .exit_code = update->has_exit_code_case ? update->exit_code : -1,
-        .signal = update->has_signal_case ? update->signal : 0,
+        .exit_code = update->optional_exit_code_case ? update->exit_code : -1,
+        .signal = update->optional_signal_case ? update->signal : 0,
         .node = update->node,
         .attempt = update->attempt_id,
     };
@@ -148,37 +174,78 @@ static void tell_updates(
   gpr_free(reasons);
 }
 
+static int64_t micros(const Google__Protobuf__Duration *duration) { return duration->seconds * 1000000 + duration->nanos / 1000; }
+
+static int64_t millis(double amount) { return (int64_t)(amount * 1000 + 0.5); }
+
 static void tell_offers(
     reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Api__V1__Offers *told) {
   if (told->n_offers == 0 || callbacks->offers == NULL) return;
   struct reeve_offer *offers = gpr_malloc(told->n_offers * sizeof *offers);
   for (size_t i = 0; i < told->n_offers; i++) {
     const Reeve__Api__V1__Offer *offer = told->offers[i];
+    const Reeve__Api__V1__Resources *size = offer->resources;
+    struct reeve_amount *custom = gpr_zalloc((offer->n_custom_resources + 1) * sizeof *custom);
+    for (size_t j = 0; j < offer->n_custom_resources; j++) {
+      custom[j] = (struct reeve_amount){offer->custom_resources[j]->key, offer->custom_resources[j]->value};
+    }
+    struct reeve_attribute *attributes = gpr_zalloc((offer->n_attributes + 1) * sizeof *attributes);
+    for (size_t j = 0; j < offer->n_attributes; j++) {
+      attributes[j] = (struct reeve_attribute){offer->attributes[j]->key, offer->attributes[j]->value};
+    }
     offers[i] = (struct reeve_offer){
         .id = offer->offer_id,
         .key = offer->demand_key,
-        .shape = offer_shape(offer),
+        .shape = {millis(size->cpus), size->memory_bytes, size->disk_bytes, millis(offer->gpus), custom},
         .count = (uint32_t)offer->count,
         .rack = offer->rack,
         .kind = *offer->node != 0 ? REEVE_PINNED : REEVE_POOLED,
         .node = offer->node,
-        .expires_micros = offer->ttl->seconds * 1000000 + offer->ttl->nanos / 1000,
+        .expires_micros = micros(offer->ttl),
+        .host = offer->host,
+        .attributes = attributes,
     };
   }
   callbacks->offers(r, offers, told->n_offers, context);
+  for (size_t i = 0; i < told->n_offers; i++) {
+    gpr_free((void *)offers[i].shape.custom);
+    gpr_free((void *)offers[i].attributes);
+  }
   gpr_free(offers);
+}
+
+static void tell_inverse_offers(
+    reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Api__V1__InverseOffers *told) {
+  for (size_t i = 0; callbacks->inverse_offer != NULL && i < told->n_offers; i++) {
+    const Reeve__Api__V1__InverseOffer *offer = told->offers[i];
+    struct word reason = enum_word(&reeve__api__v1__inverse_offer_reason__descriptor, (int)offer->reason);
+    struct reeve_inverse_offer converted = {
+        .node = offer->node,
+        .tasks = (const char *const *)offer->task_ids,
+        .task_count = offer->n_task_ids,
+        .reason = reason.text,
+        .left_micros = is_duration(offer->time_left) ? micros(offer->time_left) : INT64_MAX,
+    };
+    callbacks->inverse_offer(r, &converted, context);
+  }
 }
 
 static void tell_subscribed(
     reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Api__V1__Subscribed *told) {
   if (callbacks->subscribed == NULL) return;
-  struct reeve_subscription subscription = {.framework = told->framework_id, .resumed = told->resumed};
+  struct reeve_subscription subscription = {.framework = told->framework_id, .job = told->job_id, .resumed = told->resumed};
   callbacks->subscribed(r, &subscription, context);
 }
 
 static void tell_reply(
     reeve *r, const struct reeve_callbacks *callbacks, void *context, const Reeve__Api__V1__SessionReply *told) {
-  if (callbacks->reply == NULL) return;
+  if (callbacks->reply == NULL || told->serial == IGNORED_SERIAL) return;
+  struct reeve_location *locations = gpr_malloc(told->n_locations * sizeof *locations);
+  for (size_t i = 0; i < told->n_locations; i++) {
+    const Reeve__Api__V1__FileLocation *file = told->locations[i];
+    locations[i] = (struct reeve_location){
+        file->input, file->size_bytes, (const char *const *)file->nodes, (const char *const *)file->racks, file->n_nodes};
+  }
   const Reeve__Api__V1__ApiError *problem = told->error;
   struct reeve_reply reply = {
       .serial = told->serial,
@@ -187,8 +254,11 @@ static void tell_reply(
       .message = problem == NULL ? "" : problem->message,
       .tasks = (uint64_t)told->count,
       .hint = problem == NULL ? "" : problem->hint,
+      .locations = locations,
+      .location_count = told->n_locations,
   };
   callbacks->reply(r, &reply, context);
+  gpr_free(locations);
 }
 
 void incoming_tell(
@@ -199,6 +269,7 @@ void incoming_tell(
       tell_subscribed(r, callbacks, context, down->subscribed);
       break;
     case EVENT(OFFERS): tell_offers(r, callbacks, context, down->offers); break;
+    case EVENT(INVERSE_OFFERS): tell_inverse_offers(r, callbacks, context, down->inverse_offers); break;
     case EVENT(RESCINDED):
       if (callbacks->rescinded == NULL || down->rescinded->n_offer_ids == 0) break;
       struct word reason = enum_word(&reeve__api__v1__rescind_reason__descriptor, (int)down->rescinded->reason);

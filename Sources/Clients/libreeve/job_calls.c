@@ -105,7 +105,7 @@ int reeve_submit_file(reeve_client *client, const char *file, const char *upload
   if (find_directory(client, directory) != 0) return REEVE_INVALID;
   Reeve__Api__V1__Submitter submitter;
   reeve__api__v1__submitter__init(&submitter);
-  if (find_umask(&submitter.umask)) submitter.has_umask_case = REEVE__API__V1__SUBMITTER__HAS_UMASK_UMASK;
+  if (find_umask(&submitter.umask)) submitter.optional_umask_case = REEVE__API__V1__SUBMITTER__OPTIONAL_UMASK_UMASK;
   submitter.directory = directory;
   submitter.env = make_variables((const char *const *)environ, is_inherited, &submitter.n_env);
   Reeve__Api__V1__CreateJobRequest request = REEVE__API__V1__CREATE_JOB_REQUEST__INIT;
@@ -135,15 +135,6 @@ static int check_job(reeve_client *client, const struct reeve_job *job) {
   return 0;
 }
 
-static void set_resources(Reeve__Api__V1__TaskSpec *task, struct reeve_resources resources) {
-  task->cpus = (double)resources.cpu_millis / 1000;
-  if (resources.cpu_millis != 0) task->has_cpus_case = REEVE__API__V1__TASK_SPEC__HAS_CPUS_CPUS;
-  task->memory_bytes = resources.memory;
-  if (resources.memory != 0) task->has_memory_bytes_case = REEVE__API__V1__TASK_SPEC__HAS_MEMORY_BYTES_MEMORY_BYTES;
-  task->disk_bytes = resources.disk;
-  if (resources.disk != 0) task->has_disk_bytes_case = REEVE__API__V1__TASK_SPEC__HAS_DISK_BYTES_DISK_BYTES;
-}
-
 int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve_job_status *out) {
   char directory[PATH_MAX];
   if (check_job(client, job) != 0 || (job->directory == NULL && find_directory(client, directory) != 0)) return REEVE_INVALID;
@@ -152,11 +143,9 @@ int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve
   task.command = (char **)job->argv;
   task.n_command = list_length(job->argv);
   set_resources(&task, job->resources);
-  task.priority = job->priority;
-  task.has_priority_case = REEVE__API__V1__TASK_SPEC__HAS_PRIORITY_PRIORITY;
-  task.directory = job->directory == NULL && job->upload == NULL ? directory : text(job->directory);
-  task.has_directory_case = REEVE__API__V1__TASK_SPEC__HAS_DIRECTORY_DIRECTORY;
-  if (find_umask(&task.umask)) task.has_umask_case = REEVE__API__V1__TASK_SPEC__HAS_UMASK_UMASK;
+  SET_OPTIONAL(&task, priority, PRIORITY, job->priority);
+  SET_OPTIONAL(&task, directory, DIRECTORY, job->directory == NULL && job->upload == NULL ? directory : text(job->directory));
+  if (find_umask(&task.umask)) task.optional_umask_case = REEVE__API__V1__TASK_SPEC__OPTIONAL_UMASK_UMASK;
   Reeve__Api__V1__ArraySpec array = REEVE__API__V1__ARRAY_SPEC__INIT;
   array.count = job->array;
   if (job->array != 0) task.array = &array;
@@ -181,6 +170,7 @@ int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve
   task.n_uploads = uploads.count;
   if (status == 0) status = create_job(client, &request, out);
   strings_free(&uploads);
+  gpr_free(task.custom_resources);
   free_variables(task.env);
   free_variables(task.inherited_env);
   return status;
@@ -203,8 +193,9 @@ static int take_tasks(struct call *call, const ProtobufCMessage *message) {
   for (size_t i = 0; i < page->n_tasks; i++) {
     const Reeve__Api__V1__Task *task = page->tasks[i];
     struct reeve_task_status status = {
-        .id = task->task_id, .state = (enum reeve_phase)task->state, .exit_code = task->has_exit_code_case ? task->exit_code : -1,
-        .signal = task->has_signal_case ? task->signal : 0, .node = task->node};
+        .id = task->task_id, .state = (enum reeve_phase)task->state,
+        .exit_code = task->optional_exit_code_case ? task->exit_code : -1,
+        .signal = task->optional_signal_case ? task->signal : 0, .node = task->node};
     if (reader->each(&status, reader->context) != 0) return REEVE_STOPPED;
   }
   return 0;

@@ -43,7 +43,26 @@ Google__Protobuf__Duration make_duration(int64_t micros) {
   return duration;
 }
 
-struct reeve_resources offer_shape(const Reeve__Api__V1__Offer *offer) {
-  const Reeve__Api__V1__Resources *size = offer->resources;
-  return (struct reeve_resources){(int64_t)(size->cpus * 1000 + 0.5), size->memory_bytes, size->disk_bytes};
+void *make_amounts(const struct reeve_amount *amounts, size_t *count) {
+  *count = 0;
+  while (amounts != NULL && amounts[*count].name != NULL) ++*count;
+  // The entries follow their pointers.
+  Reeve__Api__V1__TaskSpec__CustomResourcesEntry **list = gpr_malloc(*count * (sizeof *list + sizeof **list));
+  for (size_t i = 0; i < *count; i++) {
+    list[i] = i == 0 ? (void *)(list + *count) : list[i - 1] + 1;
+    reeve__api__v1__task_spec__custom_resources_entry__init(list[i]);
+    list[i]->key = text(amounts[i].name);
+    list[i]->value = amounts[i].amount;
+  }
+  return list;
+}
+
+static int64_t reserved(int64_t amount) { return amount == REEVE_NONE ? 0 : amount; }
+
+void set_resources(Reeve__Api__V1__TaskSpec *task, struct reeve_resources size) {
+  if (size.cpu_millis != 0) SET_OPTIONAL(task, cpus, CPUS, (double)size.cpu_millis / 1000);
+  if (size.memory != 0) SET_OPTIONAL(task, memory_bytes, MEMORY_BYTES, reserved(size.memory));
+  if (size.disk != 0) SET_OPTIONAL(task, disk_bytes, DISK_BYTES, reserved(size.disk));
+  if (size.gpu_millis != 0) SET_OPTIONAL(task, gpus, GPUS, (double)reserved(size.gpu_millis) / 1000);
+  task->custom_resources = make_amounts(size.custom, &task->n_custom_resources);
 }

@@ -14,7 +14,6 @@ void offers_add(struct offer_book *book, const Reeve__Api__V1__Offers *offers) {
         .id = offer->offer_id,
         .key = offer->demand_key,
         .count = (uint32_t)offer->count,
-        .shape = offer_shape(offer),
     };
   }
 }

@@ -11,7 +11,6 @@
 struct offer {
   uint64_t id;
   uint32_t key, count;
-  struct reeve_resources shape;
   uint64_t accept;  // the serial of the unanswered accept that uses the offer. 0: the offer is open
 };
 

@@ -1,11 +1,12 @@
 #include "outbox.h"
 
 #include <grpc/support/alloc.h>
+#include <string.h>
 
 struct message *message_pack_accept(const Reeve__Api__V1__OpenSessionRequest *up, const struct taken *taken, size_t count) {
   size_t length = reeve__api__v1__open_session_request__get_packed_size(up);
   struct message *message = gpr_zalloc(sizeof *message + count * sizeof *taken + length);
-  message->serial = up->serial;
+  message->serial = up->serial == IGNORED_SERIAL ? 0 : up->serial;
   message->kind = up->request_case;
   message->taken_count = count;
   for (size_t i = 0; i < count; i++) message->taken[i] = taken[i];
@@ -15,6 +16,14 @@ struct message *message_pack_accept(const Reeve__Api__V1__OpenSessionRequest *up
 }
 
 struct message *message_pack(const Reeve__Api__V1__OpenSessionRequest *up) { return message_pack_accept(up, NULL, 0); }
+
+/// Copies a message that isn't an accept.
+static struct message *message_copy(const struct message *message) {
+  struct message *copy = gpr_malloc(sizeof *copy + message->length);
+  *copy = *message;
+  copy->bytes = memcpy(copy + 1, message->bytes, message->length);
+  return copy;
+}
 
 // MARK: Queues
 
@@ -74,19 +83,15 @@ static int64_t *find_left(struct demand *demand, uint32_t key) {
   return NULL;
 }
 
-/// Subtracts the slices of an accept from the demands. A `sign` of -1 adds them back after a rejection.
-/// Returns whether a demand changed.
-static bool take_off(struct outbox *outbox, const struct message *accept, int sign) {
+/// Subtracts slices of the accept with the serial `accept` from the demands. Returns whether a demand changed.
+static bool take_off(struct outbox *outbox, uint64_t accept, uint32_t key, int64_t count) {
   bool is_changed = false;
   // Update every earlier demand, because any of them may be the one from which the master subtracts.
-  for (struct demand *demand = outbox->demands; demand != NULL; demand = demand->next) {
-    if (demand->number > accept->serial) break;
-    for (size_t i = 0; i < accept->taken_count; i++) {
-      int64_t *left = find_left(demand, accept->taken[i].key);
-      if (left == NULL || accept->taken[i].count == 0) continue;
-      *left -= sign * (int64_t)accept->taken[i].count;
-      is_changed = true;
-    }
+  for (struct demand *demand = outbox->demands; demand != NULL && demand->number < accept; demand = demand->next) {
+    int64_t *left = find_left(demand, key);
+    if (left == NULL || count == 0) continue;
+    *left -= count;
+    is_changed = true;
   }
   return is_changed;
 }
@@ -103,17 +108,29 @@ static void say(struct outbox *outbox, struct demand *demand, uint64_t serial) {
   demand->is_said = true;
 }
 
-static void give_back(struct outbox *outbox, const struct message *accept) {
-  bool is_more = take_off(outbox, accept, -1);
-  // Resend the demand only if it was resent after this accept. Otherwise the master's copy still includes the slices.
-  if (!is_more || accept->serial > outbox->said_again) return;
+/// Replaces the estimate of an accept by the slices that it has used. The reply to a repeated accept doesn't have them.
+static void settle_accept(struct outbox *outbox, const struct message *accept, const Reeve__Api__V1__SessionReply *reply) {
+  if (reply->error == NULL && reply->n_used_slices != accept->taken_count) return;
+  bool is_changed = false;
+  for (size_t i = 0; i < accept->taken_count; i++) {
+    int64_t used = reply->error == NULL ? reply->used_slices[i] : 0;
+    is_changed |= take_off(outbox, accept->serial, accept->taken[i].key, used - accept->taken[i].count);
+  }
+  // The master's copy has the estimate only if the demand was resent after this accept.
+  if (!is_changed || accept->serial > outbox->said_again) return;
   for (struct demand *demand = outbox->demands; demand != NULL; demand = demand->next) say(outbox, demand, 0);
   outbox->said_again = outbox->last_serial;
 }
 
 void outbox_add(struct outbox *outbox, struct message *message) {
   if (message->serial != 0) outbox->last_serial = message->serial;
-  take_off(outbox, message, 1);
+  if (message->kind == REQUEST(SET_PROGRESS)) {
+    gpr_free(outbox->progress);
+    outbox->progress = message_copy(message);
+  }
+  for (size_t i = 0; i < message->taken_count; i++) {
+    take_off(outbox, message->serial, message->taken[i].key, message->taken[i].count);
+  }
   append(&outbox->waiting, message);
 }
 
@@ -163,7 +180,7 @@ bool outbox_take_reply(struct outbox *outbox, const Reeve__Api__V1__SessionReply
   settle_demand(outbox, reply->serial, reply->error != NULL);
   struct message *message = take_answered(&outbox->unanswered, reply->serial);
   if (message == NULL) return false;
-  if (reply->error != NULL) give_back(outbox, message);
+  settle_accept(outbox, message, reply);
   bool is_torn_down = reply->error == NULL && message->kind == REQUEST(TEAR_DOWN);
   gpr_free(message);
   return is_torn_down;
@@ -177,12 +194,26 @@ static void add_reconcile_all(struct outbox *outbox) {
   append(&outbox->waiting, message_pack(&up));
 }
 
-void outbox_begin(struct outbox *outbox, bool is_resumed) {
+/// Names the job in later subscriptions. Otherwise they would start a new framework if this one has ended meanwhile.
+static void remember_job(struct outbox *outbox, char *job) {
+  Reeve__Api__V1__OpenSessionRequest *up =
+      reeve__api__v1__open_session_request__unpack(NULL, outbox->subscribe->length, outbox->subscribe->bytes);
+  char *earlier = up->subscribe->job_id;
+  up->subscribe->job_id = job;
+  gpr_free(outbox->subscribe);
+  outbox->subscribe = message_pack(up);
+  up->subscribe->job_id = earlier;
+  reeve__api__v1__open_session_request__free_unpacked(up, NULL);
+}
+
+void outbox_begin(struct outbox *outbox, const Reeve__Api__V1__Subscribed *subscribed) {
+  remember_job(outbox, subscribed->job_id);
   struct queue old[] = {outbox->unanswered, outbox->waiting};
   outbox->unanswered = outbox->waiting = (struct queue){0};
   for (struct demand *demand = outbox->demands; demand != NULL; demand = demand->next) say(outbox, demand, demand->serial);
   outbox->said_again = outbox->last_serial;
-  if (is_resumed) add_reconcile_all(outbox);
+  if (outbox->progress != NULL) append(&outbox->waiting, message_copy(outbox->progress));
+  if (subscribed->resumed) add_reconcile_all(outbox);
   for (size_t i = 0; i < 2; i++) {
     while (old[i].first != NULL) {
       struct message *message = take_first(&old[i]);
@@ -196,6 +227,8 @@ void outbox_begin(struct outbox *outbox, bool is_resumed) {
 }
 
 void outbox_free(struct outbox *outbox) {
+  gpr_free(outbox->subscribe);
+  gpr_free(outbox->progress);
   while (outbox->waiting.first != NULL) gpr_free(take_first(&outbox->waiting));
   while (outbox->unanswered.first != NULL) gpr_free(take_first(&outbox->unanswered));
   while (outbox->demands != NULL) drop(&outbox->demands);

@@ -7,7 +7,7 @@
 
 #include "messages.h"
 
-/// The number of slices that an accept subtracts from the demand for a key.
+/// The number of slices that an accept subtracts from the demand for a key. It is an estimate until the reply arrives.
 struct taken {
   uint32_t key, count;
 };
@@ -16,7 +16,7 @@ struct taken {
 struct message {
   struct message *next;
   uint64_t serial;  // 0: the message expects no reply, and is dropped when its stream ends
-  uint64_t stream;  // the number of that stream, if `serial` is 0
+  uint64_t stream;  // the number of the only stream for this message. 0: any
   Reeve__Api__V1__OpenSessionRequest__RequestCase kind;
   size_t length;
   uint8_t *bytes;  // points into the same allocation, after `taken`
@@ -44,6 +44,8 @@ struct demand {
 };
 
 struct outbox {
+  struct message *subscribe;  // the first message of each stream
+  struct message *progress;   // the latest progress. NULL: none
   struct queue waiting, unanswered;
   struct demand *demands;  // the last confirmed demand and the later unanswered ones, oldest first
   uint64_t last_serial;    // the serial of the latest request of any kind
@@ -67,8 +69,8 @@ void outbox_add_demand(struct outbox *);
 /// Handles a reply. Returns whether it confirms the teardown of the framework.
 bool outbox_take_reply(struct outbox *, const Reeve__Api__V1__SessionReply *);
 
-/// Refills the queue for a new stream. The demand comes first. If `is_resumed`, a reconciliation of all tasks follows.
-/// The unanswered and unsent requests come last.
-void outbox_begin(struct outbox *, bool is_resumed);
+/// Refills the queue for a new stream. The demand and the progress come first. If the framework has resumed, a
+/// reconciliation of all tasks follows. The unanswered and unsent requests come last.
+void outbox_begin(struct outbox *, const Reeve__Api__V1__Subscribed *);
 
 void outbox_free(struct outbox *);

@@ -60,22 +60,41 @@ enum reeve_status {
   REEVE_FILE_ERROR = -8,   ///< a local file can't be read or written, or is in the way
 };
 
-struct reeve_resources {
-  int64_t cpu_millis;  ///< thousandths of a CPU
-  int64_t memory;      ///< bytes
-  int64_t disk;        ///< bytes
+/// An amount of a custom resource, such as 2 of "port". A list of them ends with an element without a name.
+struct reeve_amount {
+  const char *name;
+  int64_t amount;
 };
+
+/// The size of a slice or a task. In a task, 0 and NULL select the default.
+struct reeve_resources {
+  int64_t cpu_millis;                 ///< thousandths of a CPU
+  int64_t memory;                     ///< bytes
+  int64_t disk;                       ///< bytes
+  int64_t gpu_millis;                 ///< thousandths of a GPU: a fraction of one, or a multiple of 1000
+  const struct reeve_amount *custom;  ///< the other custom resources. It is never NULL in an offer
+};
+
+/// Replaces the default of a task's `memory`, `disk` or `gpu_millis` by no reservation. Memory and disk are then unlimited.
+#define REEVE_NONE INT64_MIN
 
 // MARK: Events
 
 struct reeve_subscription {
-  const char *framework;  ///< also the ID of the job that contains its tasks, for `reeve ps`
+  const char *framework;
+  const char *job;        ///< the job with its tasks, for `reeve ps`. It equals `framework`, unless that ID was used before
   bool resumed;           ///< the framework has subscribed before, and keeps its tasks
 };
 
 enum reeve_slice_kind {
   REEVE_POOLED = 0,  ///< the rack picks the node
   REEVE_PINNED = 1,  ///< the rack has reserved the slice on one node
+};
+
+/// An attribute of a node. A list of them ends with an element without a name.
+struct reeve_attribute {
+  const char *name;
+  const char *value;  ///< several values are comma-separated
 };
 
 /// Slices of one shape on one rack.
@@ -88,6 +107,26 @@ struct reeve_offer {
   enum reeve_slice_kind kind;
   const char *node;        ///< the node of a pinned offer. Empty: the offer is pooled
   int64_t expires_micros;  ///< the lifetime of the offer, counted from when the master sent it
+  const char *host;        ///< the host name or IP address of `node`. Empty: the offer is pooled
+  const struct reeve_attribute *attributes;  ///< those of `node`. The list is empty if the offer is pooled
+};
+
+/// Your tasks on one node that the cluster wants to end.
+struct reeve_inverse_offer {
+  const char *node;
+  const char *const *tasks;
+  size_t task_count;
+  const char *reason;   ///< `drain`, `interruption` or `reclaim`, or `unknown` from a newer cluster
+  int64_t left_micros;  ///< the time to the deadline, counted from when the master sent it. INT64_MAX: no deadline
+};
+
+/// The nodes that have a file or are fetching it.
+struct reeve_location {
+  const char *input;
+  int64_t bytes;  ///< 0 if no node has the file
+  const char *const *nodes;
+  const char *const *racks;  ///< the rack of each node
+  size_t node_count;         ///< at most 64
 };
 
 /// The state of a job or task.
@@ -115,13 +154,15 @@ struct reeve_update {
 /// The reply to one request. A rejected request changes nothing. Replies may arrive in a different order than the requests.
 struct reeve_reply {
   /// The serial of the request. 0: the master rejected a message that normally gets no reply.
-  /// Such messages include declines, acknowledgements and demands that were resent after a reconnection.
+  /// Such messages include declines, acknowledgements, progress and demands that were resent after a reconnection.
   uint64_t serial;
   const char *code;     ///< the error code, such as `invalid`. NULL: the request succeeded
   const char *field;    ///< the field of the request that caused the problem; may be empty
   const char *message;  ///< the problem; empty if the request succeeded
   uint64_t tasks;       ///< the number of tasks that an accept created or a kill affected
   const char *hint;     ///< the next step after a problem; may be empty
+  const struct reeve_location *locations;  ///< for `reeve_locate`, one per input, in the same order
+  size_t location_count;
 };
 
 /// The callbacks of a session. Each may be NULL.
@@ -144,6 +185,9 @@ struct reeve_callbacks {
   /// Called when the session is over. The master rejected the subscription, or a newer one with the same ID replaced it.
   /// No callback follows.
   void (*failed)(reeve *, const char *reason, void *context);
+  /// Called when the cluster wants resources back. Move the work of the tasks elsewhere, and end them with `reeve_kill`.
+  /// Otherwise they are stopped at the deadline, and start again elsewhere. A task can be announced more than once.
+  void (*inverse_offer)(reeve *, const struct reeve_inverse_offer *, void *context);
 };
 
 // MARK: Sessions
@@ -205,16 +249,21 @@ struct reeve_demand {
   struct reeve_resources shape;
   uint32_t count;
   const char *const *racks;  ///< the names of the preferred racks, then NULL. NULL: any rack
-  int64_t wait_micros;       ///< how long the master offers only the preferred racks
+  int64_t wait_micros;       ///< how long the master offers only the preferred racks, or nodes with `inputs`
   enum reeve_slice_kind kind;
   const struct reeve_constraint *constraints;  ///< a node must meet all of them. Accepted tasks inherit them
   size_t constraint_count;
+  /// Files that the tasks will read, then NULL. The nodes with most of their bytes are offered first, as pinned slices.
+  const char *const *inputs;
+  const char *image, *driver;  ///< those of the tasks, so that you get only nodes that can run them. NULL: none
+  bool allow_pending;          ///< wait for a new node if a slice fits on none. By default, the master rejects the demand
 };
 
 /// Declares the slices that the framework wants in addition to those it has accepted. Without demand there are no offers.
 /// The call replaces the previous demand, unless the master rejects it. The slices that accepted tasks use are subtracted
 /// from the demand with the key of their offer. The library resends the demand after a reconnection. You therefore need
-/// to call this function only when your needs change.
+/// to call this function only when your needs change. If the reply to an accept is lost with its connection, each of its
+/// tasks counts as one slice. If your tasks share slices, repeat your demand in `subscribed`.
 REEVE_API int reeve_demand(reeve *, const struct reeve_demand *, size_t count, uint64_t *serial);
 
 enum reeve_node_loss {
@@ -228,7 +277,7 @@ struct reeve_task {
   const char *id;                 ///< unique within the framework for its whole lifetime
   const char *const *argv;        ///< the program and its arguments, then NULL. NULL: the image's own command
   const char *const *env;         ///< `NAME=value`, then NULL. The last value of a name wins. NULL: none
-  /// The task fails if it uses more memory or disk space. 0 bytes: no reservation and no limit.
+  /// Each field defaults to that of one slice. The task fails if it uses more memory or disk space than it reserves.
   struct reeve_resources resources;
   int64_t time_limit_micros;  ///< the limit for one attempt. 0: unlimited
   int64_t grace_micros;       ///< the grace period between SIGTERM and SIGKILL. 0: 5 s. Negative: none
@@ -239,7 +288,7 @@ struct reeve_task {
   /// Files that Reeve copies into the sandbox, such as "JOB:PATH" or "s3://BUCKET/KEY", then NULL. NULL: none.
   const char *const *inputs;
   const char *const *outputs;  ///< files that the task leaves in its sandbox for other tasks, then NULL. NULL: none
-  /// The container image, such as "python:3.13". The demand needs a constraint for nodes that can run it. NULL: none.
+  /// The container image, such as "python:3.13". Also set it in the demand. NULL: none.
   const char *image;
   const char *driver;  ///< the driver that runs the container, such as "docker". NULL: any that takes the image
 };
@@ -256,7 +305,8 @@ REEVE_API int reeve_accept(
     uint64_t *serial);
 
 /// Declines offers. The master offers their shapes again after a delay that grows with each decline. A new demand ends
-/// the delay. Offers that are no longer open are ignored. There is no reply.
+/// the delay. A declined node isn't offered again while others have room.
+/// Offers that are no longer open are ignored. There is no reply.
 REEVE_API int reeve_decline(reeve *, const uint64_t *offers, size_t count);
 
 /// Kills tasks by ID. Updates report when they have ended. An ID that the framework doesn't have also gets an update.
@@ -272,9 +322,23 @@ REEVE_API int reeve_message(reeve *, const char *task, const void *data, size_t 
 /// If `count` is 0, requests them for all tasks that haven't ended or whose end isn't acknowledged.
 REEVE_API int reeve_reconcile(reeve *, const char *const *tasks, size_t count, uint64_t *serial);
 
-/// Removes the framework and kills its tasks. Its ID can't be used again. The reply is the last event. If the connection
-/// breaks before the reply arrives, `failed` reports that the ID can't be used again.
-REEVE_API int reeve_tear_down(reeve *, uint64_t *serial);
+/// Asks which nodes have 1 to 1,000 files, named as in `reeve_task.inputs`. The reply has their `locations`.
+REEVE_API int reeve_locate(reeve *, const char *const *inputs, size_t count, uint64_t *serial);
+
+/// The progress of a framework in its own units of work.
+struct reeve_work {
+  const char *unit;  ///< in the plural, such as "points": 1 to 16 letters from a to z
+  int64_t total;     ///< at least the sum of the next fields
+  int64_t running, completed, failed;
+};
+
+/// Replaces the progress that `reeve ps` shows. The library resends it after a reconnection. Only an error gets a reply.
+REEVE_API int reeve_progress(reeve *, const struct reeve_work *);
+
+/// Ends the framework and kills its tasks. Its ID can then be used again. Its job gets the final state `state`.
+/// With `REEVE_PHASE_ANY`, it is failed if a task has failed, and otherwise completed.
+/// The reply is the last event. If the connection breaks before the reply arrives, you may get `failed` instead.
+REEVE_API int reeve_tear_down(reeve *, enum reeve_phase state, uint64_t *serial);
 
 // MARK: Inside a task
 //

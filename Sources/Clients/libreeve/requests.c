@@ -3,11 +3,9 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/random.h>
 
 #include "session.h"
-#include "slices.h"
 #include "tasks.h"
 
 static int check_open(reeve *r) {
@@ -95,6 +93,13 @@ static Reeve__Api__V1__Demand *make_shape(const struct reeve_demand *demand) {
   shape->n_preferred_racks = list_length(demand->racks);
   shape->preference_timeout = &made->wait;
   shape->pinned = demand->kind == REEVE_PINNED;
+  shape->gpus = (double)demand->shape.gpu_millis / 1000;
+  shape->custom_resources = make_amounts(demand->shape.custom, &shape->n_custom_resources);
+  shape->inputs = (char **)demand->inputs;
+  shape->n_inputs = list_length(demand->inputs);
+  shape->image = text(demand->image);
+  shape->driver = text(demand->driver);
+  shape->allow_pending = demand->allow_pending;
   shape->n_constraints = demand->constraint_count;
   shape->constraints = gpr_malloc((demand->constraint_count + 1) * sizeof *shape->constraints);
   for (size_t i = 0; i < demand->constraint_count; i++) {
@@ -112,6 +117,7 @@ static Reeve__Api__V1__Demand *make_shape(const struct reeve_demand *demand) {
 static void free_shape(Reeve__Api__V1__Demand *shape) {
   for (size_t i = 0; i < shape->n_constraints; i++) gpr_free(shape->constraints[i]);
   gpr_free(shape->constraints);
+  gpr_free(shape->custom_resources);
   gpr_free(shape);
 }
 
@@ -151,6 +157,22 @@ int reeve_demand(reeve *r, const struct reeve_demand *demands, size_t count, uin
 
 // MARK: Offers
 
+static int send_decline(reeve *r, uint64_t *offers, size_t count, uint64_t serial) {
+  Reeve__Api__V1__DeclineOffers decline = REEVE__API__V1__DECLINE_OFFERS__INIT;
+  decline.offer_ids = offers;
+  decline.n_offer_ids = count;
+  Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
+  up.serial = serial;
+  up.request_case = REQUEST(DECLINE);
+  up.decline = &decline;
+  struct message *message = message_pack(&up);
+  message->stream = r->stream;
+  return report(r, connection_send(&r->connection, message));
+}
+
+/// Shows the master that the program has answered an offer too late. Any decline ends the pause for a silent framework.
+static void decline_nothing(reeve *r) { send_decline(r, &(uint64_t){0}, 1, IGNORED_SERIAL); }
+
 static bool has(const uint64_t *offers, size_t count, uint64_t offer) {
   for (size_t i = 0; i < count; i++) {
     if (offers[i] == offer) return true;
@@ -164,6 +186,7 @@ static int check_offers(reeve *r, const uint64_t *offers, size_t count, const ch
   }
   for (size_t i = 0; i < count; i++) {
     if (offers_find_open(&r->offers, offers[i]) == NULL) {
+      decline_nothing(r);
       return fail(
           r, REEVE_INVALID, "offers[%zu]: %" PRIu64 " cannot be accepted; it was used, declined or rescinded, or never made", i,
           offers[i]);
@@ -182,27 +205,14 @@ static void make_request_id(char text[17]) {
   snprintf(text, 17, "%016" PRIx64, number);
 }
 
-/// Returns how many slices of each open offer the tasks use, for `gpr_free`.
-static struct taken *find_taken(
-    const struct offer_book *book, const uint64_t *offers, size_t offer_count, const struct reeve_task *tasks, size_t count) {
-  struct batch *sizes = gpr_malloc(count * sizeof *sizes);
-  size_t size_count = 0;
-  for (size_t i = 0; i < count; i++) {
-    struct reeve_resources size = task_at(tasks, i)->resources;
-    if (i == 0 || memcmp(&size, &sizes[size_count - 1].size, sizeof size) != 0) sizes[size_count++] = (struct batch){size, 0};
-    sizes[size_count - 1].count++;
-  }
-  struct batch *slices = gpr_malloc((offer_count + 1) * sizeof *slices);
-  struct taken *taken = gpr_malloc((offer_count + 1) * sizeof *taken);
+/// Counts one slice per task, in the order of the open offers. Free the result with `gpr_free`.
+static struct taken *estimate_taken(const struct offer_book *book, const uint64_t *offers, size_t offer_count, size_t tasks) {
+  struct taken *taken = gpr_malloc(offer_count * sizeof *taken);
   for (size_t i = 0; i < offer_count; i++) {
     const struct offer *offer = offers_find_open(book, offers[i]);
-    slices[i] = (struct batch){.size = offer->shape, .count = offer->count};
-    taken[i] = (struct taken){.key = offer->key, .count = offer->count};
+    taken[i] = (struct taken){.key = offer->key, .count = tasks < offer->count ? (uint32_t)tasks : offer->count};
+    tasks -= taken[i].count;
   }
-  slices_fill(slices, offer_count, sizes, size_count);
-  for (size_t i = 0; i < offer_count; i++) taken[i].count -= slices[i].count;
-  gpr_free(slices);
-  gpr_free(sizes);
   return taken;
 }
 
@@ -223,7 +233,7 @@ int reeve_accept(
   up.request_case = REQUEST(ACCEPT);
   up.accept = &accept;
   // An accept without offers repeats an earlier one. Its slices aren't part of this process's demand.
-  struct taken *taken = find_taken(&r->offers, offers, offer_count, tasks, count);
+  struct taken *taken = estimate_taken(&r->offers, offers, offer_count, count);
   status = request_taking(r, &up, taken, offer_count, serial);
   gpr_free(taken);
   tasks_free(&accept);
@@ -235,20 +245,16 @@ int reeve_decline(reeve *r, const uint64_t *offers, size_t count) {
   int status = check_open(r);
   if (status != 0) return status;
   uint64_t *open = gpr_malloc((count + 1) * sizeof *open);
-  Reeve__Api__V1__DeclineOffers decline = REEVE__API__V1__DECLINE_OFFERS__INIT;
-  decline.offer_ids = open;
+  size_t open_count = 0;
   for (size_t i = 0; i < count; i++) {
     if (offers_find_open(&r->offers, offers[i]) == NULL) continue;
     offers_remove(&r->offers, offers[i]);
-    open[decline.n_offer_ids++] = offers[i];
+    open[open_count++] = offers[i];
   }
-  Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
-  up.request_case = REQUEST(DECLINE);
-  up.decline = &decline;
-  if (decline.n_offer_ids > 0) {
-    struct message *message = message_pack(&up);
-    message->stream = r->stream;
-    status = report(r, connection_send(&r->connection, message));
+  if (open_count > 0) {
+    status = send_decline(r, open, open_count, 0);
+  } else if (count > 0) {
+    decline_nothing(r);
   }
   gpr_free(open);
   return status;
@@ -301,10 +307,44 @@ int reeve_reconcile(reeve *r, const char *const *tasks, size_t count, uint64_t *
   return request(r, &up, serial);
 }
 
-int reeve_tear_down(reeve *r, uint64_t *serial) {
+int reeve_locate(reeve *r, const char *const *inputs, size_t count, uint64_t *serial) {
   int status = check_open(r);
   if (status != 0) return status;
+  for (size_t i = 0; i < count; i++) {
+    if (inputs[i] == NULL) return fail(r, REEVE_INVALID, "inputs[%zu]: it is NULL; name a file, such as \"JOB:PATH\"", i);
+  }
+  Reeve__Api__V1__LocateFiles locate = REEVE__API__V1__LOCATE_FILES__INIT;
+  locate.inputs = (char **)inputs;
+  locate.n_inputs = count;
+  Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
+  up.request_case = REQUEST(LOCATE);
+  up.locate = &locate;
+  return request(r, &up, serial);
+}
+
+int reeve_progress(reeve *r, const struct reeve_work *work) {
+  int status = check_open(r);
+  if (status != 0) return status;
+  Reeve__Api__V1__JobProgress progress = REEVE__API__V1__JOB_PROGRESS__INIT;
+  progress.unit = text(work->unit);
+  progress.total = work->total;
+  progress.running = work->running;
+  progress.completed = work->completed;
+  progress.failed = work->failed;
+  Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
+  up.request_case = REQUEST(SET_PROGRESS);
+  up.set_progress = &progress;
+  return report(r, connection_send(&r->connection, message_pack(&up)));
+}
+
+int reeve_tear_down(reeve *r, enum reeve_phase state, uint64_t *serial) {
+  int status = check_open(r);
+  if (status != 0) return status;
+  if (state != REEVE_PHASE_ANY && (state < REEVE_PHASE_COMPLETED || state > REEVE_PHASE_CANCELLED)) {
+    return fail(r, REEVE_INVALID, "state: invalid value %d; use a final state or REEVE_PHASE_ANY", (int)state);
+  }
   Reeve__Api__V1__TearDown tear_down = REEVE__API__V1__TEAR_DOWN__INIT;
+  tear_down.state = (Reeve__Api__V1__JobState)state;
   Reeve__Api__V1__OpenSessionRequest up = REEVE__API__V1__OPEN_SESSION_REQUEST__INIT;
   up.request_case = REQUEST(TEAR_DOWN);
   up.tear_down = &tear_down;

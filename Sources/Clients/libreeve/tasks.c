@@ -5,7 +5,8 @@
 
 #include "session.h"
 
-const struct reeve_task *task_at(const struct reeve_task *tasks, size_t i) {
+/// Returns task `i`. The first task's `size` is the stride, because a later version of the struct may be larger.
+static const struct reeve_task *task_at(const struct reeve_task *tasks, size_t i) {
   return (const struct reeve_task *)(const void *)((const char *)tasks + i * tasks->size);
 }
 
@@ -50,10 +51,6 @@ static int check_tasks(reeve *r, const struct reeve_task *tasks, size_t count) {
 
 // MARK: Messages
 
-/// Sets an `optional` field, which the Makefile has turned into a oneof.
-#define SET_OPTIONAL(spec, field, FIELD, value) \
-  ((spec)->field = (value), (spec)->has_##field##_case = REEVE__API__V1__TASK_SPEC__HAS_##FIELD##_##FIELD)
-
 static Reeve__Api__V1__TaskSpec *make_spec(const struct reeve_task *task) {
   struct {
     Reeve__Api__V1__TaskSpec spec;
@@ -70,10 +67,7 @@ static Reeve__Api__V1__TaskSpec *make_spec(const struct reeve_task *task) {
   spec->n_inputs = list_length(task->inputs);
   spec->outputs = (char **)task->outputs;
   spec->n_outputs = list_length(task->outputs);
-  // The master's defaults don't apply, so that a task with the shape of its slice always fits.
-  SET_OPTIONAL(spec, cpus, CPUS, (double)task->resources.cpu_millis / 1000);
-  SET_OPTIONAL(spec, memory_bytes, MEMORY_BYTES, task->resources.memory);
-  SET_OPTIONAL(spec, disk_bytes, DISK_BYTES, task->resources.disk);
+  set_resources(spec, task->resources);
   if (task->priority != 0) SET_OPTIONAL(spec, priority, PRIORITY, task->priority);
   if (task->directory != NULL) SET_OPTIONAL(spec, directory, DIRECTORY, text(task->directory));
   if (task->image != NULL) SET_OPTIONAL(spec, image, IMAGE, text(task->image));
@@ -101,6 +95,7 @@ int tasks_convert(reeve *r, Reeve__Api__V1__AcceptOffers *accept, const struct r
 void tasks_free(Reeve__Api__V1__AcceptOffers *accept) {
   for (size_t i = 0; i < accept->n_tasks; i++) {
     free_variables(accept->tasks[i]->env);
+    gpr_free(accept->tasks[i]->custom_resources);
     gpr_free(accept->tasks[i]);
   }
   gpr_free(accept->tasks);

@@ -20,8 +20,17 @@ static void offers(reeve *r, const struct reeve_offer *told, size_t count, void 
   for (size_t i = 0; i < count; i++) {
     read_text(told[i].rack);
     read_text(told[i].node);
+    for (const struct reeve_amount *a = told[i].shape.custom; a->name != NULL; a++) read_text(a->name);
+    for (const struct reeve_attribute *a = told[i].attributes; a->name != NULL; a++) read_text(a->value);
     if (told[i].count == 0) abort();
   }
+}
+
+static void inverse_offer(reeve *r, const struct reeve_inverse_offer *told, void *context) {
+  (void)r;
+  (void)context;
+  for (size_t i = 0; i < told->task_count; i++) read_text(told->tasks[i]);
+  read_text(told->reason);
 }
 
 static void rescinded(reeve *r, const uint64_t *told, size_t count, const char *reason, void *context) {
@@ -50,6 +59,9 @@ static void reply(reeve *r, const struct reeve_reply *told, void *context) {
   if (told->code != NULL) read_text(told->code);
   read_text(told->field);
   read_text(told->message);
+  for (size_t i = 0; i < told->location_count; i++) {
+    for (size_t j = 0; j < told->locations[i].node_count; j++) read_text(told->locations[i].racks[j]);
+  }
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length);
@@ -61,6 +73,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *bytes, size_t length) {
       .rescinded = rescinded,
       .updates = updates,
       .reply = reply,
+      .inverse_offer = inverse_offer,
   };
   char why[256];
   Reeve__Api__V1__OpenSessionResponse *down = incoming_decode(bytes, length, why, sizeof why);

@@ -24,7 +24,7 @@ int main(int count, char **arguments) {
       "REEVE_ADDRESS", "REEVE_TOKEN_FILE", "REEVE_LOGIN_SOCKET", "REEVE_DATA", "REEVE_CLUSTER", "XDG_CONFIG_HOME",
       "XDG_STATE_HOME"};
   for (size_t i = 0; i < sizeof names / sizeof *names; i++) unsetenv(names[i]);
-  run_slice_tests();
+  run_offer_tests();
   run_request_tests();
   run_demand_tests();
   run_stream_tests();

@@ -29,6 +29,7 @@ static void tell(struct story *s, const char *format, ...) {
 
 static void subscribed(reeve *r, const struct reeve_subscription *subscription, void *context) {
   (void)r;
+  CHECK(strcmp(subscription->job, "42") == 0);
   tell(context, "subscribed %s%s", subscription->framework, subscription->resumed ? " again" : "");
 }
 
@@ -38,6 +39,16 @@ static void offers(reeve *r, const struct reeve_offer *told, size_t count, void 
     tell(
         context, "offer %" PRIu64 " for %u: %u x %" PRId64 " on %s%s", told[i].id, told[i].key, told[i].count,
         told[i].shape.cpu_millis, told[i].rack, told[i].node);
+    if (*told[i].host != 0) tell(context, "%s has %" PRId64 " gpu_millis", told[i].host, told[i].shape.gpu_millis);
+    for (const struct reeve_amount *a = told[i].shape.custom; a->name; a++) tell(context, "%" PRId64 " %s", a->amount, a->name);
+    for (const struct reeve_attribute *a = told[i].attributes; a->name; a++) tell(context, "%s=%s", a->name, a->value);
+  }
+}
+
+static void inverse_offer(reeve *r, const struct reeve_inverse_offer *told, void *context) {
+  (void)r;
+  for (size_t i = 0; i < told->task_count; i++) {
+    tell(context, "%s of %s on %s in %" PRId64, told->reason, told->tasks[i], told->node, told->left_micros);
   }
 }
 
@@ -62,6 +73,11 @@ static void reply(reeve *r, const struct reeve_reply *told, void *context) {
     tell(context, "reply %" PRIu64 ": %" PRIu64 " tasks", told->serial, told->tasks);
   } else {
     tell(context, "reply %" PRIu64 ": %s %s %s", told->serial, told->code, told->field, told->message);
+  }
+  for (size_t i = 0; i < told->location_count; i++) {
+    const struct reeve_location *file = &told->locations[i];
+    tell(context, "%s has %" PRId64 " bytes", file->input, file->bytes);
+    for (size_t j = 0; j < file->node_count; j++) tell(context, "on %s in %s", file->nodes[j], file->racks[j]);
   }
 }
 
@@ -149,6 +165,7 @@ void story_begin(struct story *s) {
       .reply = reply,
       .disconnected = disconnected,
       .failed = failed,
+      .inverse_offer = inverse_offer,
   };
   s->options = (struct reeve_options){
       .size = sizeof s->options,
@@ -202,6 +219,7 @@ void say_subscribed(struct story *s, int64_t heartbeat_micros, bool resumed) {
   pthread_mutex_unlock(&s->r->connection.lock);
   Reeve__Api__V1__Subscribed subscribed = REEVE__API__V1__SUBSCRIBED__INIT;
   subscribed.framework_id = (char[]){"sweep"};
+  subscribed.job_id = text("42");
   subscribed.resumed = resumed;
   Reeve__Api__V1__OpenSessionResponse down = REEVE__API__V1__OPEN_SESSION_RESPONSE__INIT;
   down.event_case = EVENT(SUBSCRIBED);
@@ -228,6 +246,18 @@ void say_offer(struct story *s, uint64_t id, uint32_t key, uint32_t count) {
   down.event_case = EVENT(OFFERS);
   down.offers = &offers;
   master_say(&s->master, &down);
+}
+
+void say_text(struct story *s, const char *message) {
+  char command[1024], bytes[1024];
+  snprintf(
+      command, sizeof command,
+      "echo '%s' | protoc -I \"$PROTO\" --encode=reeve.api.v1.OpenSessionResponse reeve/api/v1/framework_service.proto", message);
+  FILE *encoded = popen(command, "r");
+  CHECK(encoded != NULL);
+  size_t length = fread(bytes, 1, sizeof bytes, encoded);
+  CHECK(pclose(encoded) == 0);
+  master_say_bytes(&s->master, bytes, length);
 }
 
 void say_rescind(struct story *s, uint64_t offer) {

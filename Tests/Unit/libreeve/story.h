@@ -48,6 +48,8 @@ void hear_and_forget(struct story *, Reeve__Api__V1__OpenSessionRequest__Request
 void say_subscribed(struct story *, int64_t heartbeat_micros, bool resumed);
 /// Offers `count` slices of 1 CPU and 64 MiB on rack `west`.
 void say_offer(struct story *, uint64_t id, uint32_t key, uint32_t count);
+/// Sends a message that is written in the text format of protobuf. The variable PROTO names the folder `proto`.
+void say_text(struct story *, const char *message);
 /// Rescinds an offer as expired.
 void say_rescind(struct story *, uint64_t offer);
 void say_reply(struct story *, uint64_t serial, const char *code, uint64_t tasks);

@@ -68,11 +68,10 @@ static void what_an_accept_of_several_offers_takes_is_taken_off_the_demand_for_e
   say_offer(&s, 18, 3, 3);
   expect(&s, "offer 17 for 7: 2 x 1000 on west");
   expect(&s, "offer 18 for 3: 3 x 1000 on west");
-  struct reeve_task tasks[] = {task_named("a"), task_named("b"), task_named("c"), task_named("d"), task_named("e")};
-  for (size_t i = 0; i < 5; i++) tasks[i].resources = (struct reeve_resources){.cpu_millis = 500, .memory = 16 << 20};
-  // Each slice holds two tasks, so two slices of the second offer stay unused.
+  struct reeve_task tasks[] = {task_named("a"), task_named("b"), task_named("c")};
+  // Without a reply, each task counts as one slice.
   uint64_t offers[] = {17, 18}, serial;
-  CHECK(reeve_accept(s.r, offers, 2, "part-1", tasks, 5, &serial) == 0);
+  CHECK(reeve_accept(s.r, offers, 2, "part-1", tasks, 3, &serial) == 0);
   hear_and_forget(&s, REQUEST(ACCEPT));
   master_cut(&s.master);
   expect_away(&s);
@@ -92,6 +91,21 @@ static void expect_said_again(struct story *s, uint32_t count) {
   expect_away(s);
   story_subscribe_again(s);
   CHECK(hear_demand(s) == count);
+}
+
+static void the_reply_to_an_accept_says_how_many_slices_are_taken_off(void) {
+  struct story s;
+  begin_demanding(&s);
+  say_offer(&s, 17, 7, 2);
+  expect(&s, "reply 1: 0 tasks");
+  expect(&s, "offer 17 for 7: 2 x 1000 on west");
+  struct reeve_task tasks[] = {task_named("a"), task_named("b")};
+  CHECK(reeve_accept(s.r, &(uint64_t){17}, 1, NULL, tasks, 2, NULL) == 0);
+  hear_and_forget(&s, REQUEST(ACCEPT));
+  say_text(&s, "reply { serial: 2 count: 2 used_slices: 1 }");
+  expect(&s, "reply 2: 2 tasks");
+  expect_said_again(&s, 4);
+  story_end(&s);
 }
 
 static void a_refused_demand_leaves_the_one_before_it(void) {
@@ -188,6 +202,7 @@ static void what_the_demand_said_again_lacks_is_demanded_once_it_is_refused(void
 void run_demand_tests(void) {
   RUN(a_broken_stream_is_followed_by_another_that_says_again_what_stands);
   RUN(what_an_accept_of_several_offers_takes_is_taken_off_the_demand_for_each);
+  RUN(the_reply_to_an_accept_says_how_many_slices_are_taken_off);
   RUN(a_refused_demand_leaves_the_one_before_it);
   RUN(a_demand_without_a_reply_is_said_again_after_the_one_before_it);
   RUN(of_several_demands_the_last_that_was_not_refused_stands);

@@ -33,11 +33,12 @@ static void bytes_that_are_no_message_end_the_stream(void) {
   master_say_bytes(&s.master, bytes, length + 5);
   free(bytes);
   expect_left(&s, "away: the master has sent nonsense: it is blown up: 4000005 bytes");
+  // Batches are rejected before they are decoded, so that nested ones can't overflow the stack.
+  master_say_bytes(&s.master, "\x32\0\x3a\0", 4);
+  expect_left(&s, "away: the master has sent nonsense: it cannot be decoded: 4 bytes");
   // An empty message and a message of an unknown kind are ignored.
   master_say_bytes(&s.master, "", 0);
   master_say_bytes(&s.master, "\xa2\x06\x01x", 4);
-  // The content of a batch isn't decoded, so nested batches can't overflow the stack.
-  master_say_bytes(&s.master, "\x3a\x01\xff", 3);
   say_rescind(&s, 4);
   expect(&s, "rescinded 4: expired");
   story_end(&s);
@@ -57,11 +58,11 @@ static void updates_may_have_unknown_reasons_but_need_a_task_and_a_known_state(v
   update.state = REEVE__API__V1__TASK_STATE__TASK_STATE_FAILED;
   update.reason = REEVE__API__V1__FAILURE_REASON__FAILURE_REASON_OUT_OF_MEMORY;
   update.signal = 9;
-  update.has_signal_case = REEVE__API__V1__TASK_UPDATE__HAS_SIGNAL_SIGNAL;
+  update.optional_signal_case = REEVE__API__V1__TASK_UPDATE__OPTIONAL_SIGNAL_SIGNAL;
   say_copies(&s, &update, 1);
   expect(&s, "a is 4 out-of-memory -1 9 on n1, attempt 1.7");
   update.reason = 999;
-  update.has_exit_code_case = REEVE__API__V1__TASK_UPDATE__HAS_EXIT_CODE_EXIT_CODE;
+  update.optional_exit_code_case = REEVE__API__V1__TASK_UPDATE__OPTIONAL_EXIT_CODE_EXIT_CODE;
   say_copies(&s, &update, 1);
   expect(&s, "a is 4 unknown 0 9 on n1, attempt 1.7");
   update.state = 6;
@@ -81,7 +82,7 @@ static void offers_of_nothing_end_the_stream(void) {
   expect_left(&s, "away: the master has sent nonsense: offer 17 has no shape");
   // One slice of infinitely many CPUs.
   master_say_bytes(&s.master, "\x12\x11\x0a\x0f\x1a\x09\x09\0\0\0\0\0\0\xf0\x7f\x20\x01\x3a\0", 19);
-  expect_left(&s, "away: the master has sent nonsense: offer 0 has invalid cpus or ttl");
+  expect_left(&s, "away: the master has sent nonsense: offer 0 has invalid cpus, gpus or ttl");
   story_end(&s);
 }
 

@@ -94,7 +94,7 @@ static void an_accept_has_all_settings_of_its_tasks(void) {
   CHECK(strcmp(up->accept->request_id, "part-1") == 0 && up->accept->n_tasks == 3);
   Reeve__Api__V1__TaskSpec *a = up->accept->tasks[0], *b = up->accept->tasks[1], *c = up->accept->tasks[2];
   CHECK(strcmp(a->task_id, "a") == 0 && a->n_command == 2 && strcmp(a->command[1], "hello") == 0);
-  CHECK(a->cpus == 1 && a->memory_bytes == 64 << 20 && !a->has_directory_case && !a->has_image_case);
+  CHECK(a->cpus == 1 && a->memory_bytes == 64 << 20 && !a->optional_directory_case && !a->optional_image_case);
   CHECK(a->grace_period == NULL && a->time_limit == NULL && a->retry == NULL);
   CHECK(b->n_command == 0 && strcmp(b->image, "python:3") == 0 && strcmp(b->driver, "docker") == 0);
   CHECK(b->n_inputs == 1 && strcmp(b->inputs[0], "set:in") == 0 && b->n_outputs == 1 && strcmp(b->outputs[0], "out") == 0);
@@ -131,6 +131,16 @@ static void an_accept_without_a_name_gets_one_of_its_own(void) {
   story_end(&s);
 }
 
+/// Checks that a late answer reaches the master without naming an offer. The program doesn't get the error.
+static void hear_late_answer(struct story *s) {
+  Reeve__Api__V1__OpenSessionRequest *up = hear(s, REQUEST(DECLINE));
+  CHECK(up->decline->offer_ids[0] == 0);
+  say_reply(s, up->serial, "conflict", 0);
+  heard_free(up);
+  say_rescind(s, 99);
+  expect(s, "rescinded 99: expired");
+}
+
 static void offers_can_be_declined_once_and_not_after_they_are_void(void) {
   struct story s;
   story_begin(&s);
@@ -146,14 +156,13 @@ static void offers_can_be_declined_once_and_not_after_they_are_void(void) {
   expect_error(
       &s, reeve_accept(s.r, offers, 1, NULL, &task, 1, NULL), REEVE_INVALID,
       "offers[0]: 1 cannot be accepted; it was used, declined or rescinded, or never made");
+  hear_late_answer(&s);
   CHECK(reeve_decline(s.r, offers, 2) == 0);
   Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(DECLINE));
   CHECK(up->serial == 0 && up->decline->n_offer_ids == 1 && up->decline->offer_ids[0] == 2);
   heard_free(up);
   CHECK(reeve_decline(s.r, offers, 2) == 0);
-  // The second decline had no open offers and sent nothing, so the reconciliation is the next message.
-  CHECK(reeve_reconcile(s.r, NULL, 0, NULL) == 0);
-  hear_and_forget(&s, REQUEST(RECONCILE));
+  hear_late_answer(&s);
   story_end(&s);
 }
 
@@ -170,6 +179,7 @@ static void the_offers_of_a_refused_accept_are_open_again(void) {
   CHECK(reeve_accept(s.r, offers, 1, "first", &task, 1, &serial) == 0);
   hear_and_forget(&s, REQUEST(ACCEPT));
   CHECK(reeve_accept(s.r, offers, 1, "second", &task, 1, NULL) == REEVE_INVALID);
+  hear_late_answer(&s);
   say_reply(&s, serial, "duplicate", 0);
   expect(&s, "reply 1: duplicate field Not so.");
   CHECK(reeve_accept(s.r, offers, 1, "second", &task, 1, &serial) == 0);
@@ -227,8 +237,11 @@ static void a_framework_that_was_torn_down_is_done(void) {
   story_begin(&s);
   story_subscribe(&s);
   uint64_t serial;
-  CHECK(reeve_tear_down(s.r, &serial) == 0);
-  hear_and_forget(&s, REQUEST(TEAR_DOWN));
+  CHECK(reeve_tear_down(s.r, REEVE_PHASE_RUNNING, NULL) == REEVE_INVALID);
+  CHECK(reeve_tear_down(s.r, REEVE_PHASE_FAILED, &serial) == 0);
+  Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(TEAR_DOWN));
+  CHECK(up->tear_down->state == REEVE__API__V1__JOB_STATE__JOB_STATE_FAILED);
+  heard_free(up);
   say_reply(&s, serial, NULL, 0);
   master_end(&s.master, GRPC_STATUS_ABORTED, "gone");
   expect(&s, "reply 1: 0 tasks");
@@ -304,7 +317,7 @@ static void expect_no_open(struct story *s, int status, const char *sentence) {
   CHECK(strcmp(reeve_error(r), sentence) == 0);
   CHECK(reeve_fd(r) == -1);
   CHECK(reeve_dispatch(r) == REEVE_INVALID);
-  CHECK(reeve_tear_down(r, NULL) == REEVE_INVALID);
+  CHECK(reeve_tear_down(r, REEVE_PHASE_ANY, NULL) == REEVE_INVALID);
   reeve_close(r);
 }
 

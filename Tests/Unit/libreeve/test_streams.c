@@ -94,7 +94,7 @@ static void a_refused_subscription_is_the_end(void) {
   expect(&s, "failed: Framework sweep was torn down. Choose another id.");
   const char *sentence = "the session is over: Framework sweep was torn down. Choose another id.";
   expect_error(&s, reeve_dispatch(s.r), REEVE_ENDED, sentence);
-  expect_error(&s, reeve_tear_down(s.r, NULL), REEVE_ENDED, sentence);
+  expect_error(&s, reeve_tear_down(s.r, REEVE_PHASE_ANY, NULL), REEVE_ENDED, sentence);
   struct reeve_demand demand = {.size = sizeof demand, .shape.cpu_millis = 1, .count = 1};
   expect_error(&s, reeve_demand(s.r, &demand, 1, NULL), REEVE_ENDED, sentence);
   story_end(&s);

@@ -4,7 +4,7 @@
 void run_test(const char *name, void (*test)(void));
 #define RUN(test) run_test(#test, test)
 
-void run_slice_tests(void);
+void run_offer_tests(void);
 void run_request_tests(void);
 void run_demand_tests(void);
 void run_stream_tests(void);
