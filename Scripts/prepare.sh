@@ -1,7 +1,7 @@
 # The other scripts source this file. It checks the machine, installs Debian packages, and builds Reeve.
 
 default_suites=(style unit simulator cluster chaos etcd api libraries browser manual bubblewrap pools scripts)
-optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality)
+optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality frameworks)
 
 check_suite() { # NAME
   local name
@@ -50,6 +50,16 @@ need_build_tools() {
   need /usr/include/jansson.h libjansson-dev
   # Agents pack checkpoints with it.
   need zstd zstd
+}
+
+need_libreeve() {
+  need make make
+  need cc gcc
+  need /usr/include/grpc/grpc.h libgrpc-dev
+  need /usr/include/openssl/evp.h libssl-dev
+  need /usr/include/google/protobuf/descriptor.proto libprotobuf-dev
+  need /usr/include/protobuf-c/protobuf-c.h libprotobuf-c-dev
+  need protoc-c protobuf-c-compiler
 }
 
 # Installs the marked packages. If the machine has a problem, lists all problems and exits with 2 before any change.
