@@ -109,6 +109,7 @@ clusters:
     [
         '{"clusters": {"no": {"address": "10:30", "data": "\\u002fa #b"}}}',
         "clusters: {no: &self {<<: [{data: '/a #b'}, {data: /c, address: b}, *self], address: 10:30}}",
+        "clusters:\t{no:\t{address: 10:30, data: '/a #b'}}",
         "%YAML 1.1\n---\nclusters:\n  first: &shared {address: 10:30, data: '/a #b'}\n  no: *shared\n...\n",
         "\ufeffclusters:\r\n  'no':\r\n    address:\r\n      !!str 10:30\r\n    data: >-\r\n      /a\r\n      #b\r\n",
     ],
@@ -124,6 +125,7 @@ def test_the_configuration_file_can_have_any_style(tmp_path: Path, text: str) ->
         (b"clusters:\n  a: {data: /a]", "line 2: invalid YAML"),
         (b"clusters: {a: {data: /a}}\n---\nclusters:", "line 2: invalid YAML"),
         (b"\xff", "invalid YAML"),
+        pytest.param(b"a:\t" + b"[" * 100, "more than 64 levels", id="nested"),
         (b"default: a", 'unknown key "default"'),
         (b"clusters: [a]", "expected KEY: VALUE"),
         (b"clusters: {[a]: b}", "expected KEY: VALUE"),
@@ -137,6 +139,15 @@ def test_mistakes_in_the_configuration_file_are_named(tmp_path: Path, text: byte
     (path := tmp_path / "config.yaml").write_bytes(text)
     with pytest.raises(ReeveError, match=problem):
         configured_variables("a", path, "")
+
+
+@pytest.mark.parametrize("settings", ["data: /nowhere", "data: /nowhere, address: 'h:1'", "tokenFile: /nowhere/token"])
+def test_a_wrong_path_gets_a_hint_about_the_configuration_file(tmp_path: Path, settings: str) -> None:
+    write_private(tmp_path / ".config/reeve/config.yaml", f"clusters:\n  a: {{{settings}}}")
+    with pytest.raises(ReeveError, match="/nowhere/") as caught:
+        Cluster.find({"HOME": str(tmp_path)}, name="a")
+    assert "config.yaml" in caught.value.hint
+    assert "REEVE_" not in str(caught.value)
 
 
 def test_the_certificate_is_next_to_the_token_after_resolving_links(tmp_path: Path) -> None:

@@ -10,6 +10,8 @@ from .errors import ReeveError
 _VARIABLES = {"address": "REEVE_ADDRESS", "tokenFile": "REEVE_TOKEN_FILE", "data": "REEVE_DATA"}
 _NULL = "tag:yaml.org,2002:null"
 _HINT = "run `reeve clusters` to check the file"
+# Composing is recursive, so deeper files could overflow the stack.
+_NESTING_MAX = 64
 
 
 def configured_variables(name: str, path: Path, home: str) -> dict[str, str] | None:
@@ -18,11 +20,7 @@ def configured_variables(name: str, path: Path, home: str) -> dict[str, str] | N
     Raises `ReeveError` (`invalid`) if the file can't be read, or if the entry of this cluster is wrong.
     """
     try:
-        # Nodes keep their lines and their text. Loading would turn the name `no` into `False`.
-        content = path.read_bytes()
-        # Only libyaml accepts tabs between tokens, but only the parser in Python limits the nesting.
-        needs_libyaml = b"\t" in content and yaml.__with_libyaml__
-        root = yaml.compose(content, yaml.CSafeLoader if needs_libyaml else yaml.SafeLoader)
+        root = _compose(path.read_bytes())
     except (FileNotFoundError, NotADirectoryError):
         return None
     except OSError as error:
@@ -30,7 +28,7 @@ def configured_variables(name: str, path: Path, home: str) -> dict[str, str] | N
     except yaml.MarkedYAMLError as error:
         line = error.problem_mark.line + 1 if error.problem_mark else 1
         raise ReeveError("invalid", f"{path}, line {line}: invalid YAML ({error.problem})", hint=_HINT) from None
-    except (yaml.YAMLError, RecursionError) as error:
+    except yaml.YAMLError as error:
         raise ReeveError("invalid", f"{path}: invalid YAML ({str(error).splitlines()[0]})", hint=_HINT) from None
     clusters = _entries(_entries(root, path, ["clusters"]).get("clusters"), path)
     if name not in clusters:
@@ -46,6 +44,18 @@ def configured_variables(name: str, path: Path, home: str) -> dict[str, str] | N
     if ("REEVE_TOKEN_FILE" in found) == ("REEVE_DATA" in found):
         raise ReeveError("invalid", f'{path}: cluster "{name}" needs either tokenFile or data', hint=_HINT)
     return {"REEVE_DATA": str(Path(found.get("REEVE_TOKEN_FILE", "")).parent), **found}
+
+
+def _compose(content: bytes) -> yaml.Node | None:
+    """Nodes keep their lines and their text. Loading would turn the name `no` into `False`."""
+    depth = 0
+    # PyYAML's parser in Python rejects tabs between tokens. All its wheels have libyaml.
+    for event in yaml.parse(content, yaml.CSafeLoader):
+        depth += isinstance(event, yaml.CollectionStartEvent) - isinstance(event, yaml.CollectionEndEvent)
+        if depth > _NESTING_MAX:
+            raise yaml.YAMLError(f"more than {_NESTING_MAX} levels")
+    root: yaml.Node | None = yaml.compose(content, yaml.CSafeLoader)
+    return root
 
 
 def _entries(node: yaml.Node | None, path: Path, keys: Collection[str] = ()) -> dict[str, yaml.Node]:
