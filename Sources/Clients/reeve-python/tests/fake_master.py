@@ -1,7 +1,7 @@
 """A fake master whose messages are scripted by the test."""
 
 import asyncio
-from collections.abc import AsyncIterator
+from collections.abc import AsyncIterator, Sequence
 from contextlib import asynccontextmanager
 from typing import Any
 
@@ -67,14 +67,22 @@ class MasterStream:
     async def subscribe(self, *, resumed: bool = False) -> pb.Subscribe:
         """Waits for the framework's subscription, and confirms it."""
         subscribe = (await self.expect("subscribe")).subscribe
-        await self.say(subscribed=pb.Subscribed(framework_id=subscribe.framework_id, resumed=resumed))
+        await self.say(
+            subscribed=pb.Subscribed(
+                framework_id=subscribe.framework_id, job_id=subscribe.framework_id, resumed=resumed
+            )
+        )
         return subscribe
 
     async def reply(
-        self, to: pb.OpenSessionRequest, tasks: int = 0, problem: tuple[str, str, str] | None = None
+        self,
+        to: pb.OpenSessionRequest,
+        tasks: int = 0,
+        problem: tuple[str, str, str] | None = None,
+        used: Sequence[int] = (),
     ) -> None:
         """Replies to a request. `problem` consists of a code, a field and a message."""
-        reply = pb.SessionReply(serial=to.serial, count=tasks)
+        reply = pb.SessionReply(serial=to.serial, count=tasks, used_slices=used)
         if problem:
             reply.error.code, reply.error.field, reply.error.message = problem
         await self.say(reply=reply)

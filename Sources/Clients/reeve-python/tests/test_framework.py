@@ -1,6 +1,7 @@
 import asyncio
 import contextlib
 import os
+import time
 from collections.abc import AsyncIterator, Awaitable, Callable
 from contextlib import asynccontextmanager
 from functools import wraps
@@ -100,18 +101,47 @@ async def test_an_accept_has_the_settings_of_its_tasks_and_inherits_nothing() ->
 
 
 @story
-async def test_each_task_of_an_array_is_subtracted_from_the_demand() -> None:
+async def test_the_slices_that_the_master_reports_are_subtracted_from_the_demand() -> None:
     async with connected() as (master, framework, stream):
         offers = await demand_and_offer(framework, stream, count=100)
-        tasks = [
-            TaskSpec("a", ["x"], array=20, cpus=0.5, memory=0),
-            TaskSpec("b", ["x"], array="1,3-4,10-21:5"),
-            TaskSpec("c", ["x"], values=["u", "v"]),
-        ]
-        async with meanwhile(framework.accept(offers, tasks)):
-            await stream.reply(await stream.expect("accept"), tasks=28)
+        async with meanwhile(framework.accept(offers, [TaskSpec("a", ["x"], array=20, cpus=0.5)])):
+            await stream.reply(await stream.expect("accept"), tasks=20, used=[10])
         stream = await break_off(master, stream)
-        assert counts(await stream.expect("set_demand")) == [100 - 10 - 6 - 2]
+        assert counts(await stream.expect("set_demand")) == [90]
+
+
+@story
+async def test_a_new_session_names_the_job_and_repeats_the_progress() -> None:
+    async with connected() as (master, framework, stream):
+        async with meanwhile(framework.set_progress("frames", total=7)):
+            await stream.reply(await stream.expect("set_progress"))
+        stream.end()
+        stream = await master.stream()
+        assert (await stream.subscribe()).job_id == "f"
+        assert (await stream.expect("set_progress")).set_progress.total == 7
+
+
+@story
+async def test_a_missed_offer_is_answered_only_when_the_program_asks_for_offers() -> None:
+    async with connected() as (_, framework, stream):
+        await stream.offer(1)
+        await stream.say(rescinded={"offer_ids": [1]})
+        await catch_up(framework, stream)
+        await stream.hears_nothing(0.1)
+        async with meanwhile(anext(framework.offers())):
+            assert (await stream.expect("decline")).decline.offer_ids == [1]
+            await stream.offer(2)
+
+
+@story
+async def test_inverse_offers_have_a_reason_and_may_have_a_deadline() -> None:
+    async with connected() as (_, framework, stream):
+        before = time.monotonic()
+        notice = {"task_ids": ["b"], "reason": "INVERSE_OFFER_REASON_INTERRUPTION", "time_left": {"seconds": 120}}
+        await stream.say(inverse_offers={"offers": [{"node": "n", "task_ids": ["a"], "reason": 1}, notice]})
+        first, second = [await anext(framework.inverse_offers()) for _ in range(2)]
+        assert (first.node, first.tasks, first.reason, first.deadline) == ("n", ("a",), "drain", None)
+        assert second.reason == "interruption" and before + 120 <= (second.deadline or 0) <= time.monotonic() + 120
 
 
 @story
@@ -266,7 +296,7 @@ async def test_a_broken_stream_is_opened_again_with_what_was_wanted_and_unanswer
     async with connected() as (master, framework, stream):
         offers = await demand_and_offer(framework, stream, count=5)
         async with meanwhile(framework.accept(offers, [TaskSpec("a", ["x"]), TaskSpec("b", ["x"])])):
-            await stream.reply(await stream.expect("accept"), tasks=2)
+            await stream.reply(await stream.expect("accept"), tasks=2, used=[2])
         async with meanwhile(framework.accept([], [TaskSpec("c", ["x"])], request_id="second")):
             await stream.expect("accept")
             stream.end()
@@ -280,30 +310,17 @@ async def test_a_broken_stream_is_opened_again_with_what_was_wanted_and_unanswer
 
 
 @story
-async def test_what_was_accepted_for_is_taken_off_before_the_reply_and_given_back_if_it_is_refused() -> None:
+async def test_an_accept_of_a_lost_session_is_subtracted_only_if_it_had_succeeded() -> None:
     async with connected() as (master, framework, stream):
         offers = await demand_and_offer(framework, stream, count=5)
         tasks = [TaskSpec("a", ["x"]), TaskSpec("b", ["x"])]
-        accepting = asyncio.ensure_future(framework.accept(offers, tasks))
-        await stream.expect("accept")
-        stream = await break_off(master, stream)
+        async with meanwhile(refused(framework.accept(offers, tasks[:1]))), meanwhile(framework.accept(offers, tasks)):
+            await stream.expect("accept")
+            stream = await break_off(master, stream)
+            assert counts(await stream.expect("set_demand")) == [5]
+            await stream.reply(await stream.expect("accept"), problem=("conflict", "offers", "isn't open"))
+            await stream.reply(await stream.expect("accept"), 2)
         assert counts(await stream.expect("set_demand")) == [3]
-        again = await stream.expect("accept")
-        await stream.offer(2, count=1)
-        async with meanwhile(refused(framework.accept(await anext(framework.offers()), tasks[:1]))):
-            later = await stream.expect("accept")
-            await stream.reply(again, problem=("gone", "offers", "the offers are void"))
-            await refused(accepting)
-            # This demand still lacks the slice of the second accept, which is unanswered.
-            assert counts(await stream.expect("set_demand")) == [4]
-            await stream.reply(later, problem=("gone", "offers", "the offers are void"))
-        assert counts(await stream.expect("set_demand")) == [5]
-        async with meanwhile(refused(framework.accept(offers, tasks))):
-            await stream.reply(await stream.expect("accept"), problem=("gone", "offers", "the offers are void"))
-        # The demand isn't sent again, because it wasn't repeated after this accept.
-        await stream.hears_nothing(0.1)
-        stream = await break_off(master, stream)
-        assert counts(await stream.expect("set_demand")) == [5]
 
 
 @story
@@ -326,7 +343,7 @@ async def test_nothing_is_taken_off_a_demand_that_is_newer_than_the_accept() -> 
             accept = await stream.expect("accept")
             async with meanwhile(framework.demand([Demand(Resources(), 3)])):
                 demand = await stream.expect("set_demand")
-                await stream.reply(accept, tasks=2)
+                await stream.reply(accept, tasks=2, used=[2])
                 await stream.reply(demand)
         stream = await break_off(master, stream)
         assert counts(await stream.expect("set_demand")) == [3]
@@ -342,7 +359,7 @@ async def test_a_refused_demand_leaves_the_one_before_it() -> None:
             async with meanwhile(framework.accept(offers, [TaskSpec("a", ["x"]), TaskSpec("b", ["x"])])):
                 accept = await stream.expect("accept")
                 await stream.reply(demand, problem=("exceeds-largest-node", "demand", "too many"))
-                await stream.reply(accept, tasks=2)
+                await stream.reply(accept, tasks=2, used=[2])
         stream = await break_off(master, stream)
         assert counts(await stream.expect("set_demand")) == [3]
         await stream.hears_nothing(0.1)

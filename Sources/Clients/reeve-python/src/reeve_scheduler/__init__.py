@@ -2,6 +2,7 @@
 
 - `Client` and `AsyncClient` submit and follow jobs.
 - `ReeveExecutor` runs Python functions, like `concurrent.futures`.
+- The modules `dask`, `joblib`, `ray` and `spark` run the workers of these systems.
 - `Framework` lets you write a scheduler of your own.
 - The module `task` lets a running task report progress and results.
 """
@@ -27,9 +28,10 @@ if TYPE_CHECKING:
     )
     from .cluster import Cluster
     from .errors import FrameworkGone, ReeveError, SessionEnded, WorkerLost
-    from .executor import ReeveExecutor, ReeveFuture
+    from .executor import ReeveExecutor
     from .framework import Framework
-    from .model import Constraint, Demand, Offer, Resources, Update
+    from .model import Constraint, Demand, FileLocation, InverseOffer, InverseOfferReason, Offer, Resources, Update
+    from .workers.template import WorkerSettings
 
 _MODULES = {
     "After": "client.spec",
@@ -40,8 +42,11 @@ _MODULES = {
     "Constraint": "model",
     "Demand": "model",
     "FailureReason": "client.status",
+    "FileLocation": "model",
     "Framework": "framework",
     "FrameworkGone": "errors",
+    "InverseOffer": "model",
+    "InverseOfferReason": "model",
     "Job": "client.status",
     "JobSettings": "client.spec",
     "JobState": "client.status",
@@ -50,7 +55,6 @@ _MODULES = {
     "Offer": "model",
     "ReeveError": "errors",
     "ReeveExecutor": "executor",
-    "ReeveFuture": "executor",
     "Resources": "model",
     "Retry": "client.spec",
     "SessionEnded": "errors",
@@ -64,6 +68,7 @@ _MODULES = {
     "TaskStatus": "client.status",
     "Update": "model",
     "WorkerLost": "errors",
+    "WorkerSettings": "workers.template",
 }
 
 __all__ = [
@@ -75,8 +80,11 @@ __all__ = [
     "Constraint",
     "Demand",
     "FailureReason",
+    "FileLocation",
     "Framework",
     "FrameworkGone",
+    "InverseOffer",
+    "InverseOfferReason",
     "Job",
     "JobSettings",
     "JobState",
@@ -85,7 +93,6 @@ __all__ = [
     "Offer",
     "ReeveError",
     "ReeveExecutor",
-    "ReeveFuture",
     "Resources",
     "Retry",
     "SessionEnded",
@@ -99,6 +106,7 @@ __all__ = [
     "TaskStatus",
     "Update",
     "WorkerLost",
+    "WorkerSettings",
 ]
 
 

@@ -7,24 +7,27 @@ import logging
 import random
 import secrets
 import time
-from collections import Counter
 from collections.abc import AsyncIterator, Iterable, Sequence
 from dataclasses import replace
 from types import TracebackType
-from typing import NoReturn, Self
+from typing import Literal, NoReturn, Self
 
 from . import wire
 from ._api import framework_service_pb2 as pb
+from ._api import job_pb2
 from .acknowledgements import Acknowledgements
-from .client.spec import TaskSpec, duration, encode_framework_task
+from .client.spec import TaskSpec, duration, encode_framework_task, texts
+from .client.status import encode_word
 from .cluster import Cluster
+from .demands import DemandLog
 from .errors import FrameworkGone, ReeveError, SessionEnded
 from .mailbox import Mailbox
-from .model import Demand, Offer, Update
-from .slices import slices_taken
+from .model import Demand, FileLocation, InverseOffer, Offer, Update
 from .stream import Stream
 
 log = logging.getLogger("reeve")
+
+FinalState = Literal["completed", "failed", "cancelled"]
 
 # Acknowledgements are collected for this many seconds.
 _ACKNOWLEDGE_DELAY = 0.02
@@ -40,10 +43,11 @@ class Framework:
         async with Framework(name="render", failover="1m") as framework:
             await framework.demand([Demand(Resources(cpus=1, memory="512MiB"), count=10)])
             async for offers in framework.offers():
-                await framework.accept(offers, [TaskSpec("frame-1", ["render", "1"], memory="512MiB")])
+                await framework.accept(offers, [TaskSpec("frame-1", ["render", "1"])])
 
     Args:
         id: A process that subscribes with the same ID takes over the tasks (default: random).
+            If that framework has ended, a new one starts.
         failover: The time for which tasks continue without a connection: seconds, or a text such as "1m".
         cluster: A `Cluster`, or the name of one (default: the one that the command line uses).
         connect_timeout: The seconds to wait for the first connection.
@@ -63,11 +67,12 @@ class Framework:
         connect_timeout: float = 30,
     ) -> None:
         self.id = id or f"framework-{secrets.token_hex(5)}"
-        """The ID of the framework, and of the job that holds its tasks."""
+        self.job_id = ""
+        """The job that holds the tasks, once subscribed. It equals `id`, unless an earlier framework had that ID."""
         self.connected = False
         """Whether the framework is subscribed at a master now."""
         self.resumed = False
-        """Whether this ID has subscribed before."""
+        """Whether an earlier process has started this framework."""
         self._cluster = cluster if isinstance(cluster, Cluster) else Cluster.find(name=cluster)
         self._connect_timeout = connect_timeout
         self._subscribe = pb.Subscribe(
@@ -80,12 +85,11 @@ class Framework:
         self._ended: Exception | None = None
         self._last_error: ReeveError | None = None
         self._serials = itertools.count(1)
-        self._demands: dict[int, list[Demand]] = {}
-        """The last accepted demand and all later ones, by serial, minus the slices accepted since."""
-        self._said_again = 0
-        """The serial at which the demands were last repeated."""
+        self._demands = DemandLog()
+        self._progress: job_pb2.JobProgress | None = None
         self._unanswered: dict[int, tuple[pb.OpenSessionRequest, asyncio.Future[pb.SessionReply]]] = {}
         self._offers: Mailbox[int, Offer] = Mailbox()
+        self._inverse_offers: Mailbox[tuple[str, ...], InverseOffer] = Mailbox()
         self._updates: Mailbox[str, tuple[Update, Stream]] = Mailbox()
         self._acknowledgements = Acknowledgements()
 
@@ -119,10 +123,9 @@ class Framework:
 
         Accepted slices are subtracted automatically. An empty list stops the offers.
         """
-        demands = list(demands)
         message = wire.demand(demands)
         serial = next(self._serials)
-        self._demands[serial] = demands
+        self._demands.demands[serial] = message
         await self._request(pb.OpenSessionRequest(set_demand=message), serial)
 
     async def offers(self) -> AsyncIterator[list[Offer]]:
@@ -131,15 +134,30 @@ class Framework:
         An offer becomes invalid if it expires, is rescinded or the connection breaks. `accept` then raises `ReeveError`.
         """
         while await self._offers.wait():
-            now = time.monotonic()
-            if offers := [offer for offer in self._offers.take() if offer.expires > now]:
-                yield offers
+            now, offers = time.monotonic(), self._offers.take()
+            if valid := [offer for offer in offers if offer.expires > now]:
+                yield valid
+            else:
+                # The master rejects this answer, but it ends the pause for frameworks that don't answer.
+                decline = pb.DeclineOffers(offer_ids=[offers[-1].id])
+                self._stream.send(pb.OpenSessionRequest(serial=next(self._serials), decline=decline))
+
+    async def inverse_offers(self) -> AsyncIterator[InverseOffer]:
+        """Yields announcements that tasks are going to be stopped. A task can be announced more than once.
+
+        Move their work elsewhere and `kill` them. Otherwise they are stopped at the deadline, and restart on other nodes.
+        """
+        while await self._inverse_offers.wait():
+            tasks, offer = self._inverse_offers.first()
+            self._inverse_offers.remove(tasks)
+            yield offer
 
     async def accept(self, offers: Iterable[Offer], tasks: Sequence[TaskSpec], *, request_id: str | None = None) -> int:
         """Starts tasks in the slices of offers of one rack, and returns their number. This uses up the offers.
 
         Unlike with `Client`, the tasks inherit nothing from this process: by default, they run in their sandboxes. They start
-        at once, so they can't have dependencies, a begin time, GPUs, custom resources or rules for their placement.
+        at once, so they can't have dependencies, a begin time or rules for their placement. Each of `cpus`, `memory`,
+        `disk`, `gpus` and `resources` defaults to the value of one slice.
 
         `request_id` identifies the request (default: random). A repeat with the same ID gets the first answer, also with
         other offers. If you must not lose tasks, store the ID and the tasks before you accept.
@@ -152,14 +170,9 @@ class Framework:
             tasks=[encode_framework_task(task) for task in tasks],
             request_id=request_id or secrets.token_hex(8),
         )
-        taken = slices_taken(offers, wire.task_sizes(message.tasks))
         serial = next(self._serials)
-        self._take_off(taken, serial)
-        try:
-            reply = await self._request(pb.OpenSessionRequest(accept=message), serial)
-        except (ReeveError, asyncio.CancelledError):
-            self._give_back(taken, serial)
-            raise
+        self._demands.accepts[serial] = offers
+        reply = await self._request(pb.OpenSessionRequest(accept=message), serial)
         return reply.count
 
     async def decline(self, offers: Iterable[Offer]) -> None:
@@ -202,12 +215,26 @@ class Framework:
         """
         await self._request(pb.OpenSessionRequest(send_message=pb.SendTaskMessage(task_id=task, line=data)))
 
-    async def tear_down(self) -> None:
-        """Removes the framework and kills its tasks. You can't use its ID again."""
+    async def locate(self, inputs: Iterable[str]) -> list[FileLocation]:
+        """Returns the nodes that have each of 1 to 1,000 files. Name them like the `inputs` of a task."""
+        reply = await self._request(pb.OpenSessionRequest(locate=pb.LocateFiles(inputs=texts(inputs))))
+        return [wire.location(each) for each in reply.locations]
+
+    async def set_progress(
+        self, unit: str, *, total: int, running: int = 0, completed: int = 0, failed: int = 0
+    ) -> None:
+        """Replaces the progress that `reeve ps` shows. `unit` is a plural in lower case, such as "frames"."""
+        progress = job_pb2.JobProgress(unit=unit, total=total, running=running, completed=completed, failed=failed)
+        await self._request(pb.OpenSessionRequest(set_progress=progress))
+        self._progress = progress
+
+    async def tear_down(self, state: FinalState | None = None) -> None:
+        """Ends the framework and kills its tasks. Its job gets `state` (default: completed, unless a task has failed)."""
+        message = pb.TearDown(state=encode_word(job_pb2.JobState, state, "state") if state else None)
         self._tearing_down = True
         # The master may end the stream in place of a reply.
         with contextlib.suppress(SessionEnded):
-            await self._request(pb.OpenSessionRequest(tear_down=pb.TearDown()))
+            await self._request(pb.OpenSessionRequest(tear_down=message))
         self._end(None)
         await self._stop()
 
@@ -251,7 +278,11 @@ class Framework:
                     self._offers.put(offer.id, offer)
             case "rescinded":
                 for id in message.rescinded.offer_ids:
-                    self._offers.remove(id)
+                    if unread := self._offers.get(id):
+                        self._offers.put(id, replace(unread, expires=0))
+            case "inverse_offers":
+                for inverse in map(wire.inverse_offer, message.inverse_offers.offers):
+                    self._inverse_offers.put(inverse.tasks, inverse)
             case "updates":
                 for update in map(wire.update, message.updates.updates):
                     self._take_in(update)
@@ -260,25 +291,30 @@ class Framework:
 
     def _begin(self, subscribed: pb.Subscribed) -> None:
         self.connected = True
+        self.job_id = self._subscribe.job_id = subscribed.job_id
         if not self._subscribed.is_set():
             self.resumed = subscribed.resumed
         if subscribed.resumed:
             self._stream.send(pb.OpenSessionRequest(reconcile=pb.ReconcileTasks()))
-        self._say_demands()
+        self._repeat_demands()
+        if self._progress:
+            self._stream.send(pb.OpenSessionRequest(set_progress=self._progress))
         for request, _ in self._unanswered.values():
             if not request.HasField("set_demand"):
                 self._stream.send(request)
         self._subscribed.set()
 
     def _lapse(self) -> None:
-        """Drops the offers and acknowledgements of a broken stream. The master repeats the updates."""
+        """Drops the offers and acknowledgements of a broken stream. The master repeats updates and inverse offers."""
         self.connected = False
         self._offers.take()
+        self._inverse_offers.take()
         self._acknowledgements.take()
 
     def _end(self, error: Exception | None) -> None:
         self._ended = error or FrameworkGone("conflict", f'the session of framework "{self.id}" is closed')
         self._offers.close(error)
+        self._inverse_offers.close(error)
         self._updates.close(error)
         for _, answer in self._unanswered.values():
             if not answer.done():
@@ -310,48 +346,18 @@ class Framework:
         return reply
 
     def _answer(self, reply: pb.SessionReply) -> None:
-        self._settle_demand(reply.serial, reply.HasField("error"))
+        if self._demands.apply(reply):
+            self._repeat_demands()
         if reply.serial in self._unanswered:
             _, answer = self._unanswered[reply.serial]
             if not answer.done():
                 answer.set_result(reply)
-        elif reply.HasField("error"):
+        elif reply.HasField("error") and not reply.serial:
             log.warning("request rejected field=%s error=%r", reply.error.field, reply.error.message)
 
-    # Demand.
-
-    def _say_demands(self) -> None:
-        """Repeats the demands, because a new stream has none, or lacks the slices of a rejected accept."""
-        for serial, demands in self._demands.items():
-            left = [demand for demand in demands if demand.count > 0]
-            serial = serial if serial in self._unanswered else 0
-            self._stream.send(pb.OpenSessionRequest(serial=serial, set_demand=wire.demand(left)))
-        self._said_again = next(self._serials)
-
-    def _settle_demand(self, serial: int, is_refused: bool) -> None:
-        """Drops a rejected demand. An accepted demand replaces the earlier ones."""
-        if serial not in self._demands:
-            return
-        if is_refused:
-            del self._demands[serial]
-        else:
-            self._demands = {each: demands for each, demands in self._demands.items() if each >= serial}
-
-    def _take_off(self, taken: Counter[int], accept: int) -> bool:
-        """Subtracts accepted slices from all earlier demands, as the master does. Returns whether a demand changed."""
-        is_changed = False
-        for serial, demands in self._demands.items():
-            if serial < accept:
-                self._demands[serial] = [replace(demand, count=demand.count - taken[demand.key]) for demand in demands]
-                is_changed |= any(taken[demand.key] for demand in demands)
-        return is_changed
-
-    def _give_back(self, taken: Counter[int], accept: int) -> None:
-        """Restores the demand after a rejected accept."""
-        is_more = self._take_off(Counter({key: -count for key, count in taken.items()}), accept)
-        # Resend only if the demands were repeated after this accept. Otherwise the master never saw the subtraction.
-        if is_more and accept < self._said_again and self.connected:
-            self._say_demands()
+    def _repeat_demands(self) -> None:
+        for request in self._demands.requests(self._unanswered):
+            self._stream.send(request)
 
     # Updates and their acknowledgement.
 

@@ -1,7 +1,8 @@
 """The values that frameworks send and receive."""
 
-from collections.abc import Sequence
-from dataclasses import dataclass
+import enum
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 
 from . import quantity
 from .client.status import ENDED_STATES, FailureReason, TaskState
@@ -9,19 +10,31 @@ from .client.status import ENDED_STATES, FailureReason, TaskState
 
 @dataclass(frozen=True, slots=True, init=False)
 class Resources:
-    """An amount of CPU (thousandths of a CPU), memory and disk (bytes).
+    """An amount of CPU (thousandths of a CPU), memory and disk (bytes), GPUs and custom resources.
 
-    It accepts the values of a job file: `Resources(cpus=0.5, memory="512MiB", disk="1GB")`.
+    It accepts the values of a job file: `Resources(cpus=0.5, memory="512MiB", gpus=1, resources={"port": 2})`.
+    The memory of a slice is also the default limit of its tasks. 0: no reservation and no limit.
     """
 
     cpu_millis: int
     memory: int
     disk: int
+    gpus: float
+    resources: Mapping[str, int] = field(hash=False)
 
-    def __init__(self, cpus: float | str = 1, memory: int | str = "64MiB", disk: int | str = 0) -> None:
+    def __init__(
+        self,
+        cpus: float | str = 1,
+        memory: int | str = 0,
+        disk: int | str = 0,
+        gpus: float = 0,
+        resources: Mapping[str, int] | None = None,
+    ) -> None:
         object.__setattr__(self, "cpu_millis", quantity.cpu_millis(cpus, "cpus"))
         object.__setattr__(self, "memory", quantity.size(memory, "memory"))
         object.__setattr__(self, "disk", quantity.size(disk, "disk"))
+        object.__setattr__(self, "gpus", gpus)
+        object.__setattr__(self, "resources", dict(resources or {}))
 
 
 @dataclass(frozen=True, slots=True)
@@ -51,6 +64,14 @@ class Demand:
     wait: float | str = 0
     pinned: bool = False
     constraints: Sequence[Constraint] = ()
+    inputs: Sequence[str] = ()
+    """At most 64 files that the tasks will read. Nodes with most of their bytes come first, and others after `wait`."""
+    image: str = ""
+    """The image of the tasks, so that you get only nodes that can run it."""
+    driver: str = ""
+    """The driver of the tasks, so that you get only nodes that have it."""
+    allow_pending: bool = False
+    """Whether slices that fit on no current node wait for one. Otherwise the demand is rejected."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -68,6 +89,42 @@ class Offer:
     """The node of pinned slices. Empty: they aren't pinned."""
     expires: float
     """The end of the offer, on the clock of `time.monotonic`."""
+    host: str
+    """The name or IP address at which the cluster reaches `node`."""
+    attributes: Mapping[str, str] = field(hash=False)
+    """The attributes of `node`. Several values of one attribute are comma-separated."""
+
+
+class InverseOfferReason(enum.StrEnum):
+    """The reason why the cluster wants resources back. It equals its text. `UNKNOWN` comes from a newer cluster."""
+
+    DRAIN = "drain"
+    INTERRUPTION = "interruption"
+    RECLAIM = "reclaim"
+    UNKNOWN = "unknown"
+
+
+@dataclass(frozen=True, slots=True)
+class InverseOffer:
+    """Your tasks on one node that the cluster is going to stop."""
+
+    node: str
+    tasks: tuple[str, ...]
+    reason: InverseOfferReason
+    deadline: float | None
+    """The time of SIGTERM, on the clock of `time.monotonic`. `None`: a drain that waits until the tasks end."""
+
+
+@dataclass(frozen=True, slots=True)
+class FileLocation:
+    """The nodes that have a file or are fetching it."""
+
+    input: str
+    size: int
+    """The size in bytes. 0 if no node has the file."""
+    nodes: tuple[str, ...]
+    racks: tuple[str, ...]
+    """The rack of each node."""
 
 
 @dataclass(frozen=True, slots=True)

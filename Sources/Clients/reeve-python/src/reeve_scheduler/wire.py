@@ -1,17 +1,13 @@
 """Converts between the values of `model` and the messages of `FrameworkService`."""
 
-import re
 import time
-from collections import Counter
 from collections.abc import Iterable
 
-from ._api import common_pb2, job_pb2, task_pb2
+from ._api import common_pb2, task_pb2
 from ._api import framework_service_pb2 as pb
-from .client.spec import duration, encode_constraints
+from .client.spec import duration, encode_constraints, encode_image, texts
 from .client.status import FailureReason, TaskState, decode_word
-from .model import Demand, Offer, Resources, Update
-
-_INDEX_RANGE = re.compile(r"([0-9]+)(?: *- *([0-9]+)(?: *: *([0-9]+))?)?")
+from .model import Demand, FileLocation, InverseOffer, InverseOfferReason, Offer, Resources, Update
 
 
 def demand(demands: Iterable[Demand]) -> pb.SetDemand:
@@ -28,6 +24,12 @@ def demand(demands: Iterable[Demand]) -> pb.SetDemand:
                 preferred_racks=demand.racks,
                 preference_timeout=duration(demand.wait, f"demands[{index}].wait"),
                 pinned=demand.pinned,
+                gpus=demand.shape.gpus,
+                custom_resources=demand.shape.resources,
+                inputs=texts(demand.inputs),
+                image=encode_image(demand.image, "image"),
+                driver=demand.driver,
+                allow_pending=demand.allow_pending,
             )
             for index, demand in enumerate(demands)
         ]
@@ -36,16 +38,31 @@ def demand(demands: Iterable[Demand]) -> pb.SetDemand:
 
 def offer(message: pb.Offer) -> Offer:
     """Decodes an offer. Its lifetime starts now. Raises `ReeveError` for an invalid amount."""
+    size = message.resources
     return Offer(
         id=message.offer_id,
         key=message.demand_key,
-        shape=Resources(message.resources.cpus, message.resources.memory_bytes, message.resources.disk_bytes),
+        shape=Resources(size.cpus, size.memory_bytes, size.disk_bytes, message.gpus, message.custom_resources),
         count=message.count,
         rack=message.rack,
         pinned=message.node != "",
         node=message.node,
-        expires=time.monotonic() + message.ttl.seconds + message.ttl.nanos / 1e9,
+        expires=time.monotonic() + message.ttl.ToNanoseconds() / 1e9,
+        host=message.host,
+        attributes=dict(message.attributes),
     )
+
+
+def inverse_offer(message: pb.InverseOffer) -> InverseOffer:
+    """Decodes an inverse offer. Its remaining time starts now."""
+    reason = decode_word(pb.InverseOfferReason, InverseOfferReason, message.reason)
+    deadline = time.monotonic() + message.time_left.ToNanoseconds() / 1e9 if message.HasField("time_left") else None
+    return InverseOffer(message.node, tuple(message.task_ids), reason, deadline)
+
+
+def location(message: pb.FileLocation) -> FileLocation:
+    """Decodes the location of a file."""
+    return FileLocation(message.input, message.size_bytes, tuple(message.nodes), tuple(message.racks))
 
 
 def update(message: pb.TaskUpdate) -> Update:
@@ -60,21 +77,3 @@ def update(message: pb.TaskUpdate) -> Update:
         attempt=message.attempt_id,
         id=message.update_id,
     )
-
-
-def task_sizes(tasks: Iterable[job_pb2.TaskSpec]) -> Counter[Resources]:
-    """Counts the tasks of each size, with the master's defaults. Each task of an array counts."""
-    default = Resources()
-    counts: Counter[tuple[float, int, int]] = Counter()
-    for task in tasks:
-        cpus = task.cpus if task.HasField("cpus") else default.cpu_millis / 1_000
-        memory = task.memory_bytes if task.HasField("memory_bytes") else default.memory
-        counts[cpus, memory, task.disk_bytes] += _array_length(task.array) if task.HasField("array") else 1
-    return Counter({Resources(*size): count for size, count in counts.items()})
-
-
-def _array_length(array: job_pb2.ArraySpec) -> int:
-    # The result for invalid indices doesn't matter, because the master rejects the accept.
-    ranges = _INDEX_RANGE.findall(array.indices)
-    listed = sum((int(last or first) - int(first)) // max(int(step or 1), 1) + 1 for first, last, step in ranges)
-    return max(array.count, len(array.values), listed)

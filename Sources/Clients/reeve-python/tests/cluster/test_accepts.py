@@ -15,6 +15,27 @@ async def launch(framework: Framework, task: TaskSpec) -> Update:
     return await anext(update async for update in framework.updates() if update.ended)
 
 
+def test_a_framework_finds_its_data_and_its_id_can_be_used_again() -> None:
+    async def run() -> list[str]:
+        async with Framework("twice") as first:
+            node = (await launch(first, TaskSpec("a", "echo 7 >out", outputs=["out"]))).node
+            await first.tear_down()
+        async with Framework("twice") as second:
+            (location,) = await second.locate(["twice:out"])
+            assert location.size == 2 and node in location.nodes
+            await second.demand([Demand(Resources(0.5, "100MiB"), 1, inputs=["twice:out"], wait="5m")])
+            (offer,) = await anext(second.offers())
+            assert offer.node in location.nodes and offer.host
+            await second.accept([offer], [TaskSpec("a", ["true"])])
+            await second.tear_down("failed")
+        return [first.job_id, second.job_id]
+
+    jobs = asyncio.run(asyncio.wait_for(run(), 120))
+    with Client() as client:
+        assert [client.wait(job, timeout=120).state for job in jobs] == ["completed", "failed"]
+        assert (client.task(jobs[1]).cpus, client.task(jobs[1]).memory) == (0.5, 100 << 20)
+
+
 def test_tasks_of_a_framework_have_files_and_containers() -> None:
     async def run() -> None:
         async with Framework("writer") as framework:

@@ -2,7 +2,7 @@
 
 import difflib
 import os
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import datetime, timedelta
 from typing import Any, Literal, TypedDict, Unpack
@@ -324,7 +324,8 @@ def _text(value: object) -> str:
     return os.fsdecode(value) if isinstance(value, os.PathLike | bytes) else str(value)
 
 
-def _texts(values: str | Iterable[object]) -> list[str]:
+def texts(values: str | Iterable[object]) -> list[str]:
+    """Returns one text or several as a list."""
     return [values] if isinstance(values, str) else [_text(value) for value in values]
 
 
@@ -359,12 +360,12 @@ def _checkpoint(rule: Checkpoint, field: str) -> job_pb2.CheckpointPolicy:
 def encode_constraints(constraints: Iterable[Constraint]) -> list[common_pb2.Constraint]:
     """Converts the constraints of a task or a demand."""
     return [
-        common_pb2.Constraint(attribute=each.attribute, values=_texts(each.values), negated=each.excluded)
+        common_pb2.Constraint(attribute=each.attribute, values=texts(each.values), negated=each.excluded)
         for each in constraints
     ]
 
 
-def _image(image: FilePath, _: str) -> str:
+def encode_image(image: FilePath, _: str) -> str:
     """Makes a path absolute, as `reeve submit` does."""
     text = _text(image)
     is_path = not isinstance(image, str) or text.startswith(".") or (text.endswith(".sif") and ":" not in text)
@@ -410,8 +411,8 @@ _FIELDS: dict[str, tuple[str, Callable[[Any, str], Any]]] = {
     "stdout": ("stdout_path", lambda path, _: _text(path)),
     "stderr": ("stderr_path", lambda path, _: _text(path)),
     "append_output": ("append_output", _same),
-    "inputs": ("inputs", lambda paths, _: _texts(paths)),
-    "outputs": ("outputs", lambda paths, _: _texts(paths)),
+    "inputs": ("inputs", lambda paths, _: texts(paths)),
+    "outputs": ("outputs", lambda paths, _: texts(paths)),
     "checkpoint": ("checkpoint", _checkpoint),
     "labels": ("labels", _same),
     "constraints": ("constraints", lambda constraints, _: encode_constraints(constraints)),
@@ -419,9 +420,9 @@ _FIELDS: dict[str, tuple[str, Callable[[Any, str], Any]]] = {
     "exclusive": ("exclusive", _same),
     "apart": ("apart", _same),
     "apart_by": ("apart_by", lambda word, field: encode_word(job_pb2.FailureDomain, word, field)),
-    "image": ("image", _image),
+    "image": ("image", encode_image),
     "driver": ("driver", _same),
-    "mounts": ("mounts", lambda mounts, field: [_mount(text, field) for text in _texts(mounts)]),
+    "mounts": ("mounts", lambda mounts, field: [_mount(text, field) for text in texts(mounts)]),
     "network": ("network", lambda word, field: encode_word(common_pb2.NetworkMode, word, field)),
     "pull": ("pull", lambda word, field: encode_word(common_pb2.PullPolicy, word, field)),
 }
@@ -442,13 +443,19 @@ _OTHER_NAMES = {
 }
 
 
+def check_name(key: str, known: Collection[str], subject: str) -> None:
+    """Raises `TypeError` with a suggestion if a setting is unknown."""
+    if key not in known:
+        similar = difflib.get_close_matches(_OTHER_NAMES.get(key, key), known, n=1)
+        raise TypeError(f"unknown {subject} setting {key!r}" + (f". Did you mean {similar[0]!r}?" if similar else ""))
+
+
 def _encode_settings(settings: Mapping[str, Any]) -> job_pb2.TaskSpec:
     fields = {}
     for key, value in settings.items():
         if key in _FIELDS:
             field, convert = _FIELDS[key]
             fields[field] = convert(value, key)
-        elif key not in Settings.__annotations__:
-            similar = difflib.get_close_matches(_OTHER_NAMES.get(key, key), Settings.__annotations__, n=1)
-            raise TypeError(f"unknown task setting {key!r}" + (f". Did you mean {similar[0]!r}?" if similar else ""))
+        else:
+            check_name(key, Settings.__annotations__, "task")
     return job_pb2.TaskSpec(**fields)
