@@ -26,6 +26,7 @@ OPTIONAL = {
     "packages": "debootstrap, systemd-nspawn and root",
     "machine": "QEMU, and root to build its disk",
     "quality": "an idle machine for five minutes",
+    "frameworks": "Spark, Ray, Snakemake and Jupyter",
 }
 
 # Each Swift test belongs to the first lane whose pattern matches its ID.
@@ -34,6 +35,7 @@ SWIFT_PATTERNS = {
     "chaos": r"^ChaosTests\.",
     "libraries": r"^ClusterTests\.ClusterTests/(FrameworkLibrary|CClient)Tests",
     "browser": r"^ClusterTests\.ClusterTests/BrowserTests",
+    "frameworks-manual": r"^ClusterTests\.ClusterTests/FrameworkManualTests",
     "manual-timed": r"^ClusterTests\.ClusterTests/TimedManualTests",
     "manual": r"^ClusterTests\.ClusterTests/ParallelTests/Manual",
     "cluster": r"^ClusterTests\.ClusterTests/ParallelTests",
@@ -95,7 +97,7 @@ def stages(mode):
     """Stages run one after the other. The tracks of a stage run at the same time, and each runs its lanes in order."""
 
     def pytest(name, *more, jobs=4):
-        marker = f"{name} and not long" if mode == "default" else name
+        marker = name.partition("-")[0] + (" and not long" if mode == "default" else "")
         options = ["-m", marker, f"--jobs={jobs}", f"--junitxml={report_path(name)}", *more]
         return Lane(name, [".build/integration-tools/bin/pytest", "Tests/Integration", *options], read_junit)
 
@@ -126,6 +128,7 @@ def stages(mode):
                 pytest("api", jobs=2),
                 pytest("bubblewrap", jobs=2),
                 pytest("pools"),
+                pytest("libraries-adapters", jobs=2),
                 shell("manual-rendered", "Scripts/docs && Tests/Integration/manual/run"),
                 pytest("scripts"),
                 shell("scripts-demo", "Scripts/demo"),
@@ -135,6 +138,7 @@ def stages(mode):
             [pytest(name) for name in ("docker", "podman", "apptainer", "charliecloud", "go")],
             [pytest("kubernetes"), pytest("slurm", jobs=7), pytest("s3", jobs=6), swift("s3-client")],
         ],
+        [[pytest("frameworks", jobs=2), swift("frameworks-manual", width=1)]],
         long_chaos,
         # These tests measure times, so they run one at a time.
         [[*(swift(name, width=None) for name in ("browser", "manual-timed", "cluster-timed")), pytest("aws")]],

@@ -10,7 +10,7 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.prepare(nodes: 2, cpus: 4) { cluster in
         try await cluster.start("--masters", "2")
         let ended = try await cluster.shell(
-          "'\(programs)/python3' -B -m pytest -p no:cacheprovider --basetemp pytest --durations 5 '\(tests)'",
+          "'\(programs)/python3' -m pytest -p no:cacheprovider --basetemp pytest --durations 5 '\(tests)'",
           within: .seconds(400)
         )
         #expect(ended.status == 0, "\(ended.stdout.suffix(12_000))\(ended.stderr.suffix(2_000))")
@@ -22,9 +22,9 @@ extension ClusterTests.ParallelTests {
 enum PythonPackage {
   /// Installs the package of this checkout, unless it is up to date.
   /// - Returns: the directory with a `python3` that can import it.
-  static func install() async throws -> String {
+  static func install(withFrameworks: Bool = false) async throws -> String {
     let script = Example.root.appending(path: "Sources/Clients/reeve-python/install").path
-    let ended = try await Example.command(script, [])
+    let ended = try await Example.command(script, withFrameworks ? ["frameworks"] : [])
     guard ended.status == 0 else { throw TestFailure("cannot install the Python package: \(ended)") }
     return ended.stdout.trimmingCharacters(in: .newlines)
   }

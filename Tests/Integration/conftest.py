@@ -23,9 +23,11 @@ sys.pycache_prefix = str(Path(__file__).resolve().parents[2] / ".build/python-ca
 shutil.rmtree(Path(__file__).with_name("__pycache__"), ignore_errors=True)
 
 import support
+from frameworks.racks import ADAPTER_TOOLS, FRAMEWORK_TOOLS, Racks
 from storage import weed
 
 SUITES = "api bubblewrap pools scripts docker podman apptainer charliecloud kubernetes slurm s3 aws go machine quality".split()
+SUITES += ["libraries", "frameworks"]
 # This includes the fixtures of a test. A failing wait ends earlier, with a better message.
 TEST_SECONDS_MAX = 600
 
@@ -197,6 +199,13 @@ def api_cluster(request):
         API_CA_FILE=str(token.with_name("ca.pem")),
     )
     return cluster
+
+
+@pytest.fixture(scope="module")
+def racks(request):
+    """Two racks, with the Python of the module's suite. A module can set UP_OPTIONS for `reeve up`."""
+    tools = FRAMEWORK_TOOLS if request.node.get_closest_marker("frameworks") else ADAPTER_TOOLS
+    return Racks(tools, *getattr(request.module, "UP_OPTIONS", []))
 
 
 @pytest.fixture(scope="module")

@@ -11,8 +11,10 @@ struct ManualPage: Sendable, CustomTestStringConvertible {
     case measuresTime = "measures time"
     /// The test starts no cluster, because the page needs none or starts its own.
     case noCluster = "no cluster"
-    /// The page's `python3` can import `reeve_scheduler`.
+    /// The page's `python3` can import `reeve_scheduler`, Dask and scikit-learn.
     case pythonPackage = "Python package"
+    /// The page also has Spark, Ray, Snakemake and Jupyter. It runs in the suite `frameworks`.
+    case frameworks
   }
 
   /// Relative to the manual, or `README.md`.
@@ -54,10 +56,12 @@ struct ManualPage: Sendable, CustomTestStringConvertible {
       return
     }
     let manual = try Manual(text)
-    let setup = has(.pythonPackage) ? "PATH='\(try await PythonPackage.install())':$PATH\n" : ""
+    let hasPython = has(.pythonPackage) || has(.frameworks)
+    let python = hasPython ? try await PythonPackage.install(withFrameworks: has(.frameworks)) : nil
+    let setup = python.map { "PATH='\($0)':$PATH\n" } ?? ""
     try await TemporaryCluster.prepare(nodes: 4, racks: 2) { cluster in
       if !has(.noCluster) { try await cluster.start() }
-      let ended = try await cluster.shell(setup + manual.script)
+      let ended = try await cluster.shell(setup + manual.script, within: .seconds(hasPython ? 280 : 120))
       let outputs = manual.outputs(in: ended.stdout)
       for (command, printed) in zip(manual.commands, outputs) {
         let isExpected = command.expects(printed)
