@@ -1,0 +1,232 @@
+"""Dask on offers. It needs the extra `dask`."""
+
+import asyncio
+import base64
+import logging
+import math
+import os
+import sys
+from collections.abc import Collection, Mapping
+from typing import Any, Unpack
+
+import cloudpickle
+import dask
+from dask.utils import parse_bytes, parse_timedelta
+from distributed import Scheduler, SchedulerPlugin, Security, SpecCluster, Status
+from distributed.exceptions import WorkerStartTimeoutError
+from distributed.utils import NoOpAwaitable
+from tornado.ioloop import PeriodicCallback
+
+from .framework import FinalState
+from .workers import tls
+from .workers.group import Worker, WorkerGroup, check_count, final_state
+from .workers.template import Program, WorkerSettings
+
+log = logging.getLogger("reeve")
+
+_POLL_SECONDS = 0.5
+# A worker that has left the scheduler gets this time to exit. An earlier kill would hide the cause of its end.
+_EXIT_SECONDS_MAX = 10
+
+
+class ReeveCluster(SpecCluster):  # type: ignore[misc]
+    """A Dask cluster with its scheduler in this process, and its workers on Reeve.
+
+        with ReeveCluster(cpus=2, memory="4GiB") as cluster, Client(cluster) as client:
+            cluster.adapt(maximum=50)
+
+    Args:
+        n_workers: The number of workers to request at once. The constructor doesn't wait for them.
+        scheduler_options: Arguments of `distributed.Scheduler`. Set `dashboard_address` to get the dashboard.
+        worker_options: Arguments of `distributed.Worker`. By default, it has one thread per CPU.
+        security: Dask's credentials (default: mutual TLS with a new key).
+        asynchronous, loop, silence_logs: As in `distributed.LocalCluster`.
+        settings: The size and the environment of each worker. See `WorkerSettings`.
+
+    Raises `ReeveError` if the workers fit on no node. If they can't start, futures and `wait_for_workers` raise it.
+    """
+
+    def __init__(
+        self,
+        n_workers: int = 0,
+        *,
+        scheduler_options: Mapping[str, Any] | None = None,
+        worker_options: Mapping[str, Any] | None = None,
+        security: Security | None = None,
+        asynchronous: bool = False,
+        loop: Any = None,
+        silence_logs: int = logging.WARNING,
+        **settings: Unpack[WorkerSettings],
+    ) -> None:
+        self._group = WorkerGroup(
+            "dask",
+            settings,
+            on_retire=self._move_data,
+            on_end=self._remove_worker,
+            on_failure=lambda error: log.error("%s", error),
+        )
+        self._group.scale(n_workers)
+        self._final_state: FinalState = "completed"
+        security = _new_security() if security in (None, True) else security or Security()
+        shape = self._group.shape
+        worker = {"nthreads": max(1, shape.cpu_millis // 1_000), "memory_limit": shape.memory, "security": security}
+        worker |= {"resources": {"GPU": shape.gpus}} if shape.gpus else {}
+        scheduler = {"host": self._group.host, "port": 0, "security": security}
+        super().__init__(
+            scheduler={"cls": _new_scheduler, "options": {**scheduler, **(scheduler_options or {})}},
+            worker={"options": {**worker, **(worker_options or {})}},
+            security=security,
+            asynchronous=asynchronous,
+            loop=loop,
+            silence_logs=silence_logs,
+            name=settings.get("name") or self._group.id,
+        )
+
+    @property
+    def job_id(self) -> str:
+        """The job with the workers, for `reeve ps` and `reeve logs`."""
+        return self._group.framework.job_id
+
+    def scale(self, n: int = 0, memory: int | str | None = None, cores: int | None = None) -> Any:
+        """Requests `n` workers, or enough for a total of `memory` or `cores`. Surplus workers hand over their data."""
+        check_count(n)
+        if memory is not None:
+            n = max(n, math.ceil(parse_bytes(memory) / self._memory_per_worker()))
+        if cores is not None:
+            n = max(n, math.ceil(cores / self._threads_per_worker()))
+        self.loop.add_callback(self._resize, n)
+        return NoOpAwaitable() if self.asynchronous else None
+
+    scale_up = scale
+
+    async def scale_down(self, workers: Collection[str]) -> None:
+        """Retires the workers with these names, without replacements."""
+        self._group.retire(workers)
+        self._resize(max(0, self._group.target - len(workers)))
+
+    @property
+    def plan(self) -> set[str]:
+        """The names of the requested workers. Those that wait for an offer have a provisional name."""
+        names = {worker.id for worker in self._group.staying()}
+        return names | {f"pending-{index}" for index in range(self._group.target - len(names))}
+
+    requested = plan
+
+    def __exit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        self._final_state = final_state(error)
+        super().__exit__(kind, error, traceback)
+
+    async def __aexit__(self, kind: object, error: BaseException | None, traceback: object) -> None:
+        self._final_state = final_state(error)
+        await super().__aexit__(kind, error, traceback)
+
+    # Methods that Dask calls.
+
+    async def _start(self) -> None:
+        self.periodic_callbacks["reeve"] = PeriodicCallback(self._fail_stranded_tasks, _POLL_SECONDS * 1_000)
+        await super()._start()
+        self.scheduler.add_plugin(_Membership(self._group))
+        try:
+            await self._group.start(self._program())
+        except BaseException:
+            await self._close()
+            raise
+
+    async def _close(self) -> None:
+        self._group.scale(0)
+        try:
+            await super()._close()
+        finally:
+            await self._group.close(self._final_state)
+
+    async def _wait_for_workers(self, n_workers: int = 0, timeout: float | str | None = None) -> None:
+        try:
+            async with asyncio.timeout(parse_timedelta(timeout) or None):
+                await self._group.wait_ready(n_workers)
+                await super()._wait_for_workers(n_workers)
+        except TimeoutError:
+            raise WorkerStartTimeoutError(len(self.scheduler.running), n_workers, timeout) from None
+
+    def _memory_per_worker(self) -> int:
+        if not self._group.shape.memory:
+            raise ValueError('to scale by memory, give the workers a size, such as ReeveCluster(memory="4GiB")')
+        return self._group.shape.memory
+
+    # Workers.
+
+    def _program(self) -> Program:
+        # A nanny would set these. They keep each thread of a worker from starting one thread per CPU.
+        nanny = dask.config.get("distributed.nanny")
+        env = {"PYTHONHASHSEED": 1, **nanny["pre-spawn-environ"], **nanny["environ"]}
+        env["REEVE_DASK_SCRIPT_DIRECTORY"] = os.path.abspath(sys.path[0])
+        settings = cloudpickle.dumps((dask.config.config, self.new_spec["options"]))
+        return Program(
+            ["-m", "reeve_scheduler.workers.dask_worker", self.scheduler.contact_address or self.scheduler.address],
+            packages=["distributed"],
+            env={name: str(value) for name, value in env.items() if value is not None},
+            secrets={"REEVE_DASK_SETTINGS": base64.b64encode(settings).decode()},
+        )
+
+    def _resize(self, count: int) -> None:
+        if self.status not in (Status.closing, Status.closed):
+            self._group.scale(count)
+            self._group.retire(self._group.surplus())
+
+    async def _move_data(self, worker: Worker) -> None:
+        while address := self.scheduler.aliases.get(worker.id):
+            has_recipient = any(each.is_ready for each in self._group.staying())
+            if has_recipient or not self.scheduler.workers[address].has_what:
+                if await self.scheduler.retire_workers([address], close_workers=True):
+                    return
+            elif not self._group.target or self._group.error:
+                # No replacement is coming.
+                return
+            await asyncio.sleep(_POLL_SECONDS)
+
+    def _remove_worker(self, worker: Worker, cause: str) -> None:
+        if worker.is_ready and not worker.is_leaving and self.status is Status.running:
+            log.warning("%s", cause)
+        # After the loss of a node, the connection still looks open.
+        if address := self.scheduler.aliases.get(worker.id):
+            self.loop.add_callback(self.scheduler.remove_worker, address, stimulus_id=f"ended-{worker.id}")
+
+    def _fail_stranded_tasks(self) -> None:
+        """Fails the tasks that would wait forever, in the way of Dask's `no-workers-timeout`."""
+        if not self._group.error or self._group.workers:
+            return
+        exception, stimulus = cloudpickle.dumps(self._group.error), "workers-failed"
+        for task in [*self.scheduler.unrunnable, *self.scheduler.queued]:
+            if task.state in ("no-worker", "queued"):
+                self._final_state = "failed"
+                following = self.scheduler.transition(task.key, "erred", stimulus, exception=exception, cause=task.key)
+                self.scheduler.transitions(following, stimulus)
+
+
+class _Membership(SchedulerPlugin):  # type: ignore[misc]
+    """Tells the group which workers the scheduler has."""
+
+    def __init__(self, group: WorkerGroup) -> None:
+        self._group = group
+        self._ids: dict[str, str] = {}
+
+    def add_worker(self, scheduler: Scheduler, worker: str) -> None:
+        self._ids[worker] = scheduler.workers[worker].name
+        self._group.mark_ready(self._ids[worker])
+
+    def remove_worker(self, scheduler: Scheduler, worker: str, **_: object) -> None:
+        asyncio.get_running_loop().call_later(_EXIT_SECONDS_MAX, self._group.kill, [self._ids.pop(worker, "")])
+
+
+def _new_scheduler(**options: Any) -> Scheduler:
+    if options.get("dashboard_address") or options.get("dashboard"):
+        return Scheduler(**options)
+    # Dask always starts an HTTP server. It has no authentication, and shows logs and call stacks.
+    scheduler = Scheduler(**{**options, "dashboard": False, "dashboard_address": "127.0.0.1:0"})
+    scheduler.services.pop("dashboard").stop()
+    return scheduler
+
+
+def _new_security() -> Security:
+    credential = tls.new_credential()
+    names = [f"tls_{role}_{part}" for role in ("client", "scheduler", "worker") for part in ("cert", "key")]
+    return Security(require_encryption=True, tls_ca_file=credential, **dict.fromkeys(names, credential))
