@@ -165,6 +165,8 @@ def mount_nfs(guest):
         printf '[nfsd]\nvers3=n\nthreads=2\ngrace-time=10\n' >/etc/nfs.conf
         systemctl start nfs-server
         mount -t nfs4 -o hard,timeo=20,actimeo=1 127.0.0.1:/ /nfs
+        # This waits for the grace time of the server, in which it opens no file.
+        alice touch /nfs/alice/probe
     """)
 
 
