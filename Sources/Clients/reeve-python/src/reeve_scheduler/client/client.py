@@ -98,14 +98,24 @@ class Client:
         return decode_job(self._connection.call("JobService/CreateJob", request, job_pb2.Job))
 
     def add_tasks(
-        self, job: Target, tasks: Iterable[TaskSpec], *, upload: FilePath | None = None, **settings: Unpack[Settings]
+        self,
+        job: Target,
+        tasks: Iterable[TaskSpec],
+        *,
+        upload: FilePath | None = None,
+        allow_pending: bool = False,
+        **settings: Unpack[Settings],
     ) -> Job:
         """Adds tasks to a job that was submitted with `open=True`. The settings of earlier calls don't apply."""
         defaults, messages = submission.prepare_tasks(
             self._connection, tasks, spec.given({**settings, "upload": upload})
         )
         request = jobs_pb.AddTasksRequest(
-            job_id=_job_id(job), tasks=messages, defaults=defaults, request_id=uuid.uuid4().hex
+            job_id=_job_id(job),
+            tasks=messages,
+            defaults=defaults,
+            allow_pending=allow_pending,
+            request_id=uuid.uuid4().hex,
         )
         return decode_job(self._connection.call("JobService/AddTasks", request, jobs_pb.AddTasksResponse).job)
 

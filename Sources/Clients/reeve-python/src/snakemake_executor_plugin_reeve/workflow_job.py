@@ -1,0 +1,131 @@
+"""The open job that holds the tasks of one start of Snakemake."""
+
+import contextlib
+import hashlib
+import itertools
+import os
+import re
+import subprocess
+import sys
+import textwrap
+import threading
+import time
+from logging import Logger
+
+from snakemake_interface_common.exceptions import WorkflowError
+
+from reeve_scheduler import Client, ReeveError, Settings, TaskSpec, TaskStatus
+
+# Snakemake writes about 20 lines of its own after the error of a command.
+_LOG_LINES = 40
+# The master's explanations name the options of `reeve submit`.
+_RESOURCES = {"memory": "the resource mem", "disk": "the resource disk", "time": "the resource runtime"}
+# The time without a running task after which the reason is logged.
+_IDLE_SECONDS = 10
+# Cancelled tasks end within their grace period, unless their node doesn't answer.
+_STOP_SECONDS_MAX = 60
+# A workflow of several days should outlast a reboot of the only master.
+_OUTAGE_MAX = "15m"
+# The shell runs its arguments unless it reads a line first. A signal interrupts `read`.
+_WATCHDOG = 'trap : HUP INT TERM; read -r line || exec "$@"'
+_CANCEL = f"import sys, reeve_scheduler; reeve_scheduler.Client(connect_timeout='{_OUTAGE_MAX}').cancel(sys.argv[1])"
+
+
+class WorkflowJob:
+    """An open job that is cancelled if this process dies. Raises `ReeveError` if it can't be opened."""
+
+    def __init__(self, logger: Logger, allow_pending: bool) -> None:
+        self._logger, self._allow_pending = logger, allow_pending
+        self._client, self._submitter = Client(), Client(connect_timeout=_OUTAGE_MAX)
+        self._id = self._open()
+        self._watchdog = subprocess.Popen(
+            ["/bin/sh", "-c", _WATCHDOG, "reeve-watchdog", sys.executable, "-P", "-c", _CANCEL, self._id],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+            start_new_session=True,
+        )
+        self._task_ids: set[str] = set()
+        self._statuses: dict[str, TaskStatus] = {}
+        self._watch_error: Exception | None = None
+        self._explain_time, self._explanation = time.monotonic() + _IDLE_SECONDS, ""
+        self._is_ending = False
+        self._watcher = threading.Thread(target=self._watch_tasks, daemon=True)
+        self._watcher.start()
+
+    def add_task(self, name: str, command: str, settings: Settings) -> str:
+        """Adds a task, and returns it as "JOB/TASK". If `name` is in use, it gets a number. Raises `ReeveError`."""
+        names = itertools.chain([name], (f"{name}-{number}" for number in itertools.count(2)))
+        task_id = next(each for each in names if each not in self._task_ids)
+        self._task_ids.add(task_id)
+        task = TaskSpec(task_id, command, **settings)
+        self._submitter.add_tasks(self._id, [task], allow_pending=self._allow_pending)
+        return f"{self._id}/{task_id}"
+
+    def take_result(self, task: str) -> TaskStatus | None:
+        """Returns the status of an ended task once. Raises `WorkflowError` if the job can't be followed any more."""
+        if self._is_ending:
+            return None
+        if self._watch_error:
+            raise WorkflowError(f"cannot follow the Reeve job {self._id}: {self._watch_error}")
+        status = self._statuses.get(task)
+        return self._statuses.pop(task) if status and status.ended else None
+
+    def describe_failure(self, task: TaskStatus) -> str:
+        """Returns the cause of a failure, the end of the task's log, and the command that shows all of it."""
+        lines = [f"Reeve task {task} ({task.reason})"]
+        try:
+            cause = self._client.explain(task).partition(" Last line of stderr")[0]
+            lines[0] += ": " + re.sub("--(memory|disk|time)", lambda option: _RESOURCES[option[1]], cause)
+            if task.start_time and task.reason != "node-lost":
+                log = self._client.logs(task, stream="stderr", tail=_LOG_LINES)
+                log = log.rpartition("Select jobs to execute...\n")[2]  # without Snakemake's banner
+                lines += [textwrap.indent(log.rstrip(), "    | "), f"hint: see all output with `reeve logs {task}`"]
+        except ReeveError as error:
+            lines.append(f"cannot read its log: {error}")
+        return "\n".join(filter(None, lines))
+
+    def log_wait(self) -> None:
+        """Logs why the first task waits, if no task has run for a while and the reason is new."""
+        statuses = list(self._statuses.values())
+        if statuses and all(each.state == "pending" for each in statuses):
+            if time.monotonic() < self._explain_time:
+                return
+            with contextlib.suppress(ReeveError):
+                explanation = f"Reeve task {statuses[0]} waits: {self._client.explain(statuses[0])}"
+                if explanation != self._explanation:
+                    self._logger.warning(explanation)
+                self._explanation = explanation
+        self._explain_time = time.monotonic() + _IDLE_SECONDS
+
+    def end(self, is_cancelled: bool) -> None:
+        """Closes the job, or cancels it if tasks remain. Waits for its end, so that no task writes files later."""
+        if self._is_ending:
+            return
+        self._is_ending = True
+        try:
+            if is_cancelled or not self._client.close_job(self._id).ended:
+                self._client.cancel(self._id)
+            self._watchdog.communicate(b"\n")
+            self._client.wait(self._id, timeout=_STOP_SECONDS_MAX)
+        except (ReeveError, TimeoutError) as error:
+            self._logger.warning(f"Reeve job {self._id} may still run: {error}")
+        finally:
+            self._client.close()
+            self._submitter.close()
+            self._watcher.join()
+
+    def _open(self) -> str:
+        directory = hashlib.sha256(os.getcwdb()).hexdigest()[:16]
+        # The watchdog can't cancel a job if its whole machine fails.
+        for other in self._client.jobs(state=["pending", "running"], label=f"snakemake={directory}"):
+            hint = f"if its Snakemake is gone, run `reeve cancel {other}`"
+            self._logger.warning(f"Reeve job {other} from this directory hasn't ended\nhint: {hint}")
+        return self._client.submit_graph([], name="snakemake", labels={"snakemake": directory}, open=True).id
+
+    def _watch_tasks(self) -> None:
+        try:
+            for task in self._client.events(self._id):
+                self._statuses[str(task)] = task
+        except Exception as error:
+            self._watch_error = error
