@@ -75,7 +75,8 @@ void processes_stop(struct task *task) {
   task->is_stopped_by_driver = runs_driver(task) && sigqueue(task->pid, SIGTERM, (union sigval){.sival_int = PURPOSE_STOP}) == 0;
   if (task->is_stopped_by_driver) return;
   task->has_wrapped_handler |= tree_has_wrapped_handler(&tree, task->pid);
-  signal_selection(task, SIGTERM);
+  // Without a grace period, a handler would be killed halfway.
+  signal_selection(task, task->own_grace_ms == 0 && task->grace_ms == 0 ? SIGKILL : SIGTERM);
 }
 
 void processes_warn(struct task *task, int number) {

@@ -33,6 +33,20 @@ import Testing
     }
   }
 
+  @Test func `a task without a grace period gets no SIGTERM`() async throws {
+    try await TestNode.run { node in
+      try node.makeSlots()
+      let events = Events()
+      let (supervisor, _) = try node.connect(events)
+      var request = node.shell(1, "echo ready; exec sleep 1000")
+      request.grace = .zero
+      supervisor.spawn([request])
+      try await waitUntil("it is ready") { node.text("slots/1/stdout") == "ready\n" }
+      supervisor.kill([SupervisorKill(attempt: 1, reason: 5, grace: .zero)])
+      #expect(try await events.end(of: 1).exit == .signal(SIGKILL))
+    }
+  }
+
   @Test func `a kill right after the start reaches its task`() async throws {
     try await TestNode.run { node in
       try node.makeSlots()
