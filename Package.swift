@@ -325,7 +325,7 @@ let package = Package(
     ),
     .testTarget(
       name: "ReeveJobFileTests",
-      dependencies: ["ReeveModel", "ReeveJobFile"],
+      dependencies: ["ReeveModel", "ReeveJobFile", "ReeveTestSupport"],
       swiftSettings: tests
     ),
     .testTarget(

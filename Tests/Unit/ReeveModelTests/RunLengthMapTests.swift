@@ -1,4 +1,5 @@
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("Run-length map") struct RunLengthMapTests {
@@ -52,7 +53,7 @@ import Testing
   @Test func `a hundred thousand scattered changes take less than 5 s`() {
     var map = RunLengthMap<Int>()
     let odd = stride(from: 1, to: 200_000, by: 2).map { $0..<$0 + 1 }
-    let time = ContinuousClock().measure {
+    let time = cpuTime {
       map.set(odd, to: 1)
       map.set(odd, to: nil)
       for range in odd { map.set([range], to: 2) }

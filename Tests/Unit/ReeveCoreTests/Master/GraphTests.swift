@@ -225,7 +225,7 @@ import Testing
   @Test mutating func `a failure ends all its dependents with one journal entry`() {
     let count = 100_000
     begin(.of(count, edges: (0..<count).map { $0 == 0 ? [] : [UInt32($0 - 1)] }))
-    let time = ContinuousClock().measure { end(1, .exitCode) }
+    let time = cpuTime { end(1, .exitCode) }
     let unstartedEnds = master.newEntries.filter { if case .calledOff = $0 { true } else { false } }
     #expect(unstartedEnds.count == 1 && master.state(count) == .failed && time < .seconds(10))
     #expect(master.replayed == master.core.state)
@@ -278,8 +278,8 @@ import Testing
     next.externalDependencies = (0..<20_000).map {
       ExternalDependency(entry: UInt32($0), job: "first", task: ["", "t0", "t0.\($0)"][$0 % 3])
     }
-    let submission = ContinuousClock().measure { master.submit(next) }
-    let ending = ContinuousClock().measure { master.order(.cancel, "first") }
+    let submission = cpuTime { master.submit(next) }
+    let ending = cpuTime { master.order(.cancel, "first") }
     #expect(submission < .seconds(5) && ending < .seconds(5))
     #expect((20_002..<40_002).allSatisfy { master.state($0) == .failed })
     #expect(master.replayed == master.core.state)

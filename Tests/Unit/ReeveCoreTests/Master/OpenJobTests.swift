@@ -280,7 +280,7 @@ import Testing
 
   @Test mutating func `thousands of additions and names take less than 8 s`() {
     begin(Self.open(50_000), room: 0)
-    let time = ContinuousClock().measure {
+    let time = cpuTime {
       var more = JobSpec.of(2_000)
       (more.name, more.addition) = ("", "arrays")
       more.taskNames = PackedStrings((0..<2_000).map { "a\($0)" })

@@ -243,7 +243,7 @@ import Testing
     let count = 40_000
     begin(.of(count), room: 0)
     let odd = stride(from: 1, to: UInt64(count), by: 2)
-    let time = ContinuousClock().measure {
+    let time = cpuTime {
       let runs = odd.map { TaskRange(first: TaskNumber($0), count: 1) }
       var state = master.core.state
       state.apply(.prioritySet(runs, 3))

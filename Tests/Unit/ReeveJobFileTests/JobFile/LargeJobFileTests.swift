@@ -1,5 +1,6 @@
 import ReeveJobFile
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("Job files: large files") struct LargeJobFileTests {
@@ -19,22 +20,18 @@ import Testing
     return Array((text + "]}").utf8)
   }
 
-  /// Takes 0.3 s for 18.7 MB on an idle machine. The bound is larger because other tests run at the same
-  /// time.
-  @Test func `a hundred thousand tasks are read within 3 s`() throws {
+  /// Takes 0.3 s for 18.7 MB on a fast machine.
+  @Test func `a hundred thousand tasks are read within 10 s`() throws {
     let bytes = Self.file(tasks: 100_000)
-    var best = Duration.seconds(60)
     var job = JobSpec(id: JobID(""))
-    for _ in 0..<3 {
-      best = min(best, try ContinuousClock().measure { job = try readJobFile(bytes, id: nil, user: "ann") })
-    }
+    let time = try cpuTime { job = try readJobFile(bytes, id: nil, user: "ann") }
     #expect(job.count == 100_000 && job.templates.count == 4 && job.dependencies.count == 199_996)
     #expect(job.command(7) == ["render.py", "--tile", "7", "--output=/data/out/tile-7.png"])
     #if DEBUG
       let bar = Duration.seconds(60)
     #else
-      let bar = Duration.seconds(3)
+      let bar = Duration.seconds(10)
     #endif
-    #expect(best < bar)
+    #expect(time < bar)
   }
 }

@@ -1,5 +1,6 @@
 import ReeveJobFile
 import ReeveModel
+import ReeveTestSupport
 import Testing
 
 @Suite("Job files in YAML") struct YAMLJobFileTests {
@@ -124,7 +125,7 @@ import Testing
     }
   }
 
-  /// Takes 0.6 s of CPU time for 8 MB. The bound is larger because other tests run at the same time.
+  /// Takes 0.6 s of CPU time for 8 MB on a fast machine.
   @Test func `a hundred thousand tasks are read within 10 s`() throws {
     var text = "defaults: {cpus: 1, memory: 512MiB}\ntasks:\n"
     for i in 0..<100_000 {
@@ -133,7 +134,7 @@ import Testing
     }
     let bytes = Array(text.utf8)
     var count = 0
-    let time = try ContinuousClock().measure { count = try readJobFile(bytes, id: nil, user: "ann").count }
+    let time = try cpuTime { count = try readJobFile(bytes, id: nil, user: "ann").count }
     #expect(count == 100_000)
     #if !DEBUG
       #expect(time < .seconds(10))

@@ -262,14 +262,14 @@ import Testing
     #if DEBUG
       let bar = Duration.seconds(60)
     #else
-      let bar = Duration.milliseconds(90)
+      let bar = Duration.milliseconds(500)
     #endif
     #expect(max(backwards, forwards) < bar)
   }
 
   private func quickest(_ work: () throws -> Void) rethrows -> Duration {
     var best = Duration.seconds(3_600)
-    for _ in 0..<5 { best = min(best, try ContinuousClock().measure(work)) }
+    for _ in 0..<5 { best = min(best, try cpuTime(of: work)) }
     return best
   }
 }

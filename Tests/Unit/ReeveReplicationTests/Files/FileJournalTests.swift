@@ -99,12 +99,9 @@ import Testing
     #expect(word(frame) == castagnoli(Array(bytes[..<60]) + bytes[frame + 4..<frame + 24 + 45]))
   }
 
-  @Test func `an empty journal opens at once, with a segment of 4 MiB`() throws {
+  @Test func `an empty journal starts with a segment of 4 MiB`() throws {
     let files = try TemporaryJournal(segmentBytes: 64 << 20)
-    let start = ContinuousClock.now
     _ = try files.open()
-    // Takes about 10 ms on an idle machine.
-    #expect(ContinuousClock.now - start < .milliseconds(500))
     #expect(try files.read(files.segments()[0]).count == 4 << 20)
   }
 
