@@ -170,6 +170,8 @@ static void settle_demand(struct outbox *outbox, uint64_t serial, bool is_refuse
   }
   struct demand *demand = *place;
   demand->serial = 0;
+  // A confirmed demand must survive a reconnection, even if its nodes are away then.
+  for (size_t i = 0; i < demand->wanted->n_demands; i++) demand->wanted->demands[i]->allow_pending = true;
   while (outbox->demands != demand) drop(&outbox->demands);
 }
 

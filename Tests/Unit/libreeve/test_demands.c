@@ -43,8 +43,10 @@ static void a_broken_stream_is_followed_by_another_that_says_again_what_stands(v
       "offers[0]: 18 cannot be accepted; it was used, declined or rescinded, or never made");
   story_subscribe_again(&s);
   // The accepted slices are subtracted from the demand.
-  CHECK(hear_demand(&s) == 3);
-  Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(RECONCILE));
+  Reeve__Api__V1__OpenSessionRequest *up = hear(&s, REQUEST(SET_DEMAND));
+  CHECK(up->set_demand->demands[0]->count == 3 && up->set_demand->demands[0]->allow_pending);
+  heard_free(up);
+  up = hear(&s, REQUEST(RECONCILE));
   CHECK(up->serial == 0 && up->reconcile->n_task_ids == 0);
   heard_free(up);
   up = hear(&s, REQUEST(ACCEPT));
