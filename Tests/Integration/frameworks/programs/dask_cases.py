@@ -35,6 +35,11 @@ def job(cluster):
         return client.job(cluster.job_id)
 
 
+def final_state(cluster):
+    wait_until(lambda: job(cluster).ended)
+    return job(cluster).state
+
+
 def variable(client, name):
     return client.submit(os.getenv, name, pure=False).result(180)
 
@@ -44,7 +49,7 @@ def client():
     with ReeveCluster(1, cpus=2, memory="1GiB", gpus=1, env={"MODE": "fast"}) as cluster, Client(cluster) as client:
         client.wait_for_workers(1, 180)
         yield client
-    assert job(cluster).state == "completed"
+    assert final_state(cluster) == "completed"
 
 
 def test_a_worker_has_its_settings_and_the_directory_of_the_program(client):
@@ -104,7 +109,7 @@ def test_an_adaptive_cluster_shrinks_to_nothing_and_grows_again(client):
 def test_wrong_settings_are_named():
     with pytest.raises(TypeError, match="Did you mean 'cpus'"):
         ReeveCluster(cores=2)
-    with pytest.raises(ReeveError, match="(?i)gpu"):
+    with pytest.raises(ReeveError, match="^gpus?: "):
         ReeveCluster(gpus=2)
     with pytest.raises(ReeveError, match="zone"):
         ReeveCluster(constraints=[Constraint("zone", ["north"])])
@@ -119,6 +124,6 @@ def test_futures_and_waits_of_an_asynchronous_cluster_say_why_workers_do_not_sta
             for waiting in (client.wait_for_workers(1), client.submit(sum, client.map(abs, range(9)))):
                 with pytest.raises(ReeveError, match="(?s)workers don't start.*/missing/python"):
                     await waiting
-        assert job(cluster).state == "failed"
+        assert final_state(cluster) == "failed"
 
     asyncio.run(asyncio.wait_for(run(), 180))

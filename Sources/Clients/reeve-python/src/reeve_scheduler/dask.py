@@ -81,6 +81,8 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
             silence_logs=silence_logs,
             name=settings.get("name") or self._group.id,
         )
+        # Otherwise `repr` shows the name twice.
+        self._name = type(self).__name__
 
     @property
     def job_id(self) -> str:
@@ -137,7 +139,7 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
         try:
             await super()._close()
         finally:
-            await self._group.close(self._final_state)
+            await self._group.close("failed" if self._group.error else self._final_state)
 
     async def _wait_for_workers(self, n_workers: int = 0, timeout: float | str | None = None) -> None:
         try:
@@ -197,7 +199,6 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
         exception, stimulus = cloudpickle.dumps(self._group.error), "workers-failed"
         for task in [*self.scheduler.unrunnable, *self.scheduler.queued]:
             if task.state in ("no-worker", "queued"):
-                self._final_state = "failed"
                 following = self.scheduler.transition(task.key, "erred", stimulus, exception=exception, cause=task.key)
                 self.scheduler.transitions(following, stimulus)
 

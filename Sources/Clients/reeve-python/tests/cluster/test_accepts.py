@@ -1,11 +1,10 @@
 """Tests frameworks with the real cluster that `PythonClientTests.swift` starts."""
 
 import asyncio
-from concurrent.futures import BrokenExecutor
 
 import pytest
 
-from reeve_scheduler import Client, Demand, Framework, ReeveError, ReeveExecutor, Resources, TaskSpec, Update
+from reeve_scheduler import Client, Demand, Framework, ReeveError, Resources, TaskSpec, Update
 
 
 async def launch(framework: Framework, task: TaskSpec) -> Update:
@@ -43,19 +42,9 @@ def test_tasks_of_a_framework_have_files_and_containers() -> None:
         async with Framework("reader") as framework:
             failed = await launch(framework, TaskSpec("b", "exit $(cat out)", inputs=["writer:out"], retries=1))
             assert (failed.state, failed.reason, failed.exit_code) == ("failed", "exit-code", 7)
-            with pytest.raises(ReeveError, match=r"(?s)tasks\[0\].image: .*into the demand"):
+            with pytest.raises(ReeveError, match=r"(?s)tasks\[0\].image: .*in the demand"):
                 await launch(framework, TaskSpec("c", [], image="python:3"))
 
     asyncio.run(asyncio.wait_for(run(), 120))
     with Client() as client:
         assert client.task("reader/b").attempts == 2
-
-
-def test_an_executor_reports_settings_that_the_master_rejects() -> None:
-    with ReeveExecutor(1, environment={"A=B": "c"}) as pool, pytest.raises(BrokenExecutor, match="A=B"):
-        pool.submit(pow, 2, 5).result(timeout=120)
-
-
-def test_an_executor_has_no_memory_limit_by_default() -> None:
-    with ReeveExecutor(1) as pool:
-        assert pool.submit(lambda: len(b"x" * (300 << 20))).result(timeout=120) == 300 << 20

@@ -20,7 +20,6 @@ _REASONS: dict[FailureReason | None, str] = {
     FailureReason.NODE_LOST: "was lost with its node",
     FailureReason.PREEMPTED: "was preempted",
     FailureReason.INTERRUPTED: "was interrupted",
-    FailureReason.COULD_NOT_START: "couldn't start",
 }
 # These lines hold the end of a traceback.
 _OUTPUT_LINES = 20
@@ -28,10 +27,12 @@ _OUTPUT_LINES = 20
 _OUTPUT_SECONDS_MAX = 30
 
 
-def describe_end(update: Update, memory_limit: int) -> str:
+def describe_end(update: Update, memory_limit: int, python: str) -> str:
     """Returns words such as "was killed by SIGSEGV". `memory_limit` is in bytes."""
     if update.reason is FailureReason.OUT_OF_MEMORY and memory_limit:
         return f"exceeded its memory of {memory_limit / 2**20:.0f} MiB"
+    if update.reason is FailureReason.COULD_NOT_START:
+        return f'could not start the interpreter "{python}"'
     if update.reason in _REASONS:
         return _REASONS[update.reason]
     if update.state is TaskState.CANCELLED:

@@ -30,8 +30,8 @@ _TEAR_DOWN_SECONDS_MAX = 20
 _POLL_SECONDS = 0.02
 # The most tasks that a job can have.
 _WORKERS_MAX = 10_000_000
-# Users pass `cpus`, not `demands[0].resources.cpus`.
-_REQUEST_PATH = re.compile(r"^\w+\[\d+\]\.?(resources\.?)?|_bytes$")
+# Users pass `cpus`, not `set_demand.demands[0].resources.cpus`.
+_REQUEST_PATH = re.compile(r"^[\w.]+\[\d+\]\.?(resources\.?)?|^subscribe\.(framework_|display_)?|_bytes$")
 
 
 @dataclass(eq=False)
@@ -254,7 +254,7 @@ class WorkerGroup:
         if not worker._attempt:
             worker.node = update.node
         if update.ended or update.state is None or worker._attempt not in ("", update.attempt):
-            cause = describe_end(update, self.shape.memory)
+            cause = describe_end(update, self.shape.memory, self.python)
             if (
                 update.state in (TaskState.COMPLETED, TaskState.FAILED)
                 and not worker.is_ready
