@@ -41,7 +41,8 @@ struct WordCount: Sendable {
         )
       }
       try await run.finish(reduces)
-      try await framework.tearDown()
+      // Failed tasks were repeated, so they don't count.
+      try await framework.tearDown(as: .completed)
       return Outcome(
         counts: try readCounts(reduces.map(\.output)),
         tasks: await run.started,
@@ -170,6 +171,7 @@ actor TaskRun {
     try await withThrowingTaskGroup(of: Void.self) { group in
       group.addTask { try await self.takeOffers() }
       group.addTask { try await self.hearUpdates() }
+      group.addTask { try await self.leaveNodes() }
       if !running.isEmpty { try await framework.reconcile(Array(running.keys)) }
       try await demand()
       defer { group.cancelAll() }
@@ -197,7 +199,7 @@ actor TaskRun {
         do {
           try await framework.accept(
             [offer],
-            batch.map { TaskSpec(id: $0.id, command: $0.work.command, resources: shape) }
+            batch.map { TaskSpec(id: $0.id, command: $0.work.command) }
           )
         } catch let error as ClusterError where error.code == "conflict" {
           // The offer is no longer valid.
@@ -225,6 +227,15 @@ actor TaskRun {
     for id in ids { if let work = running.removeValue(forKey: id) { waiting.append(work) } }
   }
 
+  /// Kills tasks that the cluster is going to stop, so that their work starts elsewhere at once.
+  private func leaveNodes() async throws {
+    for await offers in framework.inverseOffers {
+      for offer in offers where offer.hasTimeLeft {
+        try await framework.kill(offer.taskIds)
+      }
+    }
+  }
+
   private func hearUpdates() async throws {
     for await updates in framework.updates {
       for update in updates where update.hasEnded || update.state == .unspecified {
@@ -235,6 +246,7 @@ actor TaskRun {
 
   private func ended(_ update: TaskUpdate) async throws {
     guard let work = running.removeValue(forKey: update.taskID), !work.isDone else { return }
+    if update.state == .cancelled { tries[work.id]? -= 1 }
     if tries[work.id] ?? 0 >= 3 {
       failure = WorkFailed(description: "\(work.id) failed three times: \(update.reason) on \(update.node)")
     }

@@ -23,7 +23,7 @@ extension ClusterTests.ParallelTests {
       "completed",
       "failed", "cancelled", "blocked", "queued", "assigned", "open", "reason", "exitCode", "signal",
       "skipped", "keptUntil", "dependencyFailed", "nodeLocalStarts", "rackLocalStarts", "remoteStarts",
-      "remoteBytes", "powerCutTasks",
+      "remoteBytes", "powerCutTasks", "progress",
     ]
     private let room: Set = ["cpus", "memory", "disk", "cpusFree", "memoryFree", "diskFree"]
 

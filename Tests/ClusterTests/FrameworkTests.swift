@@ -3,6 +3,7 @@ import Glibc
 import ReeveAPI
 import ReeveClient
 import ReeveFramework
+import SwiftProtobuf
 import Testing
 
 extension ClusterTests.ParallelTests {
@@ -98,7 +99,7 @@ extension ClusterTests.ParallelTests {
       }
     }
 
-    @Test func `a framework runs a container if its demand has the driver's constraint`() async throws {
+    @Test func `a framework runs a container if its demand names the image`() async throws {
       try await TemporaryCluster.prepare(nodes: 1, cpus: 2) { cluster in
         try await cluster.start(["--driver", "toy=\(try ToyDriver.install(in: cluster))"])
         try await Framework.with(cluster.framework("boxed")) { framework in
@@ -106,7 +107,7 @@ extension ClusterTests.ParallelTests {
             framework.offers.makeAsyncIterator(), framework.updates.makeAsyncIterator()
           )
           let slot = Resources(cpus: 1)
-          for (driver, attribute, value) in [("toy", "driver", "toy"), ("", "images", "registry")] {
+          for (driver, attribute) in [("toy", "driver"), ("", "images")] {
             var task = TaskSpec(id: attribute, command: ["echo", "inside"], resources: slot)
             (task.image, task.driver) = ("app", driver)
             try await framework.demand([Demand(resources: slot, count: 1)])
@@ -115,10 +116,10 @@ extension ClusterTests.ParallelTests {
               try await framework.accept(anywhere, [task])
             }
             #expect(error?.field == "accept.tasks[0].\(driver.isEmpty ? "image" : "driver")")
-            #expect(error?.hint == "put the constraint \"\(attribute)=\(value)\" into the demand")
 
-            let constraint = Constraint(attribute, in: [value])
-            try await framework.demand([Demand(resources: slot, count: 1, constraints: [constraint])])
+            var demand = Demand(resources: slot, count: 1)
+            (demand.image, demand.driver) = (task.image, driver)
+            try await framework.demand([demand])
             try await framework.accept(try #require(await offers.next()), [task])
             var update = TaskUpdate()
             while !update.hasEnded || update.taskID != task.taskID {
@@ -134,16 +135,60 @@ extension ClusterTests.ParallelTests {
       }
     }
 
-    @Test func `the Swift library counts the slices of arrays and of tasks with default sizes`() {
-      var (offer, task) = (Offer(), TaskSpec())
-      (offer.resources, offer.count) = (Resources(cpus: 2, memoryBytes: 128 << 20), 10)
-      #expect(usedSlices(of: [offer], by: [task, task, task]) == [2])
-      task.array.count = 5
-      #expect(usedSlices(of: [offer], by: [task]) == [3])
-      (task.array.count, task.array.indices, task.cpus) = (0, "1-7:2", 2)
-      #expect(usedSlices(of: [offer], by: [task]) == [4])
-      (task.cpus, task.memoryBytes, task.diskBytes) = (.nan, .max, .min)
-      #expect(usedSlices(of: [offer], by: [task]) == [0])
+    @Test func `a worker gets a GPU and ports near its file, and leaves a drained node`() async throws {
+      try await TemporaryCluster.prepare(nodes: 2, racks: 2, cpus: 2) { cluster in
+        try await cluster.start(["--resource", "gpu=1", "--resource", "port=[20000-20009]"])
+        let made = try await cluster.reeve(
+          "submit",
+          "--id",
+          "made",
+          "--wait",
+          "--output",
+          "f",
+          "--",
+          "sh",
+          "-c",
+          "echo x >f"
+        )
+        try #require(made.status == 0, "\(made)")
+        try await Framework.with(cluster.framework("near")) { try await $0.tearDown(as: .failed) }
+        #expect(try await cluster.reeve("wait", "near").status == 1)
+        let job = try await Framework.with(cluster.framework("near")) { framework in
+          try await waitUntil("the file is found") {
+            (try? await framework.locate(["made:f"]))?.first?.sizeBytes == 2
+          }
+          let nodes = try await framework.locate(["made:f"]).flatMap(\.nodes)
+          var demand = Demand(resources: Resources(cpus: 2), gpus: 1, count: 1)
+          (demand.customResources, demand.inputs, demand.preferenceTimeout.seconds) = (
+            ["port": 2], ["made:f"], 600
+          )
+          try await framework.demand([demand])
+          let task = TaskSpec(id: "w", command: ["sh", "-c", "echo $REEVE_CPUS $REEVE_PORT; exec sleep 600"])
+          var offer = Offer()
+          for await offers in framework.offers {
+            offer = offers[0]
+            do { try await framework.accept([offer], [task]) } catch let error as ClusterError
+              where error.code == "conflict"
+            { continue }
+            break
+          }
+          #expect(nodes.contains(offer.node) && offer.gpus == 1 && offer.host == "127.0.0.1")
+          let job = try #require(framework.jobID)
+          try await waitUntil("the worker has its slice") {
+            try await cluster.reeve("logs", "\(job)/w").stdout.contains(/^2 2000\d,2000\d/)
+          }
+          #expect(try await cluster.reeve("nodes", "drain", offer.node).status == 0)
+          var inverseOffers = framework.inverseOffers.makeAsyncIterator()
+          let inverse = try #require(await inverseOffers.next()?.first)
+          #expect(inverse.taskIds == ["w"] && inverse.reason == .drain && !inverse.hasTimeLeft)
+          try await framework.kill(inverse.taskIds)
+          try await framework.setProgress(.with { ($0.unit, $0.total, $0.completed) = ("calls", 7, 7) })
+          try await framework.tearDown()
+          return job
+        }
+        #expect(try await cluster.reeve("wait", job).status == 0)
+        #expect(try await cluster.reeve("ps", "--all").stdout.contains(/near +completed +7\/7 calls/))
+      }
     }
 
     @Test func `operators can list and change roles`() async throws {

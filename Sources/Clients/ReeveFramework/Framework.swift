@@ -23,12 +23,20 @@ import Synchronization
 /// each request throws the reason: `invalid` for wrong options, `denied` without the access level `user`, or
 /// `conflict` if it was removed or its ID is in use.
 public final class Framework: Sendable {
+  private typealias Reply = Reeve_Api_V1_SessionReply
   typealias Request = Reeve_Api_V1_OpenSessionRequest
 
   /// Offers that are still valid and unanswered. Supports one reader at a time.
   public let offers: OfferSequence
   /// Changes of tasks. Requesting the next batch acknowledges the last one. Supports one reader at a time.
   public let updates: UpdateSequence
+  /// Tasks that the cluster is going to stop. Move their work, and `kill` them. Supports one reader at a time.
+  public let inverseOffers: InverseOfferSequence
+
+  /// The job with the framework's tasks. It has the framework's ID, unless an earlier framework had that.
+  ///
+  /// `nil`: the master hasn't answered yet. It is set when any request has returned.
+  public var jobID: String? { state.withLock { $0.jobID } }
 
   private let options: FrameworkOptions
   private let cluster: ClusterAddress
@@ -43,17 +51,22 @@ public final class Framework: Sendable {
     var pending: [UInt64: UnansweredRequest] = [:]
     /// The last demand that the master has accepted, less the slices used since.
     var demand: [Demand] = []
+    /// The last progress that the master has accepted.
+    var progress: WorkProgress?
+    var jobID: String?
     /// The reason why the framework has ended for good.
     var end: ClusterError?
 
-    mutating func follow(_ acceptedRequest: UnansweredRequest) {
+    mutating func follow(_ acceptedRequest: UnansweredRequest, _ reply: Reply) {
       switch acceptedRequest.consequence {
       case .none: break
       case .demand(let demand): self.demand = demand
-      case .taken(let slices):
-        for (key, count) in slices {
-          guard let i = demand.firstIndex(where: { $0.key == key }) else { continue }
-          demand[i].count -= min(demand[i].count, Int32(clamping: count))
+      case .progress(let progress): self.progress = progress
+      case .taken(let offers):
+        let counts = reply.usedSlices.isEmpty ? Self.slices(of: offers, for: reply.count) : reply.usedSlices
+        for (offer, count) in zip(offers, counts) {
+          guard let i = demand.firstIndex(where: { $0.key == offer.demandKey }) else { continue }
+          demand[i].count -= min(demand[i].count, count)
         }
         // The master had already processed this request before the stream broke. Since then it has received
         // the older, higher demand again. A pending demand replaces that anyway.
@@ -61,28 +74,42 @@ public final class Framework: Sendable {
       }
     }
 
+    /// Counts one slice per task, because the reply to a repeated accept doesn't name the used slices.
+    private static func slices(of offers: [Offer], for taskCount: Int64) -> [Int32] {
+      var tasksLeft = Int32(clamping: taskCount)
+      return offers.map { offer in
+        let count = min(offer.count, tasksLeft)
+        tasksLeft -= count
+        return count
+      }
+    }
+
     /// Sends the current demand without a serial number, because it needs no reply.
     func sendDemand() {
-      outbox?.post(Request.with { $0.setDemand.demands = demand.filter { $0.count != 0 } })
+      var demands = demand.filter { $0.count != 0 }
+      // The nodes may have changed, and nobody would hear a rejection.
+      for i in demands.indices { demands[i].allowPending = true }
+      outbox?.post(Request.with { $0.setDemand.demands = demands })
     }
   }
 
   private struct UnansweredRequest {
     let message: Request
     let consequence: Consequence
-    let reply: Promise<Result<Void, ClusterError>>
+    let reply: Promise<Result<Reply, ClusterError>>
     /// Whether the request was already sent on an earlier stream.
     var isResent = false
     var isDemand: Bool { if case .demand = consequence { true } else { false } }
   }
 
-  /// How a request changes the demand when the master accepts it. Replies arrive in the order in which
+  /// How a request changes the state when the master accepts it. Replies arrive in the order in which
   /// requests were processed.
   private enum Consequence {
     case none
     case demand([Demand])
     /// Subtracts the number of used slices from the demand of each key.
-    case taken([(key: UInt32, count: Int)])
+    case taken([Offer])
+    case progress(WorkProgress)
   }
 
   private init(_ options: FrameworkOptions, _ cluster: ClusterAddress) {
@@ -91,6 +118,7 @@ public final class Framework: Sendable {
     mailboxes = Mailboxes()
     offers = OfferSequence(mailboxes: mailboxes)
     updates = UpdateSequence(mailboxes: mailboxes)
+    inverseOffers = InverseOfferSequence(mailboxes: mailboxes)
   }
 
   /// Runs `body` with a subscribed framework.
@@ -128,23 +156,24 @@ public final class Framework: Sendable {
   /// variables of this process.
   /// - Parameters:
   ///   - offers: The offers to use. All of them become invalid.
-  ///   - tasks: One or several for each slice. For a container, the demand needs a constraint: `driver` with the
-  ///     task's driver, or without one, `images` with the kind of its image, such as `registry`.
+  ///   - tasks: One or several for each slice. Each amount that a task doesn't set is that of one slice. For a
+  ///     container, set the same `image` and `driver` in the demand.
   ///   - requestID: 1 to 64 letters, digits, `-`, `_` and `.`. If you repeat a call with it after a crash, its
   ///     tasks don't start twice. `nil`: a random ID.
   /// - Throws: `conflict` if an offer is no longer valid, `too-large` if the tasks don't fit, or `invalid` with the
-  ///   wrong field. Tasks can't have dependencies, a begin time, constraints or custom resources.
+  ///   wrong field. Tasks can't have dependencies, a begin time or constraints.
   public func accept(_ offers: [Offer], _ tasks: [TaskSpec], as requestID: String? = nil) async throws {
     let accept = Reeve_Api_V1_AcceptOffers.with {
       ($0.offerIds, $0.tasks) = (offers.map(\.offerID), tasks)
       // The master would choose another ID for each repetition.
       $0.requestID = requestID.flatMap { $0.isEmpty ? nil : $0 } ?? JobID.random().text
     }
-    let usedSlices = usedSlices(of: offers, by: tasks)
-    try await send(.taken(zip(offers, usedSlices).map { ($0.demandKey, $1) })) { $0.accept = accept }
+    try await send(.taken(offers)) { $0.accept = accept }
   }
 
   /// Declines offers. They return after a delay that grows from 0.1 to 5 seconds. New demand ends the delay.
+  ///
+  /// A declined node isn't offered again while others have room.
   /// - Throws: `conflict` if an offer is no longer valid, or `invalid` without an offer.
   public func decline(_ offers: [Offer]) async throws {
     try await send { $0.decline.offerIds = offers.map(\.offerID) }
@@ -175,17 +204,35 @@ public final class Framework: Sendable {
     try await send { $0.sendMessage = .with { ($0.taskID, $0.line) = (task, Data(line)) } }
   }
 
-  /// Ends the framework for good. Its tasks are cancelled, and its ID can't be used again.
-  /// - Throws: `conflict` if the framework was removed before.
-  public func tearDown() async throws { try await send { $0.tearDown = Reeve_Api_V1_TearDown() } }
+  /// Finds the nodes that have some files.
+  /// - Parameter inputs: 1 to 1,000 files, as in `TaskSpec.inputs`.
+  /// - Returns: One location per input, in the same order.
+  /// - Throws: `invalid` for a malformed name, `denied` for a file of another user, or `unavailable` if a rack
+  ///   doesn't answer or 16 other such requests are unanswered.
+  public func locate(_ inputs: [String]) async throws -> [FileLocation] {
+    try await send { $0.locate.inputs = inputs }.locations
+  }
 
-  private func send(
+  /// Replaces the progress that `reeve ps` shows for the framework's job.
+  /// - Throws: `invalid` with the wrong field.
+  public func setProgress(_ progress: WorkProgress) async throws {
+    try await send(.progress(progress)) { $0.setProgress = progress }
+  }
+
+  /// Ends the framework and cancels its remaining tasks. A new framework can then use its ID.
+  /// - Parameter state: The final state of its job. `unspecified`: failed if a task has failed, otherwise completed.
+  /// - Throws: `conflict` if the framework was removed before, or `invalid` if the state isn't final.
+  public func tearDown(as state: Reeve_Api_V1_JobState = .unspecified) async throws {
+    try await send { $0.tearDown.state = state }
+  }
+
+  @discardableResult private func send(
     _ consequence: Consequence = .none,
     _ fill: (inout Request) -> Void
-  ) async throws {
+  ) async throws -> Reply {
     var message = Request()
     fill(&message)
-    let reply = Promise<Result<Void, ClusterError>>()
+    let reply = Promise<Result<Reply, ClusterError>>()
     state.withLock { [message] state in
       if let end = state.end { return reply.fulfill(.failure(end)) }
       state.lastSerial += 1
@@ -198,7 +245,7 @@ public final class Framework: Sendable {
       )
       state.outbox?.post(message)
     }
-    try await reply.value.get()
+    return try await reply.value.get()
   }
 
   // MARK: Stream
@@ -228,13 +275,21 @@ public final class Framework: Sendable {
   }
 
   private func finish(_ end: ClusterError) {
+    let isReconnecting = state.withLock { $0.jobID != nil && $0.outbox == nil }
     let pending = state.withLock { state in
       state.end = end
       state.outbox = nil
       defer { state.pending = [:] }
       return state.pending
     }
-    for pending in pending.values { pending.reply.fulfill(.failure(end)) }
+    for pending in pending.values {
+      if case .tearDown = pending.message.request, end.code == "conflict", isReconnecting {
+        // The reply was lost with the last stream.
+        pending.reply.fulfill(.success(Reply()))
+      } else {
+        pending.reply.fulfill(.failure(end))
+      }
+    }
     mailboxes.close()
   }
 
@@ -271,13 +326,14 @@ public final class Framework: Sendable {
     var subscribe = Reeve_Api_V1_Subscribe()
     (subscribe.frameworkID, subscribe.displayName, subscribe.role) = (options.id, options.name, options.role)
     subscribe.failoverTimeout = Google_Protobuf_Duration(rounding: options.failover)
-    subscribe.batches = true
+    (subscribe.batches, subscribe.jobID) = (true, jobID ?? "")
     return .with { $0.subscribe = subscribe }
   }
 
   private func handle(_ response: Reeve_Api_V1_OpenSessionResponse, _ outbox: Outbox<Request>) {
     switch response.event {
-    case .subscribed: begin(outbox)
+    case .subscribed(let event): begin(outbox, job: event.jobID)
+    case .inverseOffers(let event): mailboxes.inverseOffers.post(event.offers)
     case .offers(let event): mailboxes.offered(event.offers)
     case .rescinded(let event): mailboxes.rescinded(event.offerIds)
     case .updates(let event): mailboxes.updated(event.updates, on: outbox)
@@ -292,19 +348,20 @@ public final class Framework: Sendable {
     let refusal = reply.hasError ? ClusterError(reply: reply.error) : nil
     let pending = state.withLock { state in
       let pending = state.pending.removeValue(forKey: reply.serial)
-      if let pending, refusal == nil { state.follow(pending) }
+      if let pending, refusal == nil { state.follow(pending, reply) }
       return pending
     }
-    pending?.reply.fulfill(refusal.map { .failure($0) } ?? .success(()))
+    pending?.reply.fulfill(refusal.map { .failure($0) } ?? .success(reply))
   }
 
   /// Starts a new stream with the last accepted demand and all unanswered requests.
   ///
   /// Offers of the old stream are no longer valid, so declines aren't repeated.
-  private func begin(_ outbox: Outbox<Request>) {
-    mailboxes.begin()
+  private func begin(_ outbox: Outbox<Request>, job: String) {
+    mailboxes.begin(outbox)
     let voidRequests = state.withLock { state in
-      state.outbox = outbox
+      (state.outbox, state.jobID) = (outbox, job)
+      if let progress = state.progress { outbox.post(Request.with { $0.setProgress = progress }) }
       if !state.demand.isEmpty { state.sendDemand() }
       var voidRequests: [UnansweredRequest] = []
       for (serial, pending) in state.pending.sorted(by: { $0.key < $1.key }) {
@@ -317,6 +374,6 @@ public final class Framework: Sendable {
       }
       return voidRequests
     }
-    for pending in voidRequests { pending.reply.fulfill(.success(())) }
+    for pending in voidRequests { pending.reply.fulfill(.success(Reply())) }
   }
 }

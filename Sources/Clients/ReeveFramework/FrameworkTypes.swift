@@ -10,6 +10,12 @@ public typealias Demand = Reeve_Api_V1_Demand
 public typealias Constraint = Reeve_Api_V1_Constraint
 /// Slices of one size on one rack. Each slice can hold one or several tasks.
 public typealias Offer = Reeve_Api_V1_Offer
+/// Tasks on one node that the cluster is going to stop, with the reason and the time left.
+public typealias InverseOffer = Reeve_Api_V1_InverseOffer
+/// The nodes that have a file.
+public typealias FileLocation = Reeve_Api_V1_FileLocation
+/// The progress of a framework in its own units of work.
+public typealias WorkProgress = Reeve_Api_V1_JobProgress
 /// The description of a task. `ClusterClient` takes the same type.
 public typealias TaskSpec = Reeve_Api_V1_TaskSpec
 /// The latest state of a task. Its state is `unspecified` if the framework has no such task.
@@ -17,7 +23,7 @@ public typealias TaskUpdate = Reeve_Api_V1_TaskUpdate
 
 /// The identity and settings of a framework. A framework that restarts with the same ID keeps its tasks.
 public struct FrameworkOptions: Sendable {
-  /// The ID of the framework and of its job: 1 to 64 letters, digits, `-`, `_` and `.`.
+  /// The ID of the framework: 1 to 64 letters, digits, `-`, `_` and `.`.
   public var id: String
   /// A name for people, up to 256 bytes. Empty: the ID.
   public var name = ""
@@ -33,8 +39,8 @@ public struct FrameworkOptions: Sendable {
 }
 
 extension Resources {
-  /// Creates a size with CPUs in steps of 0.001. Memory and disk have the same defaults as in a task.
-  public init(cpus: Double, memoryBytes: Int64 = 64 << 20, diskBytes: Int64 = 0) {
+  /// Creates a size with CPUs in steps of 0.001. Memory and disk are limits of the tasks, unless they are 0.
+  public init(cpus: Double, memoryBytes: Int64 = 0, diskBytes: Int64 = 0) {
     self.init()
     (self.cpus, self.memoryBytes, self.diskBytes) = (cpus, memoryBytes, diskBytes)
   }
@@ -55,35 +61,39 @@ extension Constraint {
 }
 
 extension Demand {
-  /// Creates a demand without preferred racks.
+  /// Creates a demand. Set its other properties for ports, inputs, a container or preferred racks.
   /// - Parameters:
   ///   - key: Your number for this demand, which its offers repeat. Each demand needs another one.
   ///   - resources: The size of one slice.
+  ///   - gpus: The GPUs of one slice: a whole number, or a fraction of one.
   ///   - count: The number of slices.
   ///   - constraints: Conditions that the node must meet. The tasks in these slices inherit them.
   ///   - pinned: Whether each offer names its node. Otherwise the rack scheduler chooses it later.
   public init(
     key: UInt32 = 0,
     resources: Resources,
+    gpus: Double = 0,
     count: Int,
     constraints: [Constraint] = [],
     pinned: Bool = false
   ) {
     self.init()
     (self.key, self.resources, self.count) = (key, resources, Int32(clamping: count))
-    (self.constraints, self.pinned) = (constraints, pinned)
+    (self.constraints, self.pinned, self.gpus) = (constraints, pinned, gpus)
   }
 }
 
 extension TaskSpec {
-  /// Creates a task of a given size, such as that of an offered slice.
+  /// Creates a task for an offer.
   /// - Parameters:
   ///   - id: An ID that is new in the framework.
   ///   - command: The program and its arguments. No shell is involved.
   ///   - resources: The reservation. The task fails if it uses more memory or disk, unless that amount is 0.
-  public init(id: String, command: [String], resources: Resources) {
+  ///     `nil`: a whole slice.
+  public init(id: String, command: [String], resources: Resources? = nil) {
     self.init()
     (taskID, self.command) = (id, command)
+    guard let resources else { return }
     (cpus, memoryBytes, diskBytes) = (resources.cpus, resources.memoryBytes, resources.diskBytes)
   }
 }

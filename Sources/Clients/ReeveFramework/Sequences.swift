@@ -53,10 +53,31 @@ public struct UpdateSequence: AsyncSequence, Sendable {
   public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(mailboxes: mailboxes) }
 }
 
+/// Inverse offers in batches. Their `timeLeft` counts from their arrival, and a task can be in several of them.
+public struct InverseOfferSequence: AsyncSequence, Sendable {
+  let mailboxes: Mailboxes
+
+  /// Waits for one batch after the other.
+  public struct AsyncIterator: AsyncIteratorProtocol {
+    let mailboxes: Mailboxes
+
+    /// Returns the next inverse offers. `nil`: the framework has ended, or your task was cancelled.
+    public mutating func next() async -> [InverseOffer]? {
+      await mailboxes.inverseOffers.next(isLast: false)?.flatMap { $0 }
+    }
+  }
+
+  /// Starts to read at the first unread batch. Only one iterator may wait at a time.
+  public func makeAsyncIterator() -> AsyncIterator { AsyncIterator(mailboxes: mailboxes) }
+}
+
 /// Offers and updates from the master that haven't been read yet.
 final class Mailboxes: Sendable {
   let offers = Outbox<[Offer]>()
   let updates = Outbox<Batch>()
+  let inverseOffers = Outbox<[InverseOffer]>()
+  /// The requests of the latest stream.
+  private let requests = Mutex<Outbox<Framework.Request>?>(nil)
   /// IDs of the valid offers of the open stream.
   private let open = Mutex<Set<UInt64>>([])
 
@@ -73,7 +94,10 @@ final class Mailboxes: Sendable {
   }
 
   /// Starts a new stream. Offers of the old one become invalid.
-  func begin() { open.withLock { $0 = [] } }
+  func begin(_ outbox: Outbox<Framework.Request>) {
+    open.withLock { $0 = [] }
+    requests.withLock { $0 = outbox }
+  }
 
   func offered(_ arrived: [Offer]) {
     open.withLock { $0.formUnion(arrived.map(\.offerID)) }
@@ -84,7 +108,12 @@ final class Mailboxes: Sendable {
 
   /// Removes the offers that are still valid and returns them. From now on, the framework must answer them.
   func stillOpen(_ arrived: [Offer]) -> [Offer] {
-    open.withLock { openOffers in arrived.filter { openOffers.remove($0.offerID) != nil } }
+    let valid = open.withLock { openOffers in arrived.filter { openOffers.remove($0.offerID) != nil } }
+    if valid.isEmpty, let missed = arrived.first {
+      // The master makes no offers to a silent framework until it gets an answer.
+      requests.withLock { $0 }?.post(Framework.Request.with { $0.decline.offerIds = [missed.offerID] })
+    }
+    return valid
   }
 
   func updated(_ arrived: [TaskUpdate], on outbox: Outbox<Framework.Request>) {
@@ -94,5 +123,6 @@ final class Mailboxes: Sendable {
   func close() {
     offers.close()
     updates.close()
+    inverseOffers.close()
   }
 }

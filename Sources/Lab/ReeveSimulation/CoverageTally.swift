@@ -92,6 +92,10 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   // Frameworks: offered slices, the outcome of offers, and reopened streams.
   case offered
   case offeredPinned
+  case offeredUnits
+  case inverseOffered
+  /// Frameworks that got the ID of an ended one.
+  case idReused
   case declined
   case rescinded
   case acceptRefused

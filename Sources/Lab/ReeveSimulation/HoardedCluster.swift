@@ -35,8 +35,9 @@ package struct HoardedCluster {
   /// - Parameters:
   ///   - workers: the number of frameworks with tasks, each in its own role.
   ///   - taskTimes: the run times of their tasks.
+  ///   - hoardedDemands: the number of demands of the framework that never answers.
   ///   - seed: the seed for these run times.
-  package init(workers: Int, taskTimes: RunTimes, seed: UInt64 = 1) {
+  package init(workers: Int, taskTimes: RunTimes, hoardedDemands: UInt32 = 1, seed: UInt64 = 1) {
     self.taskTimes = taskTimes
     random = SeededRandom(seed)
     turn(.leading(Term(1)))
@@ -51,8 +52,10 @@ package struct HoardedCluster {
       let id = JobID(session == Self.hoarder ? "hoarder" : "worker-\(index)")
       ids[session] = id
       turn(.frameworkSubscribed(session, FrameworkInfo(id: id, role: id.text)))
-      let demand = ShapeDemand(key: 1, resources: Self.slot, count: 1_000_000)
-      turn(.frameworkSaid(session, request(), .demand([demand])))
+      let demands = (1...(session == Self.hoarder ? hoardedDemands : 1)).map {
+        ShapeDemand(key: $0, resources: Self.slot, count: 1_000_000)
+      }
+      turn(.frameworkSaid(session, request(), .demand(demands)))
     }
   }
 

@@ -10,6 +10,7 @@ extension JobSpec {
     self.init(id: framework)
     addition = "a\(number)"
     templates = [TaskTemplate(command: ["true"], resources: offer.resources)]
+    templates[0].placement.units = offer.units
     append(name: "t\(number)", template: 0, arguments: [], after: [])
     arrays = [TaskArray(entry: 0, runs: [TaskArray.IndexRun(first: 0, count: UInt32(offer.count))])]
   }

@@ -1,69 +1,6 @@
 import ReeveCore
 import ReeveModel
 
-/// A framework that wants some tasks done, each of them once.
-///
-/// The framework crashes, declines offers or leaves them unanswered. After a crash, it returns with the same
-/// ID and the state that it has written down.
-struct FrameworkProcess: Sendable {
-  var lifecycle = Lifecycle()
-  let info: FrameworkInfo
-  let template: TaskTemplate
-  /// Whether the framework wants offers that name their node.
-  let isPinned: Bool
-  /// The progress of each task, which survives crashes.
-  var tasks: [String: TaskStage]
-  var connection: ConnectionID?
-  var isWelcome = false
-  var isDone = false
-  /// The number of accepts, from which their names are made.
-  var accepts = 0
-  /// The unanswered requests on this stream, by serial number.
-  var unansweredRequests: [UInt64: RequestPurpose] = [:]
-  var lastSerial: UInt64 = 0
-  var lastMessage: UInt64 = 0
-  /// Offers that the framework hasn't answered yet.
-  var hoarded: [FrameworkOffer] = []
-  /// The results that the framework has received. They must not change.
-  var ends: [String: TaskState] = [:]
-
-  enum TaskStage: Hashable, Sendable {
-    case toDo
-    /// An accept was sent, but may not have arrived.
-    case sent
-    case accepted
-    case ended
-  }
-
-  enum RequestPurpose: Sendable {
-    case accept([String])
-    case tearDown
-    case other
-  }
-
-  init(_ info: FrameworkInfo, _ template: TaskTemplate, isPinned: Bool, count: Int) {
-    self.info = info
-    self.template = template
-    self.isPinned = isPinned
-    tasks = Dictionary(uniqueKeysWithValues: (0..<count).map { ("t\($0)", .toDo) })
-  }
-
-  func names(_ progress: TaskStage) -> [String] { tasks.filter { $0.value == progress }.keys.sorted() }
-  var hasEnded: Bool { tasks.values.allSatisfy { $0 == .ended } }
-}
-
-/// A message between a framework and the master.
-enum SimulatedFrameworkMessage: Sendable {
-  case subscribe(FrameworkInfo)
-  case request(UInt64, FrameworkRequest)
-  case welcome(FrameworkWelcome)
-  case offers([FrameworkOffer])
-  case rescinded([OfferID])
-  case updates([TaskUpdate])
-  case reply(UInt64, Result<Int, Refusal>)
-  case refused(Refusal)
-}
-
 extension World {
   mutating func frameworkTurn(_ frameworkIndex: Int) {
     let inbox = frameworks[frameworkIndex].lifecycle.inbox
@@ -100,7 +37,11 @@ extension World {
   private mutating func subscribe(_ frameworkIndex: Int) {
     let id = dial(.frameworkSession, from: .framework(frameworkIndex), to: .master)
     frameworks[frameworkIndex].connection = id
-    send(.framework(.subscribe(frameworks[frameworkIndex].info)), on: id, from: .framework(frameworkIndex))
+    send(
+      .framework(.subscribe(frameworks[frameworkIndex].info, resuming: frameworks[frameworkIndex].job)),
+      on: id,
+      from: .framework(frameworkIndex)
+    )
   }
 
   private mutating func lostMaster(_ frameworkIndex: Int) {
@@ -134,6 +75,14 @@ extension World {
     case .welcome(let welcome):
       frameworks[frameworkIndex].isWelcome = true
       frameworks[frameworkIndex].lifecycle.attemptsToConnect = 0
+      if let job = frameworks[frameworkIndex].job, job != welcome.job {
+        reportViolation(
+          "a framework keeps its job",
+          "\(welcome.framework) had \(job), and has \(welcome.job)"
+        )
+      }
+      frameworks[frameworkIndex].job = welcome.job
+      if !welcome.isResumed, welcome.job != welcome.framework { invariants.tally[.idReused] += 1 }
       if welcome.isResumed { invariants.tally[.resubscribed] += 1 }
       // Unanswered accepts have arrived or never will. The answer to this request shows which.
       sendRequest(.reconcile(frameworks[frameworkIndex].names(.sent)), frameworkIndex)
@@ -143,6 +92,14 @@ extension World {
     case .rescinded(let ids):
       invariants.tally[.rescinded] += ids.count
       frameworks[frameworkIndex].hoarded.removeAll { ids.contains($0.id) }
+      // A late answer ends the pause of a silent framework.
+      if random.chance(0.9) { sendRequest(.decline(ids), frameworkIndex) }
+    case .inverseOffers(let offers):
+      invariants.tally[.inverseOffered] += offers.count
+      for task in offers.flatMap(\.tasks) where frameworks[frameworkIndex].tasks[task] ?? .ended == .ended {
+        reportViolation("inverse offers name running tasks", "\(frameworks[frameworkIndex].info.id)/\(task)")
+      }
+      if random.chance(0.5) { sendRequest(.kill(offers.flatMap(\.tasks)), frameworkIndex) }
     case .updates(let updates): handle(updates, frameworkIndex)
     case .reply(let serial, let result): handle(result, to: serial, frameworkIndex)
     case .refused(let refusal):
@@ -159,8 +116,10 @@ extension World {
     let demand = ShapeDemand(
       key: 1,
       resources: shape.resources,
+      units: shape.placement.units,
       constraints: shape.constraints,
       count: count,
+      inputs: frameworks[frameworkIndex].template.inputs,
       isPinned: frameworks[frameworkIndex].isPinned
     )
     sendRequest(.demand([demand]), frameworkIndex)
@@ -168,6 +127,7 @@ extension World {
 
   private mutating func answer(_ offer: FrameworkOffer, _ frameworkIndex: Int) {
     invariants.tally[.offered] += offer.count
+    if !offer.units.isEmpty { invariants.tally[.offeredUnits] += offer.count }
     if offer.node != nil { invariants.tally[.offeredPinned] += offer.count }
     if random.chance(0.1) {
       invariants.tally[.declined] += 1
@@ -196,16 +156,24 @@ extension World {
     var spec = JobSpec(id: frameworks[frameworkIndex].info.id)
     spec.addition = "a\(frameworks[frameworkIndex].accepts)"
     spec.templates = [frameworks[frameworkIndex].template]
-    // The demand has already contained the constraints.
-    spec.templates[0].constraints = []
+    // The tasks get these from their demand.
+    (spec.templates[0].constraints, spec.templates[0].placement) = ([], .none)
     for name in names {
       spec.append(name: name, template: 0, arguments: [], after: [])
       frameworks[frameworkIndex].tasks[name] = .sent
     }
-    sendRequest(.accept([offer.id], spec, hasRoom: true), as: .accept(names), frameworkIndex)
+    sendRequest(
+      .accept([offer.id], spec, hasRoom: true, defaults: [[.gpus, .otherUnits]]),
+      as: .accept(names),
+      frameworkIndex
+    )
   }
 
-  private mutating func handle(_ result: Result<Int, Refusal>, to serial: UInt64, _ frameworkIndex: Int) {
+  private mutating func handle(
+    _ result: Result<FrameworkReply, Refusal>,
+    to serial: UInt64,
+    _ frameworkIndex: Int
+  ) {
     guard let sentRequest = frameworks[frameworkIndex].unansweredRequests.removeValue(forKey: serial) else {
       return
     }
@@ -223,6 +191,11 @@ extension World {
         frameworks[frameworkIndex].tasks[name] = .toDo
       }
       declareDemand(frameworkIndex)
+    case (.tearDown, .success) where random.chance(0.05):
+      // A new framework takes the ID, and has a task with an old name.
+      if let id = frameworks[frameworkIndex].connection { close(id, by: .framework(frameworkIndex)) }
+      frameworks[frameworkIndex].startOver()
+      lostMaster(frameworkIndex)
     case (.tearDown, _): frameworks[frameworkIndex].isDone = true
     case (.other, .failure(let refusal)):
       // A declined offer may have been rescinded, and the present nodes may not suit the shape.
@@ -269,7 +242,7 @@ extension World {
   private mutating func finish(_ frameworkIndex: Int) {
     guard frameworks[frameworkIndex].hasEnded else { return }
     if random.chance(0.9) {
-      sendRequest(.tearDown, as: .tearDown, frameworkIndex)
+      sendRequest(.tearDown(nil), as: .tearDown, frameworkIndex)
     } else {
       frameworks[frameworkIndex].isDone = true
     }
@@ -315,17 +288,17 @@ extension World {
 extension World {
   mutating func frameworkEvent(_ message: SimulatedFrameworkMessage, on id: ConnectionID) -> MasterEvent? {
     switch message {
-    case .subscribe(let info):
+    case .subscribe(let info, let job):
       let session = master.lifecycle.takeSession()
       master.sessions.append((session, id))
       connections[id.index].server.session = session
-      return .frameworkSubscribed(session, info)
+      return .frameworkSubscribed(session, info, resuming: job)
     case .request(let serial, let request):
       guard let session = connections[id.index].server.session else { return nil }
       let number = master.takeRequest()
       master.frameworkRequests[number] = (session, serial)
       return .frameworkSaid(session, number, request)
-    case .welcome, .offers, .rescinded, .updates, .reply, .refused: return nil
+    case .welcome, .offers, .rescinded, .inverseOffers, .updates, .reply, .refused: return nil
     }
   }
 
@@ -335,34 +308,5 @@ extension World {
     guard case .refused = message else { return }
     master.sessions.removeAll { $0.session == session }
     close(id, by: .master)
-  }
-}
-
-extension Workload {
-  /// Creates frameworks of two roles. At least one node can take their tasks.
-  mutating func makeFrameworks() -> [FrameworkProcess] {
-    (0..<random.pick([0, 0, 1, 2, 4])).map { i in
-      let info = FrameworkInfo(
-        id: JobID("fw\(i)"),
-        role: random.pick(["default", "other"]),
-        failover: random.chance(0.8) ? .seconds(1_000) : random.span(.zero, .seconds(20))
-      )
-      var template = template(isTooLarge: false, isEndless: false)
-      template.priority = 0
-      template.placement = .none
-      template.memoryMax = nil
-      // Some frameworks have tasks that take a whole node.
-      if random.chance(0.3) {
-        template.resources = random.pick(nodes).total
-        template.resources.disk = 0
-        template.constraints = []
-      }
-      return FrameworkProcess(
-        info,
-        template,
-        isPinned: random.chance(0.3),
-        count: random.within(1...30)
-      )
-    }
   }
 }

@@ -151,6 +151,7 @@ extension World {
     case .welcomed(let session, let welcome): notify(session, .welcome(welcome))
     case .offered(let session, let offers): notify(session, .offers(offers))
     case .rescinded(let session, let offers, _): notify(session, .rescinded(offers))
+    case .inverseOffered(let session, let offers): notify(session, .inverseOffers(offers))
     case .updated(let session, let updates):
       if !triggersBug(.losesUpdates) { notify(session, .updates(updates)) }
     case .refuseFramework(let session, let refusal): notify(session, .refused(refusal))

@@ -71,7 +71,8 @@ final class MasterRuntime: Sendable {
     case offers([FrameworkOffer])
     case rescinded([OfferID], RescindReason)
     case updates([TaskUpdate])
-    case reply(UInt64, Result<Int, Refusal>)
+    case inverseOffers([FrameworkInverseOffer])
+    case reply(UInt64, Result<FrameworkReply, Refusal>)
     case heartbeat
     case refused(Refusal)
   }
@@ -220,12 +221,12 @@ final class MasterRuntime: Sendable {
     -> MasterEvent
   {
     var (request, promisedBytes) = (request, 0)
-    if case .accept(let offers, let spec, _) = request {
-      let bytes = spec.wireBytesMax
+    if case .accept(let offers, let spec, _, let defaults) = request {
+      let bytes = spec.wireBytesMax + defaults.count * SliceDefaults.wireBytesMax
       if let refusal = Self.refusal(ofBytes: bytes) { throw refusal }
       let hasRoom = room.promise(bytes)
       promisedBytes = hasRoom ? bytes : 0
-      request = .accept(offers, spec, hasRoom: hasRoom)
+      request = .accept(offers, spec, hasRoom: hasRoom, defaults: defaults)
     }
     let number = nextRequest()
     frameworkRequests.insert(
@@ -235,7 +236,7 @@ final class MasterRuntime: Sendable {
     return .frameworkSaid(session, number, request)
   }
 
-  private func reply(_ request: RequestNumber, _ result: Result<Int, Refusal>) {
+  private func reply(_ request: RequestNumber, _ result: Result<FrameworkReply, Refusal>) {
     guard let pending = frameworkRequests.remove(request) else { return }
     room.release(pending.room)
     frameworks[pending.session]?.post(.reply(pending.serial, result))
@@ -345,6 +346,7 @@ final class MasterRuntime: Sendable {
     case .rescinded(let session, let offers, let reason):
       frameworks[session]?.post(.rescinded(offers, reason))
     case .updated(let session, let updates): frameworks[session]?.post(.updates(updates))
+    case .inverseOffered(let session, let offers): frameworks[session]?.post(.inverseOffers(offers))
     case .replied(let request, let result): reply(request, result)
     case .refuseFramework(let session, let refusal):
       subscribers.remove(session)?.record(refusal)

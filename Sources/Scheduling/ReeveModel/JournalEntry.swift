@@ -31,9 +31,9 @@ package enum JournalEntry: Hashable, Sendable {
   case roundBegan([TaskRange])
   case policySet(PolicySetting)
   /// A new framework, or new settings of a known one.
-  case frameworkSubscribed(SubscribedFramework)
-  /// The framework is finished. Its ID is never reused.
-  case frameworkRemoved(FrameworkNumber)
+  indirect case frameworkSubscribed(SubscribedFramework)
+  /// The framework has ended. A new one can get its ID.
+  indirect case frameworkRemoved(FrameworkNumber, FrameworkEnd)
   /// The framework has acknowledged the results of these tasks.
   case endsAcknowledged([TaskNumber])
   case roleSet(Role)

@@ -134,11 +134,12 @@ package struct SnapshotNode: Hashable, Sendable {
 
 package struct SnapshotFramework: Hashable, Sendable {
   package var framework: SubscribedFramework
-  package var isRemoved: Bool
+  /// `nil`: the framework hasn't ended.
+  package var end: FrameworkEnd?
 
-  package init(framework: SubscribedFramework, isRemoved: Bool) {
+  package init(framework: SubscribedFramework, end: FrameworkEnd?) {
     self.framework = framework
-    self.isRemoved = isRemoved
+    self.end = end
   }
 }
 

@@ -55,8 +55,15 @@ package enum ExitStatus {
 
   /// Returns the exit code after waiting for jobs.
   package static func of(_ jobs: [Reeve_Api_V1_Job]) -> Int32 {
-    if let job = jobs.first, jobs.count == 1, job.taskCounts.total == 1 { return ofOneTask(job) }
-    let areDone = jobs.allSatisfy { $0.hasEndTime && !$0.stopped && hasOnlySuccesses($0.taskCounts) }
+    if let job = jobs.first, jobs.count == 1, job.taskCounts.total == 1, job.state != .completed,
+      !job.stopped || job.failure != .none
+    {
+      return ofOneTask(job)
+    }
+    // A framework can complete although some of its tasks haven't.
+    let areDone = jobs.allSatisfy {
+      $0.state == .completed || $0.hasEndTime && !$0.stopped && hasOnlySuccesses($0.taskCounts)
+    }
     return areDone ? done : someFailed
   }
 

@@ -18,6 +18,9 @@ package struct Summary: Sendable {
     add("state", job.state.shown + (job.open ? " (open for more tasks)" : ""))
     addCancellers(job.cancellingUsers)
     add("tasks", job.taskCounts.total == 0 ? "none" : Progress.states(of: [job]).joined(separator: ", "))
+    if job.hasProgress {
+      add("progress", "\(job.progress.text), \(job.progress.running) running, \(job.progress.failed) failed")
+    }
     addLocality(of: job)
     if job.powerCutTaskCount > 0 {
       let tasks = Amounts.count(Int(job.powerCutTaskCount), "task")

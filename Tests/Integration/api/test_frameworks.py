@@ -49,12 +49,12 @@ class FrameworkTests(unittest.TestCase):
         self.assertEqual(session.ask(set_demand=demand()), {"count": "1"})
         (offer,) = session.next("offers")["offers"]
         accept = {"offer_ids": [offer["offer_id"]], "tasks": [task], "request_id": task["task_id"]}
-        self.assertEqual(session.ask(accept=accept), {"count": "1"})
+        self.assertEqual(session.ask(accept=accept), {"count": "1", "used_slices": [1]})
         return accept
 
     def test_tasks_run_in_offered_slices_and_report_their_ends(self):
         session = self.subscribe("whole", display_name="A test", role="lab")
-        self.assertEqual(self.subscribed, {"framework_id": "whole"})
+        self.assertEqual(self.subscribed, {"framework_id": "whole", "job_id": "whole"})
         script = 'until grep -qx end "$REEVE_MESSAGES"; do sleep 0.05; done 2>/dev/null; cat "$REEVE_MESSAGES"; exit 3'
         accept = self.launch(session, task_id="reader", shell_command=script)
         running = session.update("reader", "RUNNING")
@@ -78,7 +78,8 @@ class FrameworkTests(unittest.TestCase):
         self.assertEqual(session.update("none", None), {"task_id": "none"})
         self.assertEqual(session.ask(tear_down={}), {})
         self.assertEqual(session.end()[0], "ABORTED")
-        self.assertEqual(Session(api, framework_id="whole").end(), ("ABORTED", "conflict", "subscribe.framework_id"))
+        resumed = Session(api, framework_id="whole", job_id="whole")
+        self.assertEqual(resumed.end(), ("ABORTED", "conflict", "subscribe.framework_id"))
 
     def test_a_result_comes_again_until_it_is_acknowledged(self):
         first = self.subscribe("again", failover_timeout="3000s")
@@ -130,6 +131,13 @@ class FrameworkTests(unittest.TestCase):
             ({"set_demand": demand(preference_timeout="-1s")}, "invalid", f"{first}.preference_timeout"),
             ({"set_demand": {"demands": demand()["demands"] * 2}}, "duplicate", "set_demand.demands[1].key"),
             ({"set_demand": {"demands": demand()["demands"] * 257}}, "too-large", "set_demand.demands"),
+            ({"set_demand": demand(resources={"cpus": 1, "memory_bytes": 5})}, "invalid", f"{first}.resources.memory_bytes"),
+            ({"set_demand": demand(gpus=1.5)}, "invalid", f"{first}.gpus"),
+            ({"set_demand": demand(custom_resources={"port": 0})}, "invalid", f"{first}.custom_resources.port"),
+            ({"set_demand": demand(inputs=["../a"])}, "invalid", f"{first}.inputs[0]"),
+            ({"locate": {"inputs": ["a"] * 1001}}, "too-large", "locate.inputs"),
+            ({"set_progress": {"unit": "calls", "total": 1, "completed": 1, "failed": 1}}, "invalid", "set_progress.failed"),
+            ({"tear_down": {"state": "JOB_STATE_RUNNING"}}, "invalid", "tear_down.state"),
             ({"accept": {"offer_ids": offer_ids}}, "invalid", "accept.tasks"),
             ({"accept": {"tasks": [TASK]}}, "invalid", "accept.offer_ids"),
             ({"accept": {"offer_ids": [1], "tasks": [TASK]}}, "conflict", "accept.offer_ids[0]"),

@@ -57,8 +57,12 @@ import Testing
       #expect(isDenied == isForeign, "\(input)")
     }
     let accept = FrameworkRequest.accept([], job("f", of: "bob", input: "secret:a"), hasRoom: true)
-    master.turn(.restricted(.frameworkSaid(SessionNumber(100), master.request(), accept)))
-    #expect(isDenied)
+    let demand = ShapeDemand(key: 1, resources: .cores(1), count: 1, inputs: ["secret:a"])
+    master.turn(.frameworkSubscribed(SessionNumber(100), FrameworkInfo(id: "f", user: "bob")))
+    for request in [accept, .demand([demand]), .locate(["secret:a"])] {
+      master.turn(.restricted(.frameworkSaid(SessionNumber(100), master.request(), request)))
+      #expect(isDenied)
+    }
     master.submit(job("by-operator", of: "root", input: "secret:a"))
     #expect(!isDenied)
   }

@@ -115,8 +115,9 @@ private struct AttackedMaster {
       return tally[.malformed, default: 0] += 1
     }
     // The master reads this size before it decides, so no sum in it may overflow.
-    if case .accept(_, let spec, _) = request { _ = spec.wireBytesMax }
+    if case .accept(_, let spec, _, _) = request { _ = spec.wireBytesMax }
     story.say(request, on: bad)
+    if case .locate = request, story.reply == nil { story.report { $0.data.lastAnswered = .max } }
     switch story.reply {
     case .success?: tally[.taken, default: 0] += 1
     case .failure(let refusal)?:
@@ -158,7 +159,7 @@ private struct AttackedMaster {
   private mutating func single() -> Request {
     var request = Request()
     request.serial = random.next() & 0xff
-    switch random.number(in: 0...19) {
+    switch random.number(in: 0...21) {
     case 0...6: request.setDemand.demands = (0..<random.number(in: 1...3)).map { _ in random.demand() }
     case 7...12: request.accept = accept()
     case 13: request.decline.offerIds = some()
@@ -167,6 +168,8 @@ private struct AttackedMaster {
     case 16: request.reconcile.taskIds = random.bool() ? [] : ["a\(accepts)-0", "other"]
     case 17: request.sendMessage = .with { ($0.taskID, $0.line) = ("a\(accepts)-0", Data("a line".utf8)) }
     case 18: request.tearDown = Reeve_Api_V1_TearDown()
+    case 19: request.locate.inputs = ["scenes:a", "b"]
+    case 20: request.setProgress = .with { ($0.unit, $0.total, $0.completed) = ("calls", .max, 7) }
     default: request.subscribe.frameworkID = info.id.text
     }
     return request

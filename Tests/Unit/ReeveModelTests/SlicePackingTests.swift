@@ -22,9 +22,9 @@ import Testing
       var dice = SeededRandom(seed)
       let slices = (0..<Int.random(in: 1...20, using: &dice)).map { _ in
         (
-          size: Resources(
-            cpuMillis: Int64.random(in: 1...4, using: &dice) * 10,
-            memory: Int64.random(in: 1...16, using: &dice) << 20
+          size: ResourceSet.cores(
+            Int.random(in: 1...4, using: &dice),
+            memory: Int.random(in: 1...16, using: &dice)
           ),
           count: Int.random(in: 1...3, using: &dice)
         )
@@ -35,8 +35,16 @@ import Testing
     }
   }
 
-  /// The tests of the C and Python libraries have the same cases. All libraries must find the same slices for
-  /// an accept.
+  @Test func `custom resources limit the tasks of a slice, and a fraction stays on one GPU`() {
+    func size(_ cores: Int, gpuMillis: Int64) -> ResourceSet {
+      ResourceSet(.cores(cores), [CustomResourceAmount(gpuMillis: gpuMillis)])
+    }
+    var packing = SlicePacking([(size(8, gpuMillis: 1_000), 3), (.cores(8), 1)])
+    #expect(packing.put([(size(1, gpuMillis: 400), 5)]) == nil && packing.used == [3, 0])
+    packing = SlicePacking([(size(8, gpuMillis: 2_000), 1)])
+    #expect(packing.put([(size(1, gpuMillis: 600), 3)]) != nil)
+  }
+
   @Test(arguments: [
     Case(
       "what fills a slice goes there, in whatever order it comes",
@@ -104,15 +112,15 @@ import Testing
 
   struct Case: Sendable, CustomTestStringConvertible {
     let testDescription: String
-    let slices: [(size: Resources, count: Int)]
-    let tasks: [(size: Resources, count: Int)]
+    let slices: [(size: ResourceSet, count: Int)]
+    let tasks: [(size: ResourceSet, count: Int)]
     let used: [Int]
 
     /// Each slice and each task is (cores, GiB, count).
-    init(_ name: String, slices: [(Int64, Int64, Int)], tasks: [(Int64, Int64, Int)], used: [Int]) {
+    init(_ name: String, slices: [(Int, Int, Int)], tasks: [(Int, Int, Int)], used: [Int]) {
       testDescription = name
-      self.slices = slices.map { (Resources(cpuMillis: $0 * 1_000, memory: $1 << 30), $2) }
-      self.tasks = tasks.map { (Resources(cpuMillis: $0 * 1_000, memory: $1 << 30), $2) }
+      self.slices = slices.map { (.cores($0, memory: $1), $2) }
+      self.tasks = tasks.map { (.cores($0, memory: $1), $2) }
       self.used = used
     }
   }
@@ -121,7 +129,7 @@ import Testing
     var packed = 0
     for seed in UInt64(0)..<400 {
       var dice = SeededRandom(seed)
-      func size(_ most: Int) -> Resources {
+      func size(_ most: Int) -> ResourceSet {
         .cores(Int.random(in: 1...most, using: &dice), memory: Int.random(in: 1...most, using: &dice))
       }
       let slices = (0..<Int.random(in: 1...3, using: &dice)).map { _ in
@@ -135,14 +143,20 @@ import Testing
       packed += 1
       for (slice, (used, contents)) in zip(slices, zip(packing.used, packing.contents)) {
         #expect(used <= slice.count)
-        let need = contents.reduce(Resources.zero) { $0 + $1.key * $1.value }
-        #expect(need.fits(in: slice.size * used), "seed \(seed)")
-        #expect(!contents.keys.contains { !$0.fits(in: slice.size) }, "seed \(seed)")
+        let need = contents.reduce(ResourceSet.zero) { $0 + $1.key * $1.value }
+        #expect(need.standard.fits(in: slice.size.standard * used), "seed \(seed)")
+        #expect(!contents.keys.contains { !$0.standard.fits(in: slice.size.standard) }, "seed \(seed)")
       }
-      let all = packing.contents.reduce(into: [Resources: Int]()) { $0.merge($1, uniquingKeysWith: +) }
-      let wanted = tasks.reduce(into: [Resources: Int]()) { $0[$1.size, default: 0] += $1.count }
+      let all = packing.contents.reduce(into: [ResourceSet: Int]()) { $0.merge($1, uniquingKeysWith: +) }
+      let wanted = tasks.reduce(into: [ResourceSet: Int]()) { $0[$1.size, default: 0] += $1.count }
       #expect(all == wanted, "seed \(seed)")
     }
     #expect(packed > 50)
+  }
+}
+
+extension ResourceSet {
+  fileprivate static func cores(_ count: Int, memory: Int = 0) -> ResourceSet {
+    ResourceSet(.cores(count, memory: memory))
   }
 }

@@ -118,7 +118,7 @@ import Testing
     let names =
       "id name user labels state submitted ended tasks pending running completed failed cancelled "
       + "blocked queued assigned open reason exitCode signal skipped keptUntil dependencyFailed "
-      + "nodeLocalStarts rackLocalStarts remoteStarts remoteBytes powerCutTasks"
+      + "nodeLocalStarts rackLocalStarts remoteStarts remoteBytes powerCutTasks progress"
     #expect(JobRow(.init(JobProgress(id: JobID("j")))).fields.map(\.name).joined(separator: " ") == names)
   }
 

@@ -14,4 +14,10 @@ import Testing
     #expect(utilization >= 0.95, "\(utilization)")
     #expect(cluster.hoarded >= 10)
   }
+
+  @Test func `one other framework keeps 90 % against 256 demands`() {
+    var cluster = HoardedCluster(workers: 1, taskTimes: .always(.milliseconds(500)), hoardedDemands: 256)
+    cluster.run(for: .seconds(45))
+    #expect(cluster.utilization(after: .zero) >= 0.9)
+  }
 }

@@ -58,9 +58,19 @@ extension MasterStory {
     }
   }
 
+  package func inverseOffers(on session: SessionNumber) -> [FrameworkInverseOffer] {
+    sent.flatMap { effect -> [FrameworkInverseOffer] in
+      if case .inverseOffered(session, let offers) = effect { return offers }
+      return []
+    }
+  }
+
+  /// The count in `fullReply`.
+  package var reply: Result<Int, Refusal>? { fullReply?.map(\.count) }
+
   /// The answer of the last turn to a framework's request. `nil`: there was none.
-  package var reply: Result<Int, Refusal>? {
-    sent.compactMap { effect -> Result<Int, Refusal>? in
+  package var fullReply: Result<FrameworkReply, Refusal>? {
+    sent.compactMap { effect -> Result<FrameworkReply, Refusal>? in
       if case .replied(_, let result) = effect { return result }
       return nil
     }.last

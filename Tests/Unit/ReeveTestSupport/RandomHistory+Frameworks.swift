@@ -20,7 +20,8 @@ extension RandomHistory {
     case 15: subscribe(id)
     case 16 where random.one(in: 5):
       sessions[id] = nil
-      say(.tearDown, on: session)
+      say(.progress(FrameworkProgress(unit: "calls", total: 3, completed: 2)), on: session)
+      say(.tearDown(nil), on: session)
     case 17: setRole()
     case 18: story.order(.retry(alsoCancelled: true), id)
     case 19: say(.message("t\(accepts)-0", [1]), on: session)
@@ -29,7 +30,7 @@ extension RandomHistory {
   }
 
   private mutating func subscribe(_ id: String) {
-    // Each subscription uses a new stream. A framework that was torn down is refused every time.
+    // Each subscription uses a new stream. The ID of an ended framework starts a new one.
     streams += 1
     let session = SessionNumber(1_000 + streams)
     let failover = TimeSpan.milliseconds(Int64.random(in: 0...500, using: &random))

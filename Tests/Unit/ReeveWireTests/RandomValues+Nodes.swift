@@ -3,7 +3,11 @@ import ReeveModel
 /// Messages between a node and its rack.
 extension RandomValues {
   mutating func health() -> NodeHealth {
-    NodeHealth(problem: word(), interruption: some { $0.one(of: InterruptionStage.allCases) })
+    NodeHealth(
+      problem: word(),
+      interruption: some { $0.one(of: InterruptionStage.allCases) },
+      stopTime: wall()
+    )
   }
 
   mutating func epochs() -> ClosedRange<WriteEpoch> {

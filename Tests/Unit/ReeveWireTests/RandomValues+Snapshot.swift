@@ -101,6 +101,7 @@ extension RandomValues {
     SubscribedFramework(
       number: FrameworkNumber(u32()),
       job: JobNumber(u32()),
+      jobID: JobID("j" + word()),
       info: FrameworkInfo(
         id: JobID(word()),
         name: word(),
@@ -109,6 +110,22 @@ extension RandomValues {
         failover: TimeSpan(microseconds: Int64(bits(40)))
       ),
       submitted: wall()
+    )
+  }
+
+  mutating func frameworkEnd() -> FrameworkEnd {
+    let counts = (0..<4).map { _ in Int64(bits(40)) }
+    return FrameworkEnd(
+      outcome: some { $0.one(of: FrameworkEnd.Outcome.allCases) },
+      progress: some {
+        FrameworkProgress(
+          unit: $0.word(),
+          total: counts[0],
+          running: counts[1],
+          completed: counts[2],
+          failed: counts[3]
+        )
+      }
     )
   }
 
@@ -156,7 +173,9 @@ extension RandomValues {
           isKept: $0.bool()
         )
       },
-      frameworks: list { SnapshotFramework(framework: $0.subscribedFramework(), isRemoved: $0.bool()) },
+      frameworks: list {
+        SnapshotFramework(framework: $0.subscribedFramework(), end: $0.some { $0.frameworkEnd() })
+      },
       roles: list { $0.role() },
       jobCount: Int(u32()),
       taskCount: Int(u32()),

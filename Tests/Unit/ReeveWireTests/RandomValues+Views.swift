@@ -48,7 +48,7 @@ extension RandomValues {
     case 29: .nodeKept(node(), bool())
     case 30: .resumed(list { $0.start() })
     case 22: .frameworkSubscribed(subscribedFramework())
-    case 23: .frameworkRemoved(FrameworkNumber(u32()))
+    case 23: .frameworkRemoved(FrameworkNumber(u32()), frameworkEnd())
     case 24: .endsAcknowledged(list { $0.task() })
     case 25: .roleSet(role())
     case 32: .accessChanged(.recorded(credential()))

@@ -968,7 +968,7 @@ public nonisolated struct Reeve_Api_V1_Framework: @unchecked Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// The ID of the framework, and of the job with its tasks.
+  /// The ID of the framework.
   public var frameworkID: String {
     get {_storage._frameworkID}
     set {_uniqueStorage()._frameworkID = newValue}
@@ -1092,6 +1092,12 @@ public nonisolated struct Reeve_Api_V1_Framework: @unchecked Sendable {
   /// Clears the value of `createTime`. Subsequent reads from it will return its default value.
   public mutating func clearCreateTime() {_uniqueStorage()._createTime = nil}
 
+  /// The job with its tasks. Empty for the built-in queue.
+  public var jobID: String {
+    get {_storage._jobID}
+    set {_uniqueStorage()._jobID = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1139,6 +1145,12 @@ public nonisolated struct Reeve_Api_V1_DemandStatus: Sendable {
   public var hasRemainingDelay: Bool {self._remainingDelay != nil}
   /// Clears the value of `remainingDelay`. Subsequent reads from it will return its default value.
   public mutating func clearRemainingDelay() {self._remainingDelay = nil}
+
+  /// The GPUs of one slice.
+  public var gpus: Double = 0
+
+  /// The other custom resources of one slice.
+  public var customResources: Dictionary<String,Int64> = [:]
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1198,6 +1210,12 @@ public nonisolated struct Reeve_Api_V1_OpenOffer: Sendable {
   public var hasTtl: Bool {self._ttl != nil}
   /// Clears the value of `ttl`. Subsequent reads from it will return its default value.
   public mutating func clearTtl() {self._ttl = nil}
+
+  /// The GPUs of one slice.
+  public var gpus: Double = 0
+
+  /// The other custom resources of one slice.
+  public var customResources: Dictionary<String,Int64> = [:]
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2118,7 +2136,7 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Framework"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{1}user\0\u{1}connected\0\u{3}failover_timeout\0\u{3}remaining_failover\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{3}task_counts\0\u{1}demands\0\u{3}wait_reason\0\u{3}wait_message\0\u{3}used_custom_resources\0\u{3}create_time\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{1}user\0\u{1}connected\0\u{3}failover_timeout\0\u{3}remaining_failover\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{3}task_counts\0\u{1}demands\0\u{3}wait_reason\0\u{3}wait_message\0\u{3}used_custom_resources\0\u{3}create_time\0\u{3}job_id\0")
 
   fileprivate class _StorageClass {
     var _frameworkID: String = String()
@@ -2137,6 +2155,7 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
     var _waitMessage: String = String()
     var _usedCustomResources: Dictionary<String,Double> = [:]
     var _createTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _jobID: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2163,6 +2182,7 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
       _waitMessage = source._waitMessage
       _usedCustomResources = source._usedCustomResources
       _createTime = source._createTime
+      _jobID = source._jobID
     }
   }
 
@@ -2197,6 +2217,7 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
         case 14: try { try decoder.decodeSingularStringField(value: &_storage._waitMessage) }()
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &_storage._usedCustomResources) }()
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._createTime) }()
+        case 17: try { try decoder.decodeSingularStringField(value: &_storage._jobID) }()
         default: break
         }
       }
@@ -2257,6 +2278,9 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
       try { if let v = _storage._createTime {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 16)
       } }()
+      if !_storage._jobID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._jobID, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2282,6 +2306,7 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
         if _storage._waitMessage != rhs_storage._waitMessage {return false}
         if _storage._usedCustomResources != rhs_storage._usedCustomResources {return false}
         if _storage._createTime != rhs_storage._createTime {return false}
+        if _storage._jobID != rhs_storage._jobID {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2293,7 +2318,7 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_DemandStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DemandStatus"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}resources\0\u{1}constraints\0\u{1}count\0\u{3}offered_count\0\u{3}decline_count\0\u{3}remaining_delay\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}resources\0\u{1}constraints\0\u{1}count\0\u{3}offered_count\0\u{3}decline_count\0\u{3}remaining_delay\0\u{1}gpus\0\u{3}custom_resources\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2308,6 +2333,8 @@ nonisolated extension Reeve_Api_V1_DemandStatus: SwiftProtobuf.Message, SwiftPro
       case 5: try { try decoder.decodeSingularInt64Field(value: &self.offeredCount) }()
       case 6: try { try decoder.decodeSingularInt32Field(value: &self.declineCount) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._remainingDelay) }()
+      case 8: try { try decoder.decodeSingularDoubleField(value: &self.gpus) }()
+      case 9: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &self.customResources) }()
       default: break
       }
     }
@@ -2339,6 +2366,12 @@ nonisolated extension Reeve_Api_V1_DemandStatus: SwiftProtobuf.Message, SwiftPro
     try { if let v = self._remainingDelay {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     } }()
+    if self.gpus.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.gpus, fieldNumber: 8)
+    }
+    if !self.customResources.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: self.customResources, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2350,6 +2383,8 @@ nonisolated extension Reeve_Api_V1_DemandStatus: SwiftProtobuf.Message, SwiftPro
     if lhs.offeredCount != rhs.offeredCount {return false}
     if lhs.declineCount != rhs.declineCount {return false}
     if lhs._remainingDelay != rhs._remainingDelay {return false}
+    if lhs.gpus != rhs.gpus {return false}
+    if lhs.customResources != rhs.customResources {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2357,7 +2392,7 @@ nonisolated extension Reeve_Api_V1_DemandStatus: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_Api_V1_OpenOffer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".OpenOffer"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}offer_id\0\u{3}framework_id\0\u{1}role\0\u{1}rack\0\u{1}resources\0\u{1}count\0\u{1}age\0\u{1}ttl\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}offer_id\0\u{3}framework_id\0\u{1}role\0\u{1}rack\0\u{1}resources\0\u{1}count\0\u{1}age\0\u{1}ttl\0\u{1}gpus\0\u{3}custom_resources\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2373,6 +2408,8 @@ nonisolated extension Reeve_Api_V1_OpenOffer: SwiftProtobuf.Message, SwiftProtob
       case 6: try { try decoder.decodeSingularInt64Field(value: &self.count) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._age) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._ttl) }()
+      case 9: try { try decoder.decodeSingularDoubleField(value: &self.gpus) }()
+      case 10: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &self.customResources) }()
       default: break
       }
     }
@@ -2407,6 +2444,12 @@ nonisolated extension Reeve_Api_V1_OpenOffer: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._ttl {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     } }()
+    if self.gpus.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.gpus, fieldNumber: 9)
+    }
+    if !self.customResources.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: self.customResources, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2419,6 +2462,8 @@ nonisolated extension Reeve_Api_V1_OpenOffer: SwiftProtobuf.Message, SwiftProtob
     if lhs.count != rhs.count {return false}
     if lhs._age != rhs._age {return false}
     if lhs._ttl != rhs._ttl {return false}
+    if lhs.gpus != rhs.gpus {return false}
+    if lhs.customResources != rhs.customResources {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

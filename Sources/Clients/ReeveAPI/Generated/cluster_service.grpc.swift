@@ -763,7 +763,7 @@ extension Reeve_Api_V1_ClusterService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Removes a framework and cancels its tasks. Its ID can't be used again.
+        /// > Removes a framework and cancels its tasks.
         /// > 
         /// > The framework's owner and operators may call this method.
         ///
@@ -1584,7 +1584,7 @@ extension Reeve_Api_V1_ClusterService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Removes a framework and cancels its tasks. Its ID can't be used again.
+        /// > Removes a framework and cancels its tasks.
         /// > 
         /// > The framework's owner and operators may call this method.
         ///
@@ -2459,7 +2459,7 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Removes a framework and cancels its tasks. Its ID can't be used again.
+    /// > Removes a framework and cancels its tasks.
     /// > 
     /// > The framework's owner and operators may call this method.
     ///
@@ -3324,7 +3324,7 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Removes a framework and cancels its tasks. Its ID can't be used again.
+    /// > Removes a framework and cancels its tasks.
     /// > 
     /// > The framework's owner and operators may call this method.
     ///

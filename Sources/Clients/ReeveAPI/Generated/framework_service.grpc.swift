@@ -60,7 +60,7 @@ extension Reeve_Api_V1_FrameworkService {
     /// > Lets you write a framework: a scheduler of your own that decides which tasks run next.
     /// > 
     /// > If you know your tasks in advance, `JobService.CreateJob` is simpler. The tasks of a framework form one
-    /// > job with the framework's ID, so `TaskService` shows them and their output.
+    /// > job, so `TaskService` shows them and their output.
     public protocol ClientProtocol: Sendable {
         /// Call the "OpenSession" method.
         ///
@@ -79,7 +79,8 @@ extension Reeve_Api_V1_FrameworkService {
         /// > If you close your side of the stream, the session ends at once.
         /// > 
         /// > The status of the call tells you how to continue:
-        /// > - UNAVAILABLE: the leader has changed. Subscribe again with the same ID, and send your demand again.
+        /// > - UNAVAILABLE: the leader has changed. Subscribe again with the same ID and your `job_id`. Then send your demand
+        /// >   and your progress again.
         /// > - DEADLINE_EXCEEDED: you sent nothing for ten seconds. Continue in the same way.
         /// > - ABORTED: the framework was torn down or removed, a newer session has its ID, or the ID belongs to
         /// >   another job or user. Don't subscribe again.
@@ -115,7 +116,7 @@ extension Reeve_Api_V1_FrameworkService {
     /// > Lets you write a framework: a scheduler of your own that decides which tasks run next.
     /// > 
     /// > If you know your tasks in advance, `JobService.CreateJob` is simpler. The tasks of a framework form one
-    /// > job with the framework's ID, so `TaskService` shows them and their output.
+    /// > job, so `TaskService` shows them and their output.
     public struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 
@@ -144,7 +145,8 @@ extension Reeve_Api_V1_FrameworkService {
         /// > If you close your side of the stream, the session ends at once.
         /// > 
         /// > The status of the call tells you how to continue:
-        /// > - UNAVAILABLE: the leader has changed. Subscribe again with the same ID, and send your demand again.
+        /// > - UNAVAILABLE: the leader has changed. Subscribe again with the same ID and your `job_id`. Then send your demand
+        /// >   and your progress again.
         /// > - DEADLINE_EXCEEDED: you sent nothing for ten seconds. Continue in the same way.
         /// > - ABORTED: the framework was torn down or removed, a newer session has its ID, or the ID belongs to
         /// >   another job or user. Don't subscribe again.
@@ -199,7 +201,8 @@ extension Reeve_Api_V1_FrameworkService.ClientProtocol {
     /// > If you close your side of the stream, the session ends at once.
     /// > 
     /// > The status of the call tells you how to continue:
-    /// > - UNAVAILABLE: the leader has changed. Subscribe again with the same ID, and send your demand again.
+    /// > - UNAVAILABLE: the leader has changed. Subscribe again with the same ID and your `job_id`. Then send your demand
+    /// >   and your progress again.
     /// > - DEADLINE_EXCEEDED: you sent nothing for ten seconds. Continue in the same way.
     /// > - ABORTED: the framework was torn down or removed, a newer session has its ID, or the ID belongs to
     /// >   another job or user. Don't subscribe again.
@@ -248,7 +251,8 @@ extension Reeve_Api_V1_FrameworkService.ClientProtocol {
     /// > If you close your side of the stream, the session ends at once.
     /// > 
     /// > The status of the call tells you how to continue:
-    /// > - UNAVAILABLE: the leader has changed. Subscribe again with the same ID, and send your demand again.
+    /// > - UNAVAILABLE: the leader has changed. Subscribe again with the same ID and your `job_id`. Then send your demand
+    /// >   and your progress again.
     /// > - DEADLINE_EXCEEDED: you sent nothing for ten seconds. Continue in the same way.
     /// > - ABORTED: the framework was torn down or removed, a newer session has its ID, or the ID belongs to
     /// >   another job or user. Don't subscribe again.

@@ -94,6 +94,58 @@ public nonisolated enum Reeve_Api_V1_RescindReason: SwiftProtobuf.Enum, Swift.Ca
 
 }
 
+/// Why the cluster wants resources back.
+public nonisolated enum Reeve_Api_V1_InverseOfferReason: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+
+  /// Not set. The master never sends this value.
+  case unspecified // = 0
+
+  /// The node is drained.
+  case drain // = 1
+
+  /// The machine is taken away, for example after a spot notice.
+  case interruption // = 2
+
+  /// Another role is below its guarantee. You can also end other tasks that free as much on one node.
+  /// If you end none, the rack chooses again at the deadline. Its choice is announced with no time left.
+  case reclaim // = 3
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .drain
+    case 2: self = .interruption
+    case 3: self = .reclaim
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .drain: return 1
+    case .interruption: return 2
+    case .reclaim: return 3
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [Reeve_Api_V1_InverseOfferReason] = [
+    .unspecified,
+    .drain,
+    .interruption,
+    .reclaim,
+  ]
+
+}
+
 /// A message from a framework to the master.
 public nonisolated struct Reeve_Api_V1_OpenSessionRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
@@ -206,6 +258,24 @@ public nonisolated struct Reeve_Api_V1_OpenSessionRequest: Sendable {
     set {request = .batch(newValue)}
   }
 
+  /// Asks which nodes have some files.
+  public var locate: Reeve_Api_V1_LocateFiles {
+    get {
+      if case .locate(let v)? = request {return v}
+      return Reeve_Api_V1_LocateFiles()
+    }
+    set {request = .locate(newValue)}
+  }
+
+  /// Replaces the progress that `reeve ps` and `Job.progress` show. The last one stays after the framework's end.
+  public var setProgress: Reeve_Api_V1_JobProgress {
+    get {
+      if case .setProgress(let v)? = request {return v}
+      return Reeve_Api_V1_JobProgress()
+    }
+    set {request = .setProgress(newValue)}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// Required. The content of the request.
@@ -232,6 +302,10 @@ public nonisolated struct Reeve_Api_V1_OpenSessionRequest: Sendable {
     case heartbeat(Reeve_Api_V1_Heartbeat)
     /// Several requests in one message. Leave `serial` at 0: each of them has its own.
     case batch(Reeve_Api_V1_RequestBatch)
+    /// Asks which nodes have some files.
+    case locate(Reeve_Api_V1_LocateFiles)
+    /// Replaces the progress that `reeve ps` and `Job.progress` show. The last one stays after the framework's end.
+    case setProgress(Reeve_Api_V1_JobProgress)
 
   }
 
@@ -326,6 +400,15 @@ public nonisolated struct Reeve_Api_V1_OpenSessionResponse: Sendable {
     set {event = .batch(newValue)}
   }
 
+  /// The cluster wants resources back.
+  public var inverseOffers: Reeve_Api_V1_InverseOffers {
+    get {
+      if case .inverseOffers(let v)? = event {return v}
+      return Reeve_Api_V1_InverseOffers()
+    }
+    set {event = .inverseOffers(newValue)}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   /// The content of the message. Ignore messages in which you know no field: later versions can add some.
@@ -344,6 +427,8 @@ public nonisolated struct Reeve_Api_V1_OpenSessionResponse: Sendable {
     case heartbeat(Reeve_Api_V1_Heartbeat)
     /// Several messages in one. You get it only if you have subscribed with `batches`.
     case batch(Reeve_Api_V1_ResponseBatch)
+    /// The cluster wants resources back.
+    case inverseOffers(Reeve_Api_V1_InverseOffers)
 
   }
 
@@ -370,8 +455,9 @@ public nonisolated struct Reeve_Api_V1_Subscribe: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Required. The ID of the framework and of its job: 1 to 64 letters, digits, "-", "_" or ".".
-  /// With the ID of an earlier session, you get its tasks back, and that session ends.
+  /// Required. The ID of the framework: 1 to 64 letters, digits, "-", "_" or ".".
+  /// If a framework with this ID exists, you get its tasks back, and its earlier session ends.
+  /// If it has ended, a new framework starts, with a new job and without tasks. The ID stays with its first user.
   public var frameworkID: String = String()
 
   /// A name for people, up to 256 bytes. Default: the ID.
@@ -394,6 +480,10 @@ public nonisolated struct Reeve_Api_V1_Subscribe: Sendable {
   /// If true, the master may combine its messages into a `batch`, which costs both sides less CPU time.
   public var batches: Bool = false
 
+  /// The `job_id` from your earlier `subscribed`. Set it when you reconnect: if that framework has ended meanwhile,
+  /// the call ends with ABORTED instead of starting a new one. Default: none.
+  public var jobID: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -407,11 +497,15 @@ public nonisolated struct Reeve_Api_V1_Subscribed: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// The ID of the framework. It is also the `job_id` of its tasks.
+  /// The ID of the framework.
   public var frameworkID: String = String()
 
   /// Whether the framework had subscribed before. If so, updates that you haven't acknowledged come again.
   public var resumed: Bool = false
+
+  /// The job with the framework's tasks. It equals `framework_id`, unless an earlier framework had that ID.
+  /// Then it is a number that Reeve assigns, such as "42".
+  public var jobID: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -443,8 +537,7 @@ public nonisolated struct Reeve_Api_V1_Demand: Sendable {
   /// Your number for this demand, which its offers repeat. Each demand needs another one.
   public var key: UInt32 = 0
 
-  /// Required. The size of one slice, with at least 0.001 CPUs.
-  /// The request fails if the slice fits on no node.
+  /// Required. The size of one slice, with at least 0.001 CPUs. The memory is 0, or at least 1 MiB.
   public var resources: Reeve_Api_V1_Resources {
     get {_resources ?? Reeve_Api_V1_Resources()}
     set {_resources = newValue}
@@ -454,16 +547,16 @@ public nonisolated struct Reeve_Api_V1_Demand: Sendable {
   /// Clears the value of `resources`. Subsequent reads from it will return its default value.
   public mutating func clearResources() {self._resources = nil}
 
-  /// The number of slices, 0 or more.
+  /// The number of slices, 0 or more. Your open offers have at most 16,384 slices together, and 1,024 pinned ones.
   public var count: Int32 = 0
 
   /// Conditions that the node must meet, at most 16. The tasks in these slices inherit them.
   public var constraints: [Reeve_Api_V1_Constraint] = []
 
-  /// The names of racks that you prefer. Empty: no preference.
+  /// The names of at most 64 racks that you prefer. Empty: no preference.
   public var preferredRacks: [String] = []
 
-  /// How long you get only offers of `preferred_racks`, up to 3,650 days. Default: 0.
+  /// How long you get only offers of `preferred_racks`, or of nodes with `inputs`, up to 3,650 days. Default: 0.
   public var preferenceTimeout: SwiftProtobuf.Google_Protobuf_Duration {
     get {_preferenceTimeout ?? SwiftProtobuf.Google_Protobuf_Duration()}
     set {_preferenceTimeout = newValue}
@@ -475,6 +568,28 @@ public nonisolated struct Reeve_Api_V1_Demand: Sendable {
 
   /// If true, each offer names its node. If false, the rack scheduler chooses the node later, which is faster.
   public var pinned: Bool = false
+
+  /// The GPUs of one slice: a whole number, or a fraction of one GPU in steps of 0.001. Default: 0.
+  public var gpus: Double = 0
+
+  /// The other custom resources of one slice, such as {"port": 2}. At most 16 kinds, each 1 to 1,000,000.
+  /// Nodes have ports only if their agent has `--resource port=[20000-20099]`. The agent chooses the numbers, and the
+  /// task finds them in a variable such as REEVE_PORT.
+  public var customResources: Dictionary<String,Int64> = [:]
+
+  /// Files that the tasks will read, as in `TaskSpec.inputs` but without placeholders. At most 64.
+  /// The nodes with most of their bytes are offered first, and the slices are pinned. Tasks still list their own inputs.
+  public var inputs: [String] = []
+
+  /// The `image` that the tasks will have, so that you get only nodes that can run it. Default: none.
+  public var image: String = String()
+
+  /// The `driver` that the tasks will have, so that you get only nodes that have it. Default: none.
+  public var driver: String = String()
+
+  /// If true, a slice that fits on no node and in no pool waits for a new node. By default, the request fails with the
+  /// code `exceeds-largest-node` or `no-matching-node`, and the message names the cause. Each `set_demand` checks this.
+  public var allowPending: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -530,7 +645,8 @@ public nonisolated struct Reeve_Api_V1_Offer: Sendable {
   public var node: String = String()
 
   /// The time until the offer expires, usually 30 seconds. If another framework waits for the resources,
-  /// the offer is rescinded after one second.
+  /// the offer is rescinded after one second. If you have answered no other offer meanwhile, you lose all of them.
+  /// You then get none for 20 seconds. A late `accept` or `decline` ends this pause, but not twice in a row.
   public var ttl: SwiftProtobuf.Google_Protobuf_Duration {
     get {_ttl ?? SwiftProtobuf.Google_Protobuf_Duration()}
     set {_ttl = newValue}
@@ -539,6 +655,18 @@ public nonisolated struct Reeve_Api_V1_Offer: Sendable {
   public var hasTtl: Bool {self._ttl != nil}
   /// Clears the value of `ttl`. Subsequent reads from it will return its default value.
   public mutating func clearTtl() {self._ttl = nil}
+
+  /// The GPUs of one slice.
+  public var gpus: Double = 0
+
+  /// The other custom resources of one slice.
+  public var customResources: Dictionary<String,Int64> = [:]
+
+  /// The attributes of `node`, as in `Node.attributes`. Empty without `node`.
+  public var attributes: Dictionary<String,String> = [:]
+
+  /// The host name or IP address at which the cluster reaches `node`, without a port. Empty without `node`.
+  public var host: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -562,7 +690,11 @@ public nonisolated struct Reeve_Api_V1_AcceptOffers: Sendable {
 
   /// Required. The tasks, which must fit into the slices together. Give each a `task_id` that is new in
   /// this framework. They start at once in their slices, so they can't have `dependencies`, `begin_time`, `constraints`,
-  /// `custom_resources`, `max_memory_bytes`, `array.max_parallel` or rules for their placement.
+  /// `max_memory_bytes`, `array.max_parallel` or rules for their placement. All other settings work as in a job.
+  ///
+  /// Each of `cpus`, `memory_bytes`, `disk_bytes`, `gpus` and `custom_resources` defaults to the value of one slice.
+  /// The offers must then agree in that value. The memory is a limit, unless it is 0.
+  /// A fraction of a GPU needs a slice with at most one GPU. The tasks can have at most 1,024 different sizes.
   public var tasks: [Reeve_Api_V1_TaskSpec] = []
 
   /// A text that is unique in the framework: 1 to 64 letters, digits, "-", "_" and ".". If you repeat the request with
@@ -575,6 +707,9 @@ public nonisolated struct Reeve_Api_V1_AcceptOffers: Sendable {
 }
 
 /// Returns offers unused. The next offers for their demands come after 0.1 to 5 seconds.
+///
+/// A declined node isn't offered again for that demand while other nodes have room.
+/// Offers without a node decline their rack. The limits of `preference_timeout` still apply.
 public nonisolated struct Reeve_Api_V1_DeclineOffers: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -599,6 +734,99 @@ public nonisolated struct Reeve_Api_V1_OffersRescinded: Sendable {
 
   /// Why they are withdrawn.
   public var reason: Reeve_Api_V1_RescindReason = .unspecified
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// Announces that running tasks are going to be stopped. You needn't answer.
+///
+/// Move their work elsewhere, and end them yourself or with `kill`. Otherwise they get SIGTERM after the deadline,
+/// become pending, and start again without an offer. Tasks with a `checkpoint` can be stopped at once.
+/// Each new session gets the announcements that still apply.
+/// A task can be announced again, for example with another deadline. You aren't told if the reason goes away.
+public nonisolated struct Reeve_Api_V1_InverseOffers: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// One or more inverse offers.
+  public var offers: [Reeve_Api_V1_InverseOffer] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// Your tasks on one node that the cluster wants to end.
+public nonisolated struct Reeve_Api_V1_InverseOffer: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The name of the node.
+  public var node: String = String()
+
+  /// The IDs of one or more tasks.
+  public var taskIds: [String] = []
+
+  /// Why the cluster wants their resources.
+  public var reason: Reeve_Api_V1_InverseOfferReason = .unspecified
+
+  /// The time from now to the deadline. 0: the tasks are being stopped already.
+  /// Absent: a drain without a deadline, which waits until the tasks end.
+  public var timeLeft: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_timeLeft ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_timeLeft = newValue}
+  }
+  /// Returns true if `timeLeft` has been explicitly set.
+  public var hasTimeLeft: Bool {self._timeLeft != nil}
+  /// Clears the value of `timeLeft`. Subsequent reads from it will return its default value.
+  public mutating func clearTimeLeft() {self._timeLeft = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _timeLeft: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
+/// Asks which nodes have some files. Set a `serial`, because the answer is in `SessionReply.locations`.
+///
+/// The master asks all racks, so the reply can come after those of later requests. At most 16 such requests can be
+/// unanswered. Beyond that, the error code is `unavailable`. It is also that while a rack reconnects, or if one doesn't
+/// answer within 10 seconds.
+public nonisolated struct Reeve_Api_V1_LocateFiles: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. 1 to 1,000 files, as in `TaskSpec.inputs` but without placeholders.
+  public var inputs: [String] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The nodes that have a file or are fetching it.
+public nonisolated struct Reeve_Api_V1_FileLocation: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The file, as you have named it.
+  public var input: String = String()
+
+  /// The size in bytes. 0 if no node has the file.
+  public var sizeBytes: Int64 = 0
+
+  /// The names of at most 64 nodes, sorted. Empty: the file is empty, or no node of a connected rack has it.
+  public var nodes: [String] = []
+
+  /// The rack of each node in `nodes`.
+  public var racks: [String] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -707,6 +935,7 @@ public nonisolated struct Reeve_Api_V1_ReconcileTasks: Sendable {
   // methods supported on all messages.
 
   /// The IDs of at most 10,000 tasks. Empty: all tasks that haven't ended or have an unacknowledged result.
+  /// At most 4 requests for all tasks can be unanswered. Further ones fail with the code `unavailable`.
   public var taskIds: [String] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -733,11 +962,18 @@ public nonisolated struct Reeve_Api_V1_SendTaskMessage: Sendable {
   public init() {}
 }
 
-/// Removes the framework and cancels its tasks. Its ID can't be used again. The call then ends with ABORTED.
+/// Ends the framework and cancels its remaining tasks. The call then ends with ABORTED. The ID can be used again.
+///
+/// JobService.CancelJob and ClusterService.RemoveFramework end a framework as cancelled. So does the end of its
+/// `failover_timeout`. If that is 0, the state follows from its tasks, unless its progress shows unfinished work.
 public nonisolated struct Reeve_Api_V1_TearDown: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
+
+  /// The final state of the framework's job, whatever the states of its tasks: completed, failed or cancelled.
+  /// Default: failed if a task has failed, otherwise completed.
+  public var state: Reeve_Api_V1_JobState = .unspecified
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -778,6 +1014,13 @@ public nonisolated struct Reeve_Api_V1_SessionReply: Sendable {
   /// For `set_demand`, the number of demands.
   public var count: Int64 = 0
 
+  /// For `locate`, one entry per input, in the same order.
+  public var locations: [Reeve_Api_V1_FileLocation] = []
+
+  /// For `accept`, the slices that got tasks, in the order of `offer_ids`. They were subtracted from your demand.
+  /// Empty: the request was a repetition, so it has changed nothing.
+  public var usedSlices: [Int32] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -793,9 +1036,13 @@ nonisolated extension Reeve_Api_V1_RescindReason: SwiftProtobuf._ProtoNameProvid
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0RESCIND_REASON_UNSPECIFIED\0\u{1}RESCIND_REASON_EXPIRED\0\u{1}RESCIND_REASON_WANTED_BY_OTHERS\0\u{1}RESCIND_REASON_RACK_LOST\0\u{1}RESCIND_REASON_NODE_LOST\0\u{1}RESCIND_REASON_BEYOND_LIMIT\0\u{1}RESCIND_REASON_NOT_DEMANDED\0")
 }
 
+nonisolated extension Reeve_Api_V1_InverseOfferReason: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0INVERSE_OFFER_REASON_UNSPECIFIED\0\u{1}INVERSE_OFFER_REASON_DRAIN\0\u{1}INVERSE_OFFER_REASON_INTERRUPTION\0\u{1}INVERSE_OFFER_REASON_RECLAIM\0")
+}
+
 nonisolated extension Reeve_Api_V1_OpenSessionRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".OpenSessionRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}serial\0\u{1}subscribe\0\u{3}set_demand\0\u{1}accept\0\u{1}decline\0\u{1}acknowledge\0\u{1}kill\0\u{1}reconcile\0\u{3}send_message\0\u{3}tear_down\0\u{1}heartbeat\0\u{1}batch\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}serial\0\u{1}subscribe\0\u{3}set_demand\0\u{1}accept\0\u{1}decline\0\u{1}acknowledge\0\u{1}kill\0\u{1}reconcile\0\u{3}send_message\0\u{3}tear_down\0\u{1}heartbeat\0\u{1}batch\0\u{1}locate\0\u{3}set_progress\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -947,6 +1194,32 @@ nonisolated extension Reeve_Api_V1_OpenSessionRequest: SwiftProtobuf.Message, Sw
           self.request = .batch(v)
         }
       }()
+      case 13: try {
+        var v: Reeve_Api_V1_LocateFiles?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .locate(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .locate(v)
+        }
+      }()
+      case 14: try {
+        var v: Reeve_Api_V1_JobProgress?
+        var hadOneofValue = false
+        if let current = self.request {
+          hadOneofValue = true
+          if case .setProgress(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.request = .setProgress(v)
+        }
+      }()
       default: break
       }
     }
@@ -1005,6 +1278,14 @@ nonisolated extension Reeve_Api_V1_OpenSessionRequest: SwiftProtobuf.Message, Sw
       guard case .batch(let v)? = self.request else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
     }()
+    case .locate?: try {
+      guard case .locate(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
+    }()
+    case .setProgress?: try {
+      guard case .setProgress(let v)? = self.request else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 14)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -1050,7 +1331,7 @@ nonisolated extension Reeve_Api_V1_RequestBatch: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_Api_V1_OpenSessionResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".OpenSessionResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subscribed\0\u{1}offers\0\u{1}rescinded\0\u{1}updates\0\u{1}reply\0\u{1}heartbeat\0\u{1}batch\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}subscribed\0\u{1}offers\0\u{1}rescinded\0\u{1}updates\0\u{1}reply\0\u{1}heartbeat\0\u{1}batch\0\u{3}inverse_offers\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1149,6 +1430,19 @@ nonisolated extension Reeve_Api_V1_OpenSessionResponse: SwiftProtobuf.Message, S
           self.event = .batch(v)
         }
       }()
+      case 8: try {
+        var v: Reeve_Api_V1_InverseOffers?
+        var hadOneofValue = false
+        if let current = self.event {
+          hadOneofValue = true
+          if case .inverseOffers(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.event = .inverseOffers(v)
+        }
+      }()
       default: break
       }
     }
@@ -1187,6 +1481,10 @@ nonisolated extension Reeve_Api_V1_OpenSessionResponse: SwiftProtobuf.Message, S
     case .batch?: try {
       guard case .batch(let v)? = self.event else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    }()
+    case .inverseOffers?: try {
+      guard case .inverseOffers(let v)? = self.event else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     }()
     case nil: break
     }
@@ -1232,7 +1530,7 @@ nonisolated extension Reeve_Api_V1_ResponseBatch: SwiftProtobuf.Message, SwiftPr
 
 nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Subscribe"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{3}failover_timeout\0\u{1}batches\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{3}failover_timeout\0\u{1}batches\0\u{3}job_id\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1245,6 +1543,7 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
       case 3: try { try decoder.decodeSingularStringField(value: &self.role) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._failoverTimeout) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.batches) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
       default: break
       }
     }
@@ -1270,6 +1569,9 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
     if self.batches != false {
       try visitor.visitSingularBoolField(value: self.batches, fieldNumber: 5)
     }
+    if !self.jobID.isEmpty {
+      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1279,6 +1581,7 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
     if lhs.role != rhs.role {return false}
     if lhs._failoverTimeout != rhs._failoverTimeout {return false}
     if lhs.batches != rhs.batches {return false}
+    if lhs.jobID != rhs.jobID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1286,7 +1589,7 @@ nonisolated extension Reeve_Api_V1_Subscribe: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_Subscribed: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Subscribed"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{1}resumed\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{1}resumed\0\u{3}job_id\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1296,6 +1599,7 @@ nonisolated extension Reeve_Api_V1_Subscribed: SwiftProtobuf.Message, SwiftProto
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.frameworkID) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.resumed) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
       default: break
       }
     }
@@ -1308,12 +1612,16 @@ nonisolated extension Reeve_Api_V1_Subscribed: SwiftProtobuf.Message, SwiftProto
     if self.resumed != false {
       try visitor.visitSingularBoolField(value: self.resumed, fieldNumber: 2)
     }
+    if !self.jobID.isEmpty {
+      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_Subscribed, rhs: Reeve_Api_V1_Subscribed) -> Bool {
     if lhs.frameworkID != rhs.frameworkID {return false}
     if lhs.resumed != rhs.resumed {return false}
+    if lhs.jobID != rhs.jobID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1351,7 +1659,7 @@ nonisolated extension Reeve_Api_V1_SetDemand: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_Demand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Demand"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}resources\0\u{1}count\0\u{1}constraints\0\u{3}preferred_racks\0\u{3}preference_timeout\0\u{1}pinned\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}resources\0\u{1}count\0\u{1}constraints\0\u{3}preferred_racks\0\u{3}preference_timeout\0\u{1}pinned\0\u{1}gpus\0\u{3}custom_resources\0\u{1}inputs\0\u{1}image\0\u{1}driver\0\u{3}allow_pending\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1366,6 +1674,12 @@ nonisolated extension Reeve_Api_V1_Demand: SwiftProtobuf.Message, SwiftProtobuf.
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.preferredRacks) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._preferenceTimeout) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.pinned) }()
+      case 8: try { try decoder.decodeSingularDoubleField(value: &self.gpus) }()
+      case 9: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &self.customResources) }()
+      case 10: try { try decoder.decodeRepeatedStringField(value: &self.inputs) }()
+      case 11: try { try decoder.decodeSingularStringField(value: &self.image) }()
+      case 12: try { try decoder.decodeSingularStringField(value: &self.driver) }()
+      case 13: try { try decoder.decodeSingularBoolField(value: &self.allowPending) }()
       default: break
       }
     }
@@ -1397,6 +1711,24 @@ nonisolated extension Reeve_Api_V1_Demand: SwiftProtobuf.Message, SwiftProtobuf.
     if self.pinned != false {
       try visitor.visitSingularBoolField(value: self.pinned, fieldNumber: 7)
     }
+    if self.gpus.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.gpus, fieldNumber: 8)
+    }
+    if !self.customResources.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: self.customResources, fieldNumber: 9)
+    }
+    if !self.inputs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.inputs, fieldNumber: 10)
+    }
+    if !self.image.isEmpty {
+      try visitor.visitSingularStringField(value: self.image, fieldNumber: 11)
+    }
+    if !self.driver.isEmpty {
+      try visitor.visitSingularStringField(value: self.driver, fieldNumber: 12)
+    }
+    if self.allowPending != false {
+      try visitor.visitSingularBoolField(value: self.allowPending, fieldNumber: 13)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1408,6 +1740,12 @@ nonisolated extension Reeve_Api_V1_Demand: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.preferredRacks != rhs.preferredRacks {return false}
     if lhs._preferenceTimeout != rhs._preferenceTimeout {return false}
     if lhs.pinned != rhs.pinned {return false}
+    if lhs.gpus != rhs.gpus {return false}
+    if lhs.customResources != rhs.customResources {return false}
+    if lhs.inputs != rhs.inputs {return false}
+    if lhs.image != rhs.image {return false}
+    if lhs.driver != rhs.driver {return false}
+    if lhs.allowPending != rhs.allowPending {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1445,7 +1783,7 @@ nonisolated extension Reeve_Api_V1_Offers: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_Api_V1_Offer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Offer"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}offer_id\0\u{3}demand_key\0\u{1}resources\0\u{1}count\0\u{1}rack\0\u{1}node\0\u{1}ttl\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}offer_id\0\u{3}demand_key\0\u{1}resources\0\u{1}count\0\u{1}rack\0\u{1}node\0\u{1}ttl\0\u{1}gpus\0\u{3}custom_resources\0\u{1}attributes\0\u{1}host\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1460,6 +1798,10 @@ nonisolated extension Reeve_Api_V1_Offer: SwiftProtobuf.Message, SwiftProtobuf._
       case 5: try { try decoder.decodeSingularStringField(value: &self.rack) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.node) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._ttl) }()
+      case 8: try { try decoder.decodeSingularDoubleField(value: &self.gpus) }()
+      case 9: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &self.customResources) }()
+      case 10: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.attributes) }()
+      case 11: try { try decoder.decodeSingularStringField(value: &self.host) }()
       default: break
       }
     }
@@ -1491,6 +1833,18 @@ nonisolated extension Reeve_Api_V1_Offer: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._ttl {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
     } }()
+    if self.gpus.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.gpus, fieldNumber: 8)
+    }
+    if !self.customResources.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: self.customResources, fieldNumber: 9)
+    }
+    if !self.attributes.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.attributes, fieldNumber: 10)
+    }
+    if !self.host.isEmpty {
+      try visitor.visitSingularStringField(value: self.host, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1502,6 +1856,10 @@ nonisolated extension Reeve_Api_V1_Offer: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.rack != rhs.rack {return false}
     if lhs.node != rhs.node {return false}
     if lhs._ttl != rhs._ttl {return false}
+    if lhs.gpus != rhs.gpus {return false}
+    if lhs.customResources != rhs.customResources {return false}
+    if lhs.attributes != rhs.attributes {return false}
+    if lhs.host != rhs.host {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1607,6 +1965,160 @@ nonisolated extension Reeve_Api_V1_OffersRescinded: SwiftProtobuf.Message, Swift
   public static func ==(lhs: Reeve_Api_V1_OffersRescinded, rhs: Reeve_Api_V1_OffersRescinded) -> Bool {
     if lhs.offerIds != rhs.offerIds {return false}
     if lhs.reason != rhs.reason {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_InverseOffers: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".InverseOffers"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}offers\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.offers) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.offers.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.offers, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_InverseOffers, rhs: Reeve_Api_V1_InverseOffers) -> Bool {
+    if lhs.offers != rhs.offers {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_InverseOffer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".InverseOffer"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}task_ids\0\u{1}reason\0\u{3}time_left\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.taskIds) }()
+      case 3: try { try decoder.decodeSingularEnumField(value: &self.reason) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._timeLeft) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.node.isEmpty {
+      try visitor.visitSingularStringField(value: self.node, fieldNumber: 1)
+    }
+    if !self.taskIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.taskIds, fieldNumber: 2)
+    }
+    if self.reason != .unspecified {
+      try visitor.visitSingularEnumField(value: self.reason, fieldNumber: 3)
+    }
+    try { if let v = self._timeLeft {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_InverseOffer, rhs: Reeve_Api_V1_InverseOffer) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.taskIds != rhs.taskIds {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs._timeLeft != rhs._timeLeft {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_LocateFiles: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".LocateFiles"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}inputs\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.inputs) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.inputs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.inputs, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_LocateFiles, rhs: Reeve_Api_V1_LocateFiles) -> Bool {
+    if lhs.inputs != rhs.inputs {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_FileLocation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".FileLocation"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}input\0\u{3}size_bytes\0\u{1}nodes\0\u{1}racks\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.input) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.sizeBytes) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.nodes) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.racks) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.input.isEmpty {
+      try visitor.visitSingularStringField(value: self.input, fieldNumber: 1)
+    }
+    if self.sizeBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.sizeBytes, fieldNumber: 2)
+    }
+    if !self.nodes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.nodes, fieldNumber: 3)
+    }
+    if !self.racks.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.racks, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_FileLocation, rhs: Reeve_Api_V1_FileLocation) -> Bool {
+    if lhs.input != rhs.input {return false}
+    if lhs.sizeBytes != rhs.sizeBytes {return false}
+    if lhs.nodes != rhs.nodes {return false}
+    if lhs.racks != rhs.racks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1838,18 +2350,29 @@ nonisolated extension Reeve_Api_V1_SendTaskMessage: SwiftProtobuf.Message, Swift
 
 nonisolated extension Reeve_Api_V1_TearDown: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TearDown"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}state\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    // Load everything into unknown fields
-    while try decoder.nextFieldNumber() != nil {}
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.state) }()
+      default: break
+      }
+    }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.state != .unspecified {
+      try visitor.visitSingularEnumField(value: self.state, fieldNumber: 1)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_TearDown, rhs: Reeve_Api_V1_TearDown) -> Bool {
+    if lhs.state != rhs.state {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1876,7 +2399,7 @@ nonisolated extension Reeve_Api_V1_Heartbeat: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_SessionReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".SessionReply"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}serial\0\u{1}error\0\u{1}count\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}serial\0\u{1}error\0\u{1}count\0\u{1}locations\0\u{3}used_slices\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1887,6 +2410,8 @@ nonisolated extension Reeve_Api_V1_SessionReply: SwiftProtobuf.Message, SwiftPro
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.serial) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._error) }()
       case 3: try { try decoder.decodeSingularInt64Field(value: &self.count) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.locations) }()
+      case 5: try { try decoder.decodeRepeatedInt32Field(value: &self.usedSlices) }()
       default: break
       }
     }
@@ -1906,6 +2431,12 @@ nonisolated extension Reeve_Api_V1_SessionReply: SwiftProtobuf.Message, SwiftPro
     if self.count != 0 {
       try visitor.visitSingularInt64Field(value: self.count, fieldNumber: 3)
     }
+    if !self.locations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.locations, fieldNumber: 4)
+    }
+    if !self.usedSlices.isEmpty {
+      try visitor.visitPackedInt32Field(value: self.usedSlices, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1913,6 +2444,8 @@ nonisolated extension Reeve_Api_V1_SessionReply: SwiftProtobuf.Message, SwiftPro
     if lhs.serial != rhs.serial {return false}
     if lhs._error != rhs._error {return false}
     if lhs.count != rhs.count {return false}
+    if lhs.locations != rhs.locations {return false}
+    if lhs.usedSlices != rhs.usedSlices {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -855,7 +855,7 @@ public nonisolated struct Reeve_Api_V1_Job: @unchecked Sendable {
     set {_uniqueStorage()._labels = newValue}
   }
 
-  /// The state, which follows from the states of the tasks.
+  /// The state, which follows from the states of the tasks. A framework chooses the final state of its job.
   public var state: Reeve_Api_V1_JobState {
     get {_storage._state}
     set {_uniqueStorage()._state = newValue}
@@ -961,11 +961,47 @@ public nonisolated struct Reeve_Api_V1_Job: @unchecked Sendable {
     set {_uniqueStorage()._powerCutTaskCount = newValue}
   }
 
+  /// The progress that the job's framework has reported. Not set: none.
+  public var progress: Reeve_Api_V1_JobProgress {
+    get {_storage._progress ?? Reeve_Api_V1_JobProgress()}
+    set {_uniqueStorage()._progress = newValue}
+  }
+  /// Returns true if `progress` has been explicitly set.
+  public var hasProgress: Bool {_storage._progress != nil}
+  /// Clears the value of `progress`. Subsequent reads from it will return its default value.
+  public mutating func clearProgress() {_uniqueStorage()._progress = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The progress of a framework in its own units of work, which needn't be tasks. All numbers are 0 or more.
+public nonisolated struct Reeve_Api_V1_JobProgress: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The name of the units in the plural, such as "calls". 1 to 16 letters from a to z.
+  public var unit: String = String()
+
+  /// All units so far, at least the sum of the next three fields. The rest is pending.
+  public var total: Int64 = 0
+
+  /// The units that are being worked on.
+  public var running: Int64 = 0
+
+  /// The units that have succeeded.
+  public var completed: Int64 = 0
+
+  /// The units that have failed.
+  public var failed: Int64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 /// The attempts of a job that started with inputs, by the source of most of their input bytes. Each counts when it ends.
@@ -1709,7 +1745,7 @@ nonisolated extension Reeve_Api_V1_CheckpointPolicy: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Job"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -1729,6 +1765,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _signal: Int32? = nil
     var _stopped: Bool = false
     var _powerCutTaskCount: Int32 = 0
+    var _progress: Reeve_Api_V1_JobProgress? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1756,6 +1793,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       _signal = source._signal
       _stopped = source._stopped
       _powerCutTaskCount = source._powerCutTaskCount
+      _progress = source._progress
     }
   }
 
@@ -1791,6 +1829,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 15: try { try decoder.decodeSingularInt32Field(value: &_storage._signal) }()
         case 16: try { try decoder.decodeSingularBoolField(value: &_storage._stopped) }()
         case 17: try { try decoder.decodeSingularInt32Field(value: &_storage._powerCutTaskCount) }()
+        case 18: try { try decoder.decodeSingularMessageField(value: &_storage._progress) }()
         default: break
         }
       }
@@ -1854,6 +1893,9 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       if _storage._powerCutTaskCount != 0 {
         try visitor.visitSingularInt32Field(value: _storage._powerCutTaskCount, fieldNumber: 17)
       }
+      try { if let v = _storage._progress {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1880,10 +1922,61 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._signal != rhs_storage._signal {return false}
         if _storage._stopped != rhs_storage._stopped {return false}
         if _storage._powerCutTaskCount != rhs_storage._powerCutTaskCount {return false}
+        if _storage._progress != rhs_storage._progress {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_JobProgress: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".JobProgress"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}unit\0\u{1}total\0\u{1}running\0\u{1}completed\0\u{1}failed\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.unit) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.total) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.running) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.completed) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self.failed) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.unit.isEmpty {
+      try visitor.visitSingularStringField(value: self.unit, fieldNumber: 1)
+    }
+    if self.total != 0 {
+      try visitor.visitSingularInt64Field(value: self.total, fieldNumber: 2)
+    }
+    if self.running != 0 {
+      try visitor.visitSingularInt64Field(value: self.running, fieldNumber: 3)
+    }
+    if self.completed != 0 {
+      try visitor.visitSingularInt64Field(value: self.completed, fieldNumber: 4)
+    }
+    if self.failed != 0 {
+      try visitor.visitSingularInt64Field(value: self.failed, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_JobProgress, rhs: Reeve_Api_V1_JobProgress) -> Bool {
+    if lhs.unit != rhs.unit {return false}
+    if lhs.total != rhs.total {return false}
+    if lhs.running != rhs.running {return false}
+    if lhs.completed != rhs.completed {return false}
+    if lhs.failed != rhs.failed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

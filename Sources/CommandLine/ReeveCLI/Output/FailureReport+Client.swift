@@ -12,7 +12,7 @@ extension FailureReport {
   {
     var tasks: [Reeve_Api_V1_Task] = []
     var longer: JobID?
-    for job in jobs where job.taskCounts.failed > 0 {
+    for job in jobs where job.taskCounts.failed > 0 && job.state != .completed {
       // If all failures come from dependencies on other jobs, the first one explains the others.
       let count = max(1, job.taskCounts.ownFailures)
       let limit = min(count, Self.tasksMax - tasks.count)

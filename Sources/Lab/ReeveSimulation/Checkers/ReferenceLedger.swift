@@ -251,7 +251,7 @@ struct ReferenceLedger: Sendable {
       nodeNames[node.number] = node.name
       highestGeneration = max(highestGeneration, node.lowestGeneration)
     case .frameworkSubscribed(let framework):
-      guard frameworkJobs.insert(framework.info.id).inserted else { return }
+      guard frameworkJobs.insert(framework.jobID).inserted else { return }
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
     case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten,
       .frameworkRemoved, .endsAcknowledged,

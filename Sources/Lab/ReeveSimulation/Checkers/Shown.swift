@@ -29,7 +29,7 @@ struct Shown: Checker {
     case .answered(_, .explained(let explanation)): return observe(explanation.task, ledger)
     case .located, .holdersFound, .submitted, .obeyed, .forgotten, .answered, .watchEnded, .followRefused,
       .refuseRack, .copied, .welcomed, .offered, .rescinded, .updated, .replied, .refuseFramework,
-      .accessAnswered, .provider, .saveFiles:
+      .inverseOffered, .accessAnswered, .provider, .saveFiles:
       return []
     }
   }

@@ -112,7 +112,7 @@ package struct AgentCore: Core {
     case .used(let usage): used(usage)
     case .diskMeasured(let sample): measured(sample, at: now)
     case .driver(let event): handleDriverEvent(event, at: now)
-    case .interrupted(let cause, let time): interrupt(cause, within: time, at: now.boot)
+    case .interrupted(let cause, let time): interrupt(cause, within: time, at: now)
     case .interruptionWithdrawn: withdrawInterruption()
     case .handedOver: handedOver()
     case .synced(let storedRecord): synced(storedRecord)

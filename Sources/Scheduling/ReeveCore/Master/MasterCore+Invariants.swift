@@ -67,6 +67,7 @@ extension MasterCore {
       problems.append("task \(task) has not ended well, and what it has set is kept")
     }
     return problems + sharingViolations() + priorityViolations() + reservationViolations()
+      + inverseOfferViolations()
   }
 
   /// Checks that each pending reservation of the queue has a ready task. Otherwise tasks that fit would wait
@@ -126,6 +127,13 @@ extension MasterCore {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape)
     }
     var violations: [String] = []
+    for number in cluster.state.frameworks.live where leadership.isLeading && number != .batch {
+      if allocator.reservations.count(of: number)
+        != allocator.reservations.rows.values.count(where: { $0.framework == number })
+      {
+        violations.append("the reservations of framework \(number) are miscounted")
+      }
+    }
     for i in usageByFramework.indices {
       let number = FrameworkNumber(UInt32(i))
       if usageByFramework[i] != cluster.state.frameworks[number].used {

@@ -48,6 +48,8 @@ package struct MasterCore: Core {
     package var offerExpiry = TimeSpan.seconds(30)
     /// An unanswered offer expires after this time if another framework needs the resources.
     package var contestedOfferTimeout = TimeSpan.seconds(1)
+    /// A framework that has answered nothing in that time gets no offers for this one. Others keep 20 of 21 parts.
+    package var silencePause = TimeSpan.seconds(20)
     /// The pause of a demand after a declined or expired offer. It doubles with each further one, up to
     /// `declinePauseMax`.
     package var declinePause = TimeSpan.milliseconds(100)
@@ -130,7 +132,8 @@ package struct MasterCore: Core {
     case .restricted(let event): handle(restricted: event, at: now, into: &effects)
     case .watchOpened(let request, let jobs): openWatch(jobs, for: request, into: &effects)
     case .followOpened(let request, let selector): openFollow(selector, for: request, into: &effects)
-    case .frameworkSubscribed(let session, let info): subscribe(info, on: session, at: now, into: &effects)
+    case .frameworkSubscribed(let session, let info, let job):
+      subscribe(info, resuming: job, on: session, at: now, into: &effects)
     case .frameworkSaid(let session, let number, let request):
       handle(request, number, on: session, at: now, into: &effects)
     case .frameworkDisconnected(let session): disconnectFramework(session, at: now.boot, into: &effects)
@@ -154,6 +157,7 @@ package struct MasterCore: Core {
     reviewAbsentNodes(at: now.boot)
     enqueueReadyTasks(at: now)
     failDoomedTasks(at: now.wall, into: &effects)
+    finishFileSearches(at: now.boot, into: &effects)
     // Allocation waits until all ready tasks are queued. Otherwise tasks of lower rank could start first.
     if !leadership.isDiskLow, queue.pending.isEmpty { allocate(at: now, into: &effects) }
     scale(at: now, into: &effects)
@@ -162,6 +166,7 @@ package struct MasterCore: Core {
     }
     for rack in cluster.state.registry.rackList { sendCommands(to: rack, at: now, into: &effects) }
     notifyFrameworks(into: &effects)
+    sendInverseOffers(at: now, into: &effects)
     notifySubscribers(at: now, into: &effects)
     leadership.endTurn(at: now.boot, every: settings.lateTurn)
     leadership.expectTurn(at: nextDeadline)
@@ -187,6 +192,7 @@ package struct MasterCore: Core {
     usage.recordEntry(entry, before: cluster.state)
     cluster.apply(entry, queued: &queue.pending)
     noteUrgency(entry)
+    frameworks.evictions.recordEntry(entry, drains: cluster.state.registry.drains)
     if entry.changesSharing || cluster.state.frameworks.live.count != frameworkCount {
       allocator.sorter = nil
     }

@@ -37,8 +37,8 @@ package enum MasterEvent: Sendable {
   case watchOpened(RequestNumber, [JobID])
   /// A request to follow one task. The client gets its state now and after each start, loss and end.
   case followOpened(RequestNumber, TaskSelector)
-  /// A framework with validated settings opens a session.
-  case frameworkSubscribed(SessionNumber, FrameworkInfo)
+  /// A framework with validated settings opens a session. With `resuming`, it must still have that job.
+  case frameworkSubscribed(SessionNumber, FrameworkInfo, resuming: JobID? = nil)
   case frameworkSaid(SessionNumber, RequestNumber, FrameworkRequest)
   case frameworkDisconnected(SessionNumber)
   /// The disk of the journal is nearly full, or has enough space again. Results can be journaled in both
@@ -67,8 +67,8 @@ package enum MasterEffect: Equatable, Sendable {
   case offered(SessionNumber, [FrameworkOffer])
   case rescinded(SessionNumber, [OfferID], RescindReason)
   case updated(SessionNumber, [TaskUpdate])
-  /// The number of tasks that a framework's request changes.
-  case replied(RequestNumber, Result<Int, Refusal>)
+  case inverseOffered(SessionNumber, [FrameworkInverseOffer])
+  case replied(RequestNumber, Result<FrameworkReply, Refusal>)
   /// Closes a framework's stream.
   case refuseFramework(SessionNumber, Refusal)
   /// The number of tasks that a command changes.

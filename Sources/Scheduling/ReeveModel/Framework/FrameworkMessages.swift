@@ -1,6 +1,6 @@
 /// The subscription of a framework. The same ID restores its tasks and role.
 package struct FrameworkInfo: Hashable, Sendable {
-  /// The ID of the framework, and of the open job with its tasks.
+  /// The ID of the framework. The first framework with an ID also gives it to its job.
   package var id: JobID
   /// The name for display.
   package var name: String
@@ -30,11 +30,14 @@ package struct FrameworkInfo: Hashable, Sendable {
 /// The master's answer to a subscription.
 package struct FrameworkWelcome: Hashable, Sendable {
   package var framework: JobID
+  /// The job with its tasks.
+  package var job: JobID
   package var term: Term
   /// Whether the framework had subscribed before.
   package var isResumed: Bool
 
-  package init(framework: JobID, term: Term, isResumed: Bool) {
+  package init(framework: JobID, job: JobID, term: Term, isResumed: Bool) {
+    self.job = job
     self.framework = framework
     self.term = term
     self.isResumed = isResumed
@@ -46,7 +49,8 @@ package enum FrameworkRequest: Hashable, Sendable {
   /// Replaces the previous demand.
   case demand([ShapeDemand])
   /// Submits tasks for slices of offers. `hasRoom`: whether the journal has space for them.
-  case accept([OfferID], JobSpec, hasRoom: Bool)
+  /// `defaults` has one element per template, or none.
+  case accept([OfferID], JobSpec, hasRoom: Bool, defaults: [SliceDefaults] = [])
   case decline([OfferID])
   /// Stops tasks by their IDs.
   case kill([String])
@@ -56,7 +60,47 @@ package enum FrameworkRequest: Hashable, Sendable {
   case reconcile([String])
   /// Sends a line to a task, by its ID.
   case message(String, [UInt8])
-  case tearDown
+  /// Asks for the nodes that have some inputs.
+  case locate([String])
+  case progress(FrameworkProgress)
+  /// Ends the framework. `nil`: it has failed if one of its tasks has.
+  case tearDown(FrameworkEnd.Outcome?)
+
+  /// The names of all files that the request reads or locates.
+  package var inputs: [String] {
+    switch self {
+    case .demand(let demands): demands.flatMap(\.inputs)
+    case .accept(_, let spec, _, _): spec.templates.flatMap(\.inputs)
+    case .locate(let inputs): inputs
+    case .decline, .kill, .acknowledge, .reconcile, .message, .progress, .tearDown: []
+    }
+  }
+}
+
+/// The result of a framework's successful request.
+package struct FrameworkReply: Hashable, Sendable {
+  /// The number of tasks or demands that the request has changed.
+  package var count: Int
+  /// For an accept, the number of slices of each offer that got tasks.
+  package var usedSlices: [Int]
+  package var locations: [LocatedInput]
+
+  package init(count: Int = 0, usedSlices: [Int] = [], locations: [LocatedInput] = []) {
+    (self.count, self.usedSlices, self.locations) = (count, usedSlices, locations)
+  }
+}
+
+/// A file with the nodes that have it.
+package struct LocatedInput: Hashable, Sendable {
+  package var input: String
+  package var bytes: Int64
+  package var nodes: [String]
+  /// The rack of each node.
+  package var racks: [String]
+
+  package init(_ input: String, bytes: Int64, nodes: [String], racks: [String]) {
+    (self.input, self.bytes, self.nodes, self.racks) = (input, bytes, nodes, racks)
+  }
 }
 
 /// A framework's demand for one shape, without the tasks that it has already submitted.
@@ -64,22 +108,30 @@ package struct ShapeDemand: Hashable, Sendable {
   /// The framework's number for this demand.
   package var key: UInt32
   package var resources: Resources
+  /// Custom resources of one slice, sorted by name.
+  package var units: [CustomResourceAmount]
   /// Constraints on nodes. Tasks that are submitted for this demand inherit them.
   package var constraints: [AttributeConstraint]
   package var count: Int
   /// Names of preferred racks.
   package var racks: [String]
-  /// How long only the preferred racks are used.
+  /// Files whose nodes are preferred.
+  package var inputs: [String]
+  /// How long only the preferred racks and nodes are used.
   package var wait: TimeSpan
   /// Whether the framework needs to know the node in advance.
   package var isPinned: Bool
+  /// Whether the demand may wait for a node that doesn't exist yet.
+  package var mayWaitForNodes = false
 
   package init(
     key: UInt32,
     resources: Resources,
+    units: [CustomResourceAmount] = [],
     constraints: [AttributeConstraint] = [],
     count: Int,
     racks: [String] = [],
+    inputs: [String] = [],
     wait: TimeSpan = .zero,
     isPinned: Bool = false
   ) {
@@ -89,10 +141,12 @@ package struct ShapeDemand: Hashable, Sendable {
     self.count = count
     self.racks = racks
     self.wait = wait
-    self.isPinned = isPinned
+    self.units = units
+    self.inputs = inputs
+    self.isPinned = isPinned || !inputs.isEmpty
   }
 
-  package var shape: Shape { Shape(resources, constraints) }
+  package var shape: Shape { Shape(resources, constraints, PlacementRequest(units: units)) }
 }
 
 /// An offer to a framework: slices of one shape on one rack.
@@ -100,10 +154,14 @@ package struct FrameworkOffer: Hashable, Sendable {
   package var id: OfferID
   package var key: UInt32
   package var resources: Resources
+  package var units: [CustomResourceAmount] = []
   package var count: Int
   package var rack: String
   /// The node of pinned slices. `nil`: the slices aren't pinned.
   package var node: String?
+  /// The attributes of that node, and the address of its agent.
+  package var attributes: [TaskTemplate.Variable] = []
+  package var address = ""
   /// Time from the creation of the offer to its end.
   package var expires: TimeSpan
 
@@ -123,6 +181,26 @@ package struct FrameworkOffer: Hashable, Sendable {
     self.rack = rack
     self.node = node
     self.expires = expires
+  }
+}
+
+/// Announces that a framework's tasks on one node are going to be stopped.
+package struct FrameworkInverseOffer: Hashable, Sendable {
+  package enum Cause: Hashable, Sendable {
+    case drain
+    case interruption
+    /// Another role is below its guarantee.
+    case reclaim
+  }
+
+  package var node: String
+  package var tasks: [String]
+  package var cause: Cause
+  /// `nil`: no deadline.
+  package var timeLeft: TimeSpan?
+
+  package init(node: String, tasks: [String], cause: Cause, timeLeft: TimeSpan?) {
+    (self.node, self.tasks, self.cause, self.timeLeft) = (node, tasks, cause, timeLeft)
   }
 }
 
@@ -177,11 +255,19 @@ package struct SubscribedFramework: Hashable, Sendable {
   package var number: FrameworkNumber
   /// The open job with the framework's tasks.
   package var job: JobNumber
+  package var jobID: JobID
   package var info: FrameworkInfo
   /// When the framework first subscribed.
   package var submitted: WallTime
 
-  package init(number: FrameworkNumber, job: JobNumber, info: FrameworkInfo, submitted: WallTime) {
+  package init(
+    number: FrameworkNumber,
+    job: JobNumber,
+    jobID: JobID,
+    info: FrameworkInfo,
+    submitted: WallTime
+  ) {
+    self.jobID = jobID
     self.number = number
     self.job = job
     self.info = info
@@ -190,7 +276,7 @@ package struct SubscribedFramework: Hashable, Sendable {
 
   /// Creates the framework's job: open and without tasks.
   package func openJob(before task: TaskNumber, _ template: TemplateNumber) -> SubmittedJob {
-    var spec = JobSpec(id: info.id, name: info.name, user: info.user)
+    var spec = JobSpec(id: jobID, name: info.name, user: info.user)
     spec.isOpen = true
     return SubmittedJob(
       number: job,

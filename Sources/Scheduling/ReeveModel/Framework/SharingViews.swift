@@ -52,6 +52,7 @@ package struct FrameworkView: Hashable, Sendable {
   package struct DemandView: Hashable, Sendable {
     package var key: UInt32
     package var resources: Resources
+    package var units: [CustomResourceAmount]
     package var constraints: [AttributeConstraint]
     /// Demanded tasks that aren't submitted yet.
     package var count: Int
@@ -64,6 +65,7 @@ package struct FrameworkView: Hashable, Sendable {
     package init(
       key: UInt32,
       resources: Resources,
+      units: [CustomResourceAmount] = [],
       constraints: [AttributeConstraint] = [],
       count: Int,
       offered: Int,
@@ -72,6 +74,7 @@ package struct FrameworkView: Hashable, Sendable {
     ) {
       self.key = key
       self.resources = resources
+      self.units = units
       self.constraints = constraints
       self.count = count
       self.offered = offered
@@ -114,6 +117,7 @@ package struct OfferView: Hashable, Sendable {
   package var role: String
   package var rack: String
   package var resources: Resources
+  package var units: [CustomResourceAmount]
   package var count: Int
   package var age: TimeSpan
   /// Time until the offer expires.
@@ -125,6 +129,7 @@ package struct OfferView: Hashable, Sendable {
     role: String,
     rack: String,
     resources: Resources,
+    units: [CustomResourceAmount] = [],
     count: Int,
     age: TimeSpan,
     expires: TimeSpan
@@ -134,6 +139,7 @@ package struct OfferView: Hashable, Sendable {
     self.role = role
     self.rack = rack
     self.resources = resources
+    self.units = units
     self.count = count
     self.age = age
     self.expires = expires

@@ -4,19 +4,19 @@
 /// first. Equal tasks and equal slices are handled as groups, so the cost depends on the number of sizes.
 package struct SlicePacking: Sendable {
   /// Partly filled slices, grouped by their remaining resources. Empty ones are in `unusedSlices`.
-  private var partlyFilledSlices: [(left: Resources, count: Int, of: Int)] = []
-  private var unusedSlices: [(size: Resources, count: Int)]
+  private var partlyFilledSlices: [(left: ResourceSet, count: Int, of: Int)] = []
+  private var unusedSlices: [(size: ResourceSet, count: Int)]
   private let offeredCounts: [Int]
   /// Indices of slices, smallest first.
   private let smallestFirst: [Int]
   /// Number of tasks by size, for each index of `slices`.
-  private(set) package var contents: [[Resources: Int]]
+  private(set) package var contents: [[ResourceSet: Int]]
 
   /// - Parameter slices: sizes with the number of slices of each.
-  package init(_ slices: [(size: Resources, count: Int)]) {
+  package init(_ slices: [(size: ResourceSet, count: Int)]) {
     unusedSlices = slices
     offeredCounts = slices.map(\.count)
-    let total = slices.reduce(Resources.zero) { $0 + $1.size * $1.count }
+    let total = slices.reduce(ResourceSet.zero) { $0 + $1.size * $1.count }
     let amounts = slices.map { RankedSize($0.size, of: total) }
     smallestFirst = slices.indices.sorted { (amounts[$0], $0) < (amounts[$1], $1) }
     contents = slices.map { _ in [:] }
@@ -25,11 +25,11 @@ package struct SlicePacking: Sendable {
   /// Packs tasks into the slices.
   /// - Parameter tasks: sizes with the number of tasks of each. Order and repeats don't matter.
   /// - Returns: the size that doesn't fit. `nil`: all tasks fit.
-  package mutating func put(_ tasks: [(size: Resources, count: Int)]) -> Resources? {
-    var counts: [Resources: Int] = [:]
+  package mutating func put(_ tasks: [(size: ResourceSet, count: Int)]) -> ResourceSet? {
+    var counts: [ResourceSet: Int] = [:]
     for (size, count) in tasks { counts[size, default: 0] += count }
     fillExactly(with: &counts)
-    let total = unusedSlices.reduce(Resources.zero) { $0 + $1.size * $1.count }
+    let total = unusedSlices.reduce(ResourceSet.zero) { $0 + $1.size * $1.count }
     let amounts = counts.map { (amount: RankedSize($0.key, of: total), count: $0.value) }
     for (amount, count) in amounts.sorted(by: { $1.amount < $0.amount }) {
       var unplacedCount = count
@@ -45,25 +45,31 @@ package struct SlicePacking: Sendable {
   private struct RankedSize: Comparable {
     let largestShare: Double
     let shareSum: Double
-    let size: Resources
+    let size: ResourceSet
 
-    init(_ size: Resources, of total: Resources) {
-      let shares = size.shares(of: total)
-      largestShare = max(shares.cpus, shares.memory, shares.disk)
+    init(_ size: ResourceSet, of total: ResourceSet) {
+      let shares = size.standard.shares(of: total.standard)
+      largestShare = size.dominantShare(of: total)
       shareSum = shares.cpus + shares.memory + shares.disk
       self.size = size
     }
 
     static func < (one: RankedSize, other: RankedSize) -> Bool {
-      (one.largestShare, one.shareSum, one.size.cpuMillis, one.size.memory, one.size.disk)
-        < (other.largestShare, other.shareSum, other.size.cpuMillis, other.size.memory, other.size.disk)
+      guard one.rank == other.rank else { return one.rank < other.rank }
+      return one.size.custom.lexicographicallyPrecedes(other.size.custom) {
+        ($0.name, $0.millis) < ($1.name, $1.millis)
+      }
+    }
+
+    private var rank: (Double, Double, Int64, Int64, Int64) {
+      (largestShare, shareSum, size.standard.cpuMillis, size.standard.memory, size.standard.disk)
     }
   }
 
   /// Packs tasks into slices of exactly their size.
   ///
   /// This is optimal: the tasks that the slice would hold instead fit wherever this task would go.
-  private mutating func fillExactly(with tasks: inout [Resources: Int]) {
+  private mutating func fillExactly(with tasks: inout [ResourceSet: Int]) {
     for index in unusedSlices.indices {
       let (size, free) = unusedSlices[index]
       guard let taskCount = tasks[size] else { continue }
@@ -78,7 +84,7 @@ package struct SlicePacking: Sendable {
   /// Number of slices of each size that hold a task.
   package var used: [Int] { zip(offeredCounts, unusedSlices).map { $0 - $1.count } }
 
-  private mutating func fill(_ unplacedCount: inout Int, with size: Resources) {
+  private mutating func fill(_ unplacedCount: inout Int, with size: ResourceSet) {
     // Slices that this loop splits are considered in the next round.
     for i in partlyFilledSlices.indices where unplacedCount > 0 && partlyFilledSlices[i].count > 0 {
       let (freeRoom, count, sizeIndex) = partlyFilledSlices[i]
@@ -96,8 +102,8 @@ package struct SlicePacking: Sendable {
   /// - Returns: the number of slices that got a task.
   private mutating func fillSlices(
     _ unplacedCount: inout Int,
-    _ size: Resources,
-    outOf slice: Resources,
+    _ size: ResourceSet,
+    outOf slice: ResourceSet,
     _ count: Int,
     of index: Int
   ) -> Int {
@@ -112,5 +118,16 @@ package struct SlicePacking: Sendable {
     contents[index][size, default: 0] += unplacedCount
     unplacedCount = 0
     return fullSlices + 1
+  }
+}
+
+extension ResourceSet {
+  /// How often a task of this size fits into a slice.
+  ///
+  /// A fraction doesn't go into several GPUs, because their sum doesn't say whether it fits on one of them.
+  fileprivate func count(in slice: ResourceSet) -> Int {
+    custom.reduce(standard.count(in: slice.standard)) { count, need in
+      need.millis < 1_000 && slice[need.name] > 1_000 ? 0 : min(count, Int(slice[need.name] / need.millis))
+    }
   }
 }

@@ -4,12 +4,15 @@ package struct NodeHealth: Hashable, Sendable {
   package private(set) var problem: String
   /// Set if the machine is about to be taken away. `problem` then says why and when.
   package let interruption: InterruptionStage?
+  /// The time from which the interruption stops attempts, by the node's clock. `.none`: no interruption.
+  package let stopTime: WallTime
 
   /// Maximum length of a problem in bytes. Longer texts are cut off.
   package static let problemMax = 200
   package static let healthy = NodeHealth(problem: "")
 
-  package init(problem: String, interruption: InterruptionStage? = nil) {
+  package init(problem: String, interruption: InterruptionStage? = nil, stopTime: WallTime = .none) {
+    self.stopTime = stopTime
     self.interruption = interruption
     self.problem = problem
     guard problem.utf8.count > Self.problemMax else { return }

@@ -49,7 +49,7 @@ extension String {
 extension JobSpec {
   /// Rejects containers that the nodes of an offer may not be able to run.
   /// - Parameter constraints: the constraints of the demand that the offer is for.
-  /// - Throws: a refusal that names the missing constraint.
+  /// - Throws: a refusal that names the task.
   package func validateContainers(within constraints: [AttributeConstraint]) throws(Refusal) {
     for (i, template) in templates.enumerated() {
       guard let container = template.container, !constraints.contains(container.constraint) else { continue }
@@ -57,7 +57,7 @@ extension JobSpec {
         .invalid,
         field: "tasks[\(taskTemplates.firstIndex(of: UInt32(i)) ?? 0)].\(container.constraintKey)",
         "the task has a container, but the offers may be for nodes that can't run it",
-        hint: "put the constraint \(container.constraint.text.quoted) into the demand"
+        hint: "set the same image and driver in the demand"
       )
     }
   }

@@ -13,6 +13,9 @@ package struct JobProgress: Hashable, Sendable {
   package var isOpen = false
   /// Whether the whole job was stopped while it was open.
   package var isStopped = false
+  /// The final state and the progress that the job's framework has reported.
+  package var outcome: FrameworkEnd.Outcome?
+  package var work: FrameworkProgress?
   /// The users that cancelled tasks of the job.
   package var cancelledBy: [String] = []
   package var counts: TaskCounts
@@ -54,6 +57,7 @@ package struct JobProgress: Hashable, Sendable {
     if counts.unfinished > 0 || isOpen {
       return counts.running > 0 || counts.ended > 0 ? "running" : "pending"
     }
+    if let outcome { return outcome.rawValue }
     if counts[.failed] > 0 { return "failed" }
     let isCancelled = isStopped || counts[.cancelled] > 0
     return isCancelled || counts[.succeeded] == 0 && counts[.skipped] > 0 ? "cancelled" : "completed"

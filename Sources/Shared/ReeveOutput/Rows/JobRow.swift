@@ -33,6 +33,7 @@ package struct JobRow: Row {
       Field("remoteStarts", .integer(job.locality.remoteStarts)),
       Field("remoteBytes", .integer(job.locality.remoteBytes)),
       Field("powerCutTasks", job.powerCutTaskCount > 0 ? .integer(job.powerCutTaskCount) : .null),
+      Field("progress", job.hasProgress ? .object(job.progress.fields) : .null),
     ]
   }
 
@@ -48,8 +49,10 @@ package struct JobRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     [
-      job.jobID, Cell.word(job.name), job.state.shown, "\(job.taskCounts.completed)/\(job.taskCounts.total)",
-      "\(job.taskCounts.ownFailures)", Cell.length(from: job.createTime.wall, to: .none, now: now),
+      job.jobID, Cell.word(job.name), job.state.shown,
+      job.hasProgress ? job.progress.text : "\(job.taskCounts.completed)/\(job.taskCounts.total)",
+      job.hasProgress ? "\(job.progress.failed)" : "\(job.taskCounts.ownFailures)",
+      Cell.length(from: job.createTime.wall, to: .none, now: now),
       Cell.length(from: job.createTime.wall, to: job.endTime.wall, now: now),
     ]
   }
@@ -91,6 +94,17 @@ extension Reeve_Api_V1_TaskCounts {
       Field("blocked", .integer(blocked)),
       Field("queued", .integer(queued)),
       Field("assigned", .integer(pending - blocked - queued)),
+    ]
+  }
+}
+
+extension Reeve_Api_V1_JobProgress {
+  var text: String { "\(completed)/\(total) \(unit)" }
+
+  fileprivate var fields: [Field] {
+    [
+      Field("unit", .text(unit)), Field("total", .integer(total)), Field("running", .integer(running)),
+      Field("completed", .integer(completed)), Field("failed", .integer(failed)),
     ]
   }
 }

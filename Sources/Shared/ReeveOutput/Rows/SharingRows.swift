@@ -32,6 +32,7 @@ package struct FrameworkRow: Row {
         Field("demands", .list(framework.demands.map { .object(Self.fields(of: $0)) })),
         Field("code", .text(framework.waitReason.shown)),
         Field("sentence", .text(framework.waitMessage)),
+        Field("job", .word(framework.jobID)),
       ]
   }
 
@@ -46,7 +47,7 @@ package struct FrameworkRow: Row {
       Field("offered", .integer(demand.offeredCount)),
       Field("declines", .integer(demand.declineCount)),
       Field("rests", .thousandths(demand.remainingDelay.span.milliseconds)),
-    ]
+    ] + sliceFields(gpus: demand.gpus, others: demand.customResources)
   }
 
   package static var columns: [Table.Column] {
@@ -77,6 +78,13 @@ package struct FrameworkRow: Row {
   }
 }
 
+private func sliceFields(gpus: Double, others: [String: Int64]) -> [Field] {
+  [
+    Field("gpus", .thousandths(gpus.millis)),
+    Field("resources", .object(others.sorted { $0.key < $1.key }.map { Field($0.key, .integer($0.value)) })),
+  ]
+}
+
 /// An offer in `reeve offers`.
 package struct OfferRow: Row {
   package let offer: Reeve_Api_V1_OpenOffer
@@ -99,7 +107,7 @@ package struct OfferRow: Row {
       Field("disk", .integer(offer.resources.diskBytes)),
       Field("age", .thousandths(offer.age.span.milliseconds)),
       Field("expires", .thousandths(offer.ttl.span.milliseconds)),
-    ]
+    ] + sliceFields(gpus: offer.gpus, others: offer.customResources)
   }
 
   package static var columns: [Table.Column] {

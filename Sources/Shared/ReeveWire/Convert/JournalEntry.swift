@@ -35,7 +35,8 @@ extension Reeve_V1_Fact {
       jobClosed.reason = UInt32(reason.rawValue)
       jobClosed.wallMicros = wall.microseconds
     case .frameworkSubscribed(let framework): frameworkSubscribed = Reeve_V1_SubscribedFramework(framework)
-    case .frameworkRemoved(let number): frameworkRemoved.framework = number.rawValue
+    case .frameworkRemoved(let number, let end):
+      (frameworkRemoved.framework, frameworkRemoved.end) = (number.rawValue, Reeve_V1_FrameworkEnd(end))
     case .endsAcknowledged(let tasks): endsAcknowledged.tasks = tasks.map { $0.rawValue }
     case .roleSet(let role): roleSet = Reeve_V1_Role(role)
     case .roleForgotten(let name): roleForgotten.name = name
@@ -101,7 +102,8 @@ extension JournalEntry {
       self = .frameworkSubscribed(
         try part("framework_subscribed") { () throws(WireError) in try SubscribedFramework(wire: framework) }
       )
-    case .frameworkRemoved(let removed): self = .frameworkRemoved(FrameworkNumber(removed.framework))
+    case .frameworkRemoved(let removed):
+      self = .frameworkRemoved(FrameworkNumber(removed.framework), try FrameworkEnd(wire: removed.end))
     case .endsAcknowledged(let list):
       self = .endsAcknowledged(try [TaskNumber]("ends_acknowledged.tasks", wire: list.tasks))
     case .roleSet(let role):

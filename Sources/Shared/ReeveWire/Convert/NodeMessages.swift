@@ -8,7 +8,9 @@ extension Reeve_V1_NodeReport {
     if !report.ends.isEmpty { ends = Reeve_V1_EndColumns(report.ends) }
     if !report.refused.isEmpty { refused = Reeve_V1_AttemptColumns(report.refused) }
     if !report.data.isEmpty { data = Reeve_V1_NodeData(report.data) }
-    if let reportedHealth = report.health { (health.problem, health.interruption) = reportedHealth.wire }
+    if let reportedHealth = report.health {
+      (health.problem, health.interruption, health.stopMicros) = reportedHealth.wire
+    }
     if let nodeUsage = report.usage { use = Reeve_V1_NodeUse(nodeUsage) }
     resized = report.resized.map { Reeve_V1_ResizedAttempt($0) }
     sharedGpus = report.sharedGPUs.map { grant in
@@ -26,15 +28,21 @@ extension Reeve_V1_NodeReport {
 }
 
 extension NodeHealth {
-  /// The two fields that each message about a node has for its health.
-  var wire: (problem: String, interruption: String) { (problem, interruption?.rawValue ?? "") }
+  /// The fields that each message about a node has for its health.
+  var wire: (problem: String, interruption: String, stopMicros: Int64) {
+    (problem, interruption?.rawValue ?? "", stopTime.microseconds)
+  }
 
-  init(wire: (problem: String, interruption: String)) throws(WireError) {
+  init(wire: (problem: String, interruption: String, stopMicros: Int64)) throws(WireError) {
     let stage = InterruptionStage(rawValue: wire.interruption)
     guard stage != nil || wire.interruption.isEmpty else {
       throw WireError("interruption", "unknown stage \(wire.interruption.quoted)")
     }
-    self.init(problem: wire.problem, interruption: stage)
+    self.init(
+      problem: wire.problem,
+      interruption: stage,
+      stopTime: try WallTime("stop_micros", wire: wire.stopMicros)
+    )
   }
 }
 
@@ -61,7 +69,8 @@ extension NodeReport {
       starts: try [TaskStart]("starts", wire: wire.starts),
       ends: try [TaskEnd]("ends", wire: wire.ends),
       refused: try [TaskAttempt]("refused", wire: wire.refused),
-      health: wire.hasHealth ? try NodeHealth(wire: (wire.health.problem, wire.health.interruption)) : nil
+      health: wire.hasHealth
+        ? try NodeHealth(wire: (wire.health.problem, wire.health.interruption, wire.health.stopMicros)) : nil
     )
     if wire.hasData { data = try NodeData("data", wire: wire.data) }
     if wire.hasUse { usage = NodeUse(wire: wire.use) }

@@ -58,7 +58,7 @@ extension Reeve_V1_NodeState {
     if status.data != DataFigures() { data = Reeve_V1_DataFigures(status.data) }
     if let newImages = status.images { images = Reeve_V1_NodeImages(newImages) }
     if let nodeUsage = status.usage { use = Reeve_V1_NodeUse(nodeUsage) }
-    (problem, interruption) = status.health.wire
+    (problem, interruption, stopMicros) = status.health.wire
     doubt = status.trialReason
     awaitingDriver = status.awaitingDriver.map(\.rawValue)
     if let nodeWrites = status.writes { writes = Reeve_V1_NodeWrites(nodeWrites) }
@@ -79,7 +79,7 @@ extension NodeStatus {
       running: Int(wire.running),
       address: wire.address,
       attributes: wire.attributes.map { TaskTemplate.Variable(wire: $0) },
-      health: try NodeHealth(wire: (wire.problem, wire.interruption)),
+      health: try NodeHealth(wire: (wire.problem, wire.interruption, wire.stopMicros)),
       trialReason: wire.doubt,
       units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
       unitsFree: try parts("units_free", wire.unitsFree, CustomResourceAmount.init(wire:))

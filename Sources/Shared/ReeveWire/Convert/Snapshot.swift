@@ -83,7 +83,7 @@ extension Reeve_V1_SnapshotHead {
     frameworks = head.frameworks.map {
       var framework = Reeve_V1_SnapshotFramework()
       framework.framework = Reeve_V1_SubscribedFramework($0.framework)
-      framework.removed = $0.isRemoved
+      if let end = $0.end { (framework.removed, framework.end) = (true, Reeve_V1_FrameworkEnd(end)) }
       return framework
     }
     roles = head.roles.map { Reeve_V1_Role($0) }
@@ -130,7 +130,7 @@ extension SnapshotFramework {
       framework: try part("framework") { () throws(WireError) in
         try SubscribedFramework(wire: wire.framework)
       },
-      isRemoved: wire.removed
+      end: wire.removed ? try FrameworkEnd(wire: wire.end) : nil
     )
   }
 }

@@ -6,6 +6,7 @@ extension Reeve_V1_SubscribedFramework {
     self.framework = framework.number.rawValue
     job = framework.job.rawValue
     id = framework.info.id.text
+    if framework.jobID != framework.info.id { jobID = framework.jobID.text }
     name = framework.info.name
     role = framework.info.role
     user = framework.info.user
@@ -19,6 +20,7 @@ extension SubscribedFramework {
     self.init(
       number: FrameworkNumber(wire.framework),
       job: JobNumber(wire.job),
+      jobID: JobID(wire.jobID.isEmpty ? wire.id : wire.jobID),
       info: FrameworkInfo(
         id: JobID(wire.id),
         name: wire.name,
@@ -27,6 +29,34 @@ extension SubscribedFramework {
         failover: try TimeSpan("failover_micros", wire: wire.failoverMicros)
       ),
       submitted: try WallTime("wall_micros", wire: wire.wallMicros)
+    )
+  }
+}
+
+extension Reeve_V1_FrameworkEnd {
+  init(_ end: FrameworkEnd) {
+    self.init()
+    outcome = end.outcome?.rawValue ?? ""
+    guard let work = end.progress else { return }
+    (progress.unit, progress.total) = (work.unit, work.total)
+    (progress.running, progress.completed, progress.failed) = (work.running, work.completed, work.failed)
+  }
+}
+
+extension FrameworkEnd {
+  init(wire: Reeve_V1_FrameworkEnd) throws(WireError) {
+    self.init(outcome: Outcome(rawValue: wire.outcome))
+    guard outcome != nil || wire.outcome.isEmpty else {
+      throw WireError("end.outcome", "unknown outcome \(wire.outcome.quoted)")
+    }
+    guard wire.hasProgress else { return }
+    let work = wire.progress
+    progress = FrameworkProgress(
+      unit: work.unit,
+      total: work.total,
+      running: work.running,
+      completed: work.completed,
+      failed: work.failed
     )
   }
 }

@@ -234,6 +234,12 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
     set {_uniqueStorage()._interruption = newValue}
   }
 
+  /// wall time from which an interruption stops attempts; 0: none
+  package var stopMicros: Int64 {
+    get {_storage._stopMicros}
+    set {_uniqueStorage()._stopMicros = newValue}
+  }
+
   /// absent: the node has no files to lose
   package var writes: Reeve_V1_NodeWrites {
     get {_storage._writes ?? Reeve_V1_NodeWrites()}
@@ -490,6 +496,9 @@ package nonisolated struct Reeve_V1_NodeHealth: Sendable {
 
   /// draining, handed-over; empty: the machine stays
   package var interruption: String = String()
+
+  /// wall time from which an interruption stops attempts; 0: none
+  package var stopMicros: Int64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1459,7 +1468,7 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeStatement"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{1}writes\0\u{2}\u{5}ticket\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}node\0\u{1}name\0\u{1}incarnation\0\u{1}address\0\u{1}total\0\u{1}running\0\u{1}held\0\u{1}ends\0\u{1}obeyed\0\u{1}rack\0\u{1}serial\0\u{1}attributes\0\u{1}units\0\u{1}claims\0\u{2}\u{18}problem\0\u{2}\u{4}interruption\0\u{1}writes\0\u{3}stop_micros\0\u{2}\u{4}ticket\0")
 
   fileprivate class _StorageClass {
     var _protocol: UInt32 = 0
@@ -1480,6 +1489,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
     var _claims: [Reeve_V1_HeldClaim] = []
     var _problem: String = String()
     var _interruption: String = String()
+    var _stopMicros: Int64 = 0
     var _writes: Reeve_V1_NodeWrites? = nil
     var _ticket: String = String()
 
@@ -1510,6 +1520,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       _claims = source._claims
       _problem = source._problem
       _interruption = source._interruption
+      _stopMicros = source._stopMicros
       _writes = source._writes
       _ticket = source._ticket
     }
@@ -1549,6 +1560,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         case 40: try { try decoder.decodeSingularStringField(value: &_storage._problem) }()
         case 44: try { try decoder.decodeSingularStringField(value: &_storage._interruption) }()
         case 45: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
+        case 46: try { try decoder.decodeSingularInt64Field(value: &_storage._stopMicros) }()
         case 50: try { try decoder.decodeSingularStringField(value: &_storage._ticket) }()
         default: break
         }
@@ -1619,6 +1631,9 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
       try { if let v = _storage._writes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 45)
       } }()
+      if _storage._stopMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._stopMicros, fieldNumber: 46)
+      }
       if !_storage._ticket.isEmpty {
         try visitor.visitSingularStringField(value: _storage._ticket, fieldNumber: 50)
       }
@@ -1649,6 +1664,7 @@ nonisolated extension Reeve_V1_NodeStatement: SwiftProtobuf.Message, SwiftProtob
         if _storage._claims != rhs_storage._claims {return false}
         if _storage._problem != rhs_storage._problem {return false}
         if _storage._interruption != rhs_storage._interruption {return false}
+        if _storage._stopMicros != rhs_storage._stopMicros {return false}
         if _storage._writes != rhs_storage._writes {return false}
         if _storage._ticket != rhs_storage._ticket {return false}
         return true
@@ -1987,7 +2003,7 @@ nonisolated extension Reeve_V1_ResizedAttempt: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeHealth"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0\u{1}interruption\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}problem\0\u{1}interruption\0\u{3}stop_micros\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1997,6 +2013,7 @@ nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf.
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.problem) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.interruption) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.stopMicros) }()
       default: break
       }
     }
@@ -2009,12 +2026,16 @@ nonisolated extension Reeve_V1_NodeHealth: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.interruption.isEmpty {
       try visitor.visitSingularStringField(value: self.interruption, fieldNumber: 2)
     }
+    if self.stopMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.stopMicros, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_NodeHealth, rhs: Reeve_V1_NodeHealth) -> Bool {
     if lhs.problem != rhs.problem {return false}
     if lhs.interruption != rhs.interruption {return false}
+    if lhs.stopMicros != rhs.stopMicros {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -588,6 +588,12 @@ package nonisolated struct Reeve_V1_NodeState: @unchecked Sendable {
     set {_uniqueStorage()._interruption = newValue}
   }
 
+  /// wall time from which an interruption stops attempts; 0: none
+  package var stopMicros: Int64 {
+    get {_storage._stopMicros}
+    set {_uniqueStorage()._stopMicros = newValue}
+  }
+
   /// why its rack gives it one task at a time; empty: no such limit
   package var doubt: String {
     get {_storage._doubt}
@@ -1872,7 +1878,7 @@ nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeState"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{2}\u{9}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0\u{1}writes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}name\0\u{1}state\0\u{1}total\0\u{1}free\0\u{1}running\0\u{1}address\0\u{1}attributes\0\u{1}units\0\u{3}units_free\0\u{3}gpu_remainders\0\u{2}\u{9}data\0\u{2}\u{b}images\0\u{2}\u{9}problem\0\u{1}doubt\0\u{1}use\0\u{3}awaiting_driver\0\u{1}interruption\0\u{1}writes\0\u{3}stop_micros\0")
 
   fileprivate class _StorageClass {
     var _number: UInt32 = 0
@@ -1889,6 +1895,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
     var _data: Reeve_V1_DataFigures? = nil
     var _problem: String = String()
     var _interruption: String = String()
+    var _stopMicros: Int64 = 0
     var _doubt: String = String()
     var _use: Reeve_V1_NodeUse? = nil
     var _images: Reeve_V1_NodeImages? = nil
@@ -1918,6 +1925,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       _data = source._data
       _problem = source._problem
       _interruption = source._interruption
+      _stopMicros = source._stopMicros
       _doubt = source._doubt
       _use = source._use
       _images = source._images
@@ -1960,6 +1968,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         case 43: try { try decoder.decodeRepeatedFixed64Field(value: &_storage._awaitingDriver) }()
         case 44: try { try decoder.decodeSingularStringField(value: &_storage._interruption) }()
         case 45: try { try decoder.decodeSingularMessageField(value: &_storage._writes) }()
+        case 46: try { try decoder.decodeSingularInt64Field(value: &_storage._stopMicros) }()
         default: break
         }
       }
@@ -2029,6 +2038,9 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
       try { if let v = _storage._writes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 45)
       } }()
+      if _storage._stopMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._stopMicros, fieldNumber: 46)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2052,6 +2064,7 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
         if _storage._data != rhs_storage._data {return false}
         if _storage._problem != rhs_storage._problem {return false}
         if _storage._interruption != rhs_storage._interruption {return false}
+        if _storage._stopMicros != rhs_storage._stopMicros {return false}
         if _storage._doubt != rhs_storage._doubt {return false}
         if _storage._use != rhs_storage._use {return false}
         if _storage._images != rhs_storage._images {return false}

@@ -299,11 +299,22 @@ package nonisolated struct Reeve_V1_SnapshotFramework: Sendable {
 
   package var removed: Bool = false
 
+  /// only with `removed`
+  package var end: Reeve_V1_FrameworkEnd {
+    get {_end ?? Reeve_V1_FrameworkEnd()}
+    set {_end = newValue}
+  }
+  /// Returns true if `end` has been explicitly set.
+  package var hasEnd: Bool {self._end != nil}
+  /// Clears the value of `end`. Subsequent reads from it will return its default value.
+  package mutating func clearEnd() {self._end = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _framework: Reeve_V1_SubscribedFramework? = nil
+  fileprivate var _end: Reeve_V1_FrameworkEnd? = nil
 }
 
 /// Ends that frameworks have not acknowledged. One entry a task in every column.
@@ -1175,7 +1186,7 @@ nonisolated extension Reeve_V1_RunTimes: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_SnapshotFramework: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotFramework"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}framework\0\u{1}removed\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}framework\0\u{1}removed\0\u{1}end\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1185,6 +1196,7 @@ nonisolated extension Reeve_V1_SnapshotFramework: SwiftProtobuf.Message, SwiftPr
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._framework) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.removed) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._end) }()
       default: break
       }
     }
@@ -1201,12 +1213,16 @@ nonisolated extension Reeve_V1_SnapshotFramework: SwiftProtobuf.Message, SwiftPr
     if self.removed != false {
       try visitor.visitSingularBoolField(value: self.removed, fieldNumber: 2)
     }
+    try { if let v = self._end {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_SnapshotFramework, rhs: Reeve_V1_SnapshotFramework) -> Bool {
     if lhs._framework != rhs._framework {return false}
     if lhs.removed != rhs.removed {return false}
+    if lhs._end != rhs._end {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

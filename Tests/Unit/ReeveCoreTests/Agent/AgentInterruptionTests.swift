@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Agent core: interruptions") struct AgentInterruptionTests {
   private var story = AgentStory.welcomed()
-  private let draining = NodeHealth(problem: "reclaimed", interruption: .draining)
+  private let draining = NodeHealth(problem: "reclaimed", interruption: .draining, stopTime: .ms(90_000))
 
   /// Starts attempt 1 at 1 s.
   private mutating func run(grace: Int64 = 5, warning: TimeWarning? = nil, checkpoint: CheckpointRule? = nil)

@@ -4,7 +4,7 @@ import ReeveTestSupport
 import Testing
 
 @Suite("Master: effects that don't wait for the turn's entries") struct EarlyEffectTests {
-  private let record = MasterEffect.record(.frameworkRemoved(FrameworkNumber(1)))
+  private let record = MasterEffect.record(.frameworkRemoved(FrameworkNumber(1), FrameworkEnd()))
   private let offer = MasterEffect.offered(SessionNumber(2), [])
   private let update = MasterEffect.updated(SessionNumber(2), [])
 
@@ -24,7 +24,7 @@ import Testing
   }
 
   @Test func `offers wait if their stream begins in the same turn`() {
-    let welcome = FrameworkWelcome(framework: "fw", term: Term(1), isResumed: false)
+    let welcome = FrameworkWelcome(framework: "fw", job: "fw", term: Term(1), isResumed: false)
     var effects = [record, .welcomed(SessionNumber(2), welcome), offer]
     let all = effects
     #expect(effects.takeEarlyEffects().isEmpty)

@@ -114,7 +114,9 @@ extension Reeve_Api_V1_Framework {
     )
     connected = view.state == .connected
     usedCustomResources = view.used.customUnits
-    if view.job.submitted != .none { createTime = Google_Protobuf_Timestamp(view.job.submitted) }
+    if view.job.submitted != .none {
+      (jobID, createTime) = (view.job.id.text, Google_Protobuf_Timestamp(view.job.submitted))
+    }
     failoverTimeout = Google_Protobuf_Duration(view.info.failover)
     if !connected { remainingFailover = Google_Protobuf_Duration(view.leaves) }
     (used, offered) = (Reeve_Api_V1_Resources(view.used.standard), Reeve_Api_V1_Resources(view.offered))
@@ -147,6 +149,7 @@ extension Reeve_Api_V1_DemandStatus {
   fileprivate init(_ view: FrameworkView.DemandView) {
     self.init()
     (key, resources) = (view.key, Reeve_Api_V1_Resources(view.resources))
+    (gpus, customResources) = view.units.gpusAndOthers
     constraints = view.constraints.map { Reeve_Api_V1_Constraint($0) }
     (count, offeredCount, declineCount) = (
       Int64(view.count), Int64(view.offered), Int32(clamping: view.declines)
@@ -160,6 +163,7 @@ extension Reeve_Api_V1_OpenOffer {
     self.init()
     (offerID, frameworkID, role, rack) = (view.id.rawValue, view.framework.text, view.role, view.rack)
     (resources, count) = (Reeve_Api_V1_Resources(view.resources), Int64(view.count))
+    (gpus, customResources) = view.units.gpusAndOthers
     (age, ttl) = (Google_Protobuf_Duration(view.age), Google_Protobuf_Duration(view.expires))
   }
 }

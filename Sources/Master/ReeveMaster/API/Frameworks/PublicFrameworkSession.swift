@@ -83,7 +83,11 @@ final class PublicFrameworkSession: Sendable {
       throw .missing("subscribe", hint: "send it as the first request")
     }
     var info: FrameworkInfo
-    do { info = try FrameworkInfo(message) } catch { throw error.inSession("subscribe") }
+    let job = message.jobID.isEmpty ? nil : JobID(message.jobID)
+    do throws(Refusal) {
+      info = try FrameworkInfo(message)
+      try job?.validate(field: "job_id")
+    } catch { throw error.inSession("subscribe") }
     info.user = permit.caller.user
     subscription.value = (info.id, message.batches)
     runtime.subscribers.insert(MasterRuntime.PendingSubscription(id: info.id, permit: permit), for: session)
@@ -91,7 +95,7 @@ final class PublicFrameworkSession: Sendable {
       "framework subscribed",
       metadata: ["framework": "\(info.id)", "role": "\(info.role)", "session": "\(session)"]
     )
-    runtime.post(.frameworkSubscribed(session, info))
+    runtime.post(.frameworkSubscribed(session, info, resuming: job))
   }
 
   /// Converts and admits one request. An invalid one gets an error as its reply, and the session continues.
@@ -105,8 +109,8 @@ final class PublicFrameworkSession: Sendable {
     }
     do throws(Refusal) {
       var request = try FrameworkRequest(message, of: framework)
-      if case .accept(let offers, let spec, let hasRoom) = request {
-        request = .accept(offers, try permit.admit(spec), hasRoom: hasRoom)
+      if case .accept(let offers, let spec, let hasRoom, let defaults) = request {
+        request = .accept(offers, try permit.admit(spec), hasRoom: hasRoom, defaults: defaults)
       }
       if case .reconcile(let tasks) = request, tasks.isEmpty { try admitFullReconcile(number) }
       return try runtime.handle(request, serial: number, on: session).limited(to: permit.caller)
@@ -133,25 +137,27 @@ final class PublicFrameworkSession: Sendable {
     switch message {
     case .welcome(let welcome):
       response.subscribed = .with {
-        ($0.frameworkID, $0.resumed) = (welcome.framework.text, welcome.isResumed)
+        ($0.frameworkID, $0.jobID, $0.resumed) = (welcome.framework.text, welcome.job.text, welcome.isResumed)
       }
     case .offers(let offers): response.offers.offers = offers.map { Reeve_Api_V1_Offer($0) }
     case .rescinded(let offers, let reason):
       response.rescinded.offerIds = offers.map(\.rawValue)
       response.rescinded.reason = Reeve_Api_V1_RescindReason(reason)
     case .updates(let updates): response.updates.updates = updates.map { Reeve_Api_V1_TaskUpdate($0) }
+    case .inverseOffers(let offers):
+      response.inverseOffers.offers = offers.map { Reeve_Api_V1_InverseOffer($0) }
     case .reply(let number, let result):
       guard let request = unansweredRequests.withLock({ $0.requests.removeValue(forKey: number) }) else {
         return nil
       }
       openFullReconciles.withLock { _ = $0.remove(number) }
-      response.reply.serial = request.serial
       switch result {
       case .success where request.serial == 0: return nil
-      case .success(let count): response.reply.count = Int64(count)
+      case .success(let reply): response.reply = Reeve_Api_V1_SessionReply(reply)
       case .failure(let refusal):
         response.reply.error = Reeve_Api_V1_ApiError(refusal.inSession(request.field))
       }
+      response.reply.serial = request.serial
     case .heartbeat: response.heartbeat = Reeve_Api_V1_Heartbeat()
     case .refused(let refusal):
       throw RPCError(
@@ -175,6 +181,8 @@ extension Reeve_Api_V1_OpenSessionRequest {
     case .kill: "kill"
     case .reconcile: "reconcile"
     case .sendMessage: "send_message"
+    case .locate: "locate"
+    case .setProgress: "set_progress"
     case .tearDown: "tear_down"
     case .heartbeat: "heartbeat"
     case .batch: "batch"

@@ -1,6 +1,7 @@
 import Foundation
 package import ReeveAPI
 package import ReeveModel
+import ReeveRuntime
 import SwiftProtobuf
 
 // Converts the messages of framework_service.proto. Errors name fields within the part of the request that is set.
@@ -29,7 +30,9 @@ extension FrameworkRequest {
   package init(_ request: Reeve_Api_V1_OpenSessionRequest, of framework: JobID) throws(Refusal) {
     switch request.request {
     case .accept(let accept):
-      self = .accept(accept.offerIds.map { OfferID($0) }, try JobSpec(accept, of: framework), hasRoom: true)
+      var spec = try JobSpec(accept, of: framework)
+      let defaults = spec.splitTemplates(by: accept.tasks.map { SliceDefaults(unsetIn: $0) })
+      self = .accept(accept.offerIds.map { OfferID($0) }, spec, hasRoom: true, defaults: defaults)
     case .setDemand(let message): self = .demand(try Self.checked(message.demands))
     case .decline(let message): self = .decline(message.offerIds.map { OfferID($0) })
     case .acknowledge(let message): self = .acknowledge(message.updateIds)
@@ -42,7 +45,25 @@ extension FrameworkRequest {
       try TaskName.validate(message.taskID, of: "task", field: "task_id")
       try TaskMessage.validate(line)
       self = .message(message.taskID, line)
-    case .tearDown: self = .tearDown
+    case .locate(let message):
+      guard request.serial != 0 else {
+        throw Refusal(.invalid, "the request has no serial", hint: "set one to get the reply")
+      }
+      guard !message.inputs.isEmpty else { throw .missing("inputs", hint: "name the files to locate") }
+      try validate(inputs: message.inputs, countMax: Self.locatedFilesMax)
+      self = .locate(message.inputs)
+    case .setProgress(let message): self = .progress(try FrameworkProgress(message))
+    case .tearDown(let message):
+      let outcome = message.state.word.flatMap { FrameworkEnd.Outcome(rawValue: $0) }
+      guard outcome != nil || message.state == .unspecified else {
+        throw Refusal(
+          .invalid,
+          field: "state",
+          "\(message.state) isn't a final state",
+          hint: "use completed, failed or cancelled"
+        )
+      }
+      self = .tearDown(outcome)
     case .subscribe:
       throw Refusal(.invalid, "the framework has subscribed already", hint: "subscribe once per session")
     case .batch where request.serial != 0:
@@ -59,16 +80,11 @@ extension FrameworkRequest {
 
   /// The demands of one framework. Each round of the allocator visits all of them.
   private static let demandsMax = 256
+  /// The files of one request. Each is a query to all racks.
+  private static let locatedFilesMax = 1_000
 
   private static func checked(_ demands: [Reeve_Api_V1_Demand]) throws(Refusal) -> [ShapeDemand] {
-    guard demands.count <= demandsMax else {
-      throw Refusal(
-        .tooLarge,
-        field: "demands",
-        "too many demands (\(demands.count))",
-        hint: "send at most \(demandsMax)"
-      )
-    }
+    try checkCount(demands.count, atMost: demandsMax, of: "demands")
     var keys = Set<UInt32>(minimumCapacity: demands.count)
     return try demands.indices.map { i throws(Refusal) in
       guard keys.insert(demands[i].key).inserted else {
@@ -85,14 +101,40 @@ extension FrameworkRequest {
   }
 }
 
+private func checkCount(_ count: Int, atMost limit: Int, of field: String) throws(Refusal) {
+  guard count > limit else { return }
+  throw Refusal(.tooLarge, field: field, "too many \(field) (\(count))", hint: "send at most \(limit)")
+}
+
+private func validate(inputs: [String], countMax: Int) throws(Refusal) {
+  try checkCount(inputs.count, atMost: countMax, of: "inputs")
+  for (i, input) in inputs.enumerated() {
+    // Only the core knows the framework's job. Any valid ID does for this check.
+    _ = try DataName(parsing: input, of: FrameworkInfo.batchID, field: "inputs[\(i)]")
+    guard input.contains("%{") else { continue }
+    throw Refusal(
+      .invalid,
+      field: "inputs[\(i)]",
+      "\(input.quoted) has a placeholder",
+      hint: "name the file itself"
+    )
+  }
+}
+
 extension ShapeDemand {
+  /// The preferred racks and the inputs of one demand. The allocator reads them for each offer.
+  private static let preferencesMax = 64
+
   fileprivate init(_ demand: Reeve_Api_V1_Demand) throws(Refusal) {
+    try checkCount(demand.preferredRacks.count, atMost: Self.preferencesMax, of: "preferred_racks")
+    try validate(inputs: demand.inputs, countMax: Self.preferencesMax)
     self.init(
       key: demand.key,
       resources: try Resources(demand.resources, in: Limits.nodeAmounts, field: "resources"),
       constraints: demand.constraints.map { AttributeConstraint($0) },
       count: Int(try Refusal.check(demand.count, in: 0 ... .max, field: "count")),
       racks: demand.preferredRacks,
+      inputs: demand.inputs,
       wait: try TimeSpan(timeout: demand.preferenceTimeout, field: "preference_timeout"),
       isPinned: demand.pinned
     )
@@ -104,7 +146,52 @@ extension ShapeDemand {
         hint: "request at least 0.001 CPUs"
       )
     }
+    try resources.validate(at: "")
     try constraints.validate(field: "constraints")
+    mayWaitForNodes = demand.allowPending
+    guard
+      demand.gpus != 0 || !demand.customResources.isEmpty || !demand.image.isEmpty || !demand.driver.isEmpty
+    else { return }
+    // These fields have the same rules as in a task.
+    var (task, template) = (Reeve_Api_V1_TaskSpec(), TaskTemplate())
+    (task.customResources, task.image, task.driver) = (demand.customResources, demand.image, demand.driver)
+    if demand.gpus != 0 { task.gpus = demand.gpus }
+    try template.apply(task)
+    try template.placement.units.validate(field: "custom_resources", isRequest: true)
+    if !demand.image.isEmpty { try ContainerSpec.validate(image: demand.image, field: "image") }
+    if !demand.driver.isEmpty { try ContainerSpec.validate(driver: demand.driver, field: "driver") }
+    (units, constraints) = (template.placement.units, (constraints + template.nodeConstraints).normalised)
+    try constraints.validate(field: "constraints")
+  }
+}
+
+extension SliceDefaults {
+  fileprivate init(unsetIn task: Reeve_Api_V1_TaskSpec) {
+    self = []
+    if !task.hasCpus { insert(.cpus) }
+    if !task.hasMemoryBytes { insert(.memory) }
+    if !task.hasDiskBytes { insert(.disk) }
+    if !task.hasGpus, task.customResources[CustomResourceAmount.gpuName] == nil { insert(.gpus) }
+    if task.customResources.keys.allSatisfy({ $0 == CustomResourceAmount.gpuName }) { insert(.otherUnits) }
+  }
+}
+
+extension FrameworkProgress {
+  fileprivate init(_ message: Reeve_Api_V1_JobProgress) throws(Refusal) {
+    guard (1...16).contains(message.unit.utf8.count),
+      message.unit.allSatisfy({ $0.isASCII && $0.isLowercase })
+    else {
+      throw Refusal(
+        .invalid,
+        field: "unit",
+        "invalid unit \(message.unit.quoted)",
+        hint: "use 1 to 16 letters from a to z, such as \"calls\""
+      )
+    }
+    self.init(unit: message.unit, total: try Refusal.check(message.total, in: 0 ... .max, field: "total"))
+    completed = try Refusal.check(message.completed, in: 0...total, field: "completed")
+    failed = try Refusal.check(message.failed, in: 0...total - completed, field: "failed")
+    running = try Refusal.check(message.running, in: 0...total - completed - failed, field: "running")
   }
 }
 
@@ -150,6 +237,44 @@ extension Reeve_Api_V1_Offer {
     (offerID, demandKey, rack, node) = (offer.id.rawValue, offer.key, offer.rack, offer.node ?? "")
     (resources, count) = (Reeve_Api_V1_Resources(offer.resources), Int32(clamping: offer.count))
     ttl = Google_Protobuf_Duration(offer.expires)
+    if !offer.units.isEmpty { (gpus, customResources) = offer.units.gpusAndOthers }
+    guard offer.node != nil else { return }
+    attributes = offer.attributes.joinedByName.byName
+    host = (try? Address(parsing: offer.address))?.host ?? ""
+  }
+}
+
+extension [CustomResourceAmount] {
+  /// The two fields that messages about slices have for their custom resources.
+  var gpusAndOthers: (Double, [String: Int64]) {
+    var counts = reduce(into: [String: Int64]()) { $0[$1.name] = $1.count }
+    counts[CustomResourceAmount.gpuName] = nil
+    return (Double(self[CustomResourceAmount.gpuName]?.millis ?? 0) / 1_000, counts)
+  }
+}
+
+extension Reeve_Api_V1_InverseOffer {
+  init(_ offer: FrameworkInverseOffer) {
+    self.init()
+    (node, taskIds) = (offer.node, offer.tasks)
+    if let span = offer.timeLeft { timeLeft = Google_Protobuf_Duration(span) }
+    switch offer.cause {
+    case .drain: reason = .drain
+    case .interruption: reason = .interruption
+    case .reclaim: reason = .reclaim
+    }
+  }
+}
+
+extension Reeve_Api_V1_SessionReply {
+  init(_ reply: FrameworkReply) {
+    self.init()
+    (count, usedSlices) = (Int64(reply.count), reply.usedSlices.map { Int32(clamping: $0) })
+    locations = reply.locations.map { file in
+      .with {
+        ($0.input, $0.sizeBytes, $0.nodes, $0.racks) = (file.input, file.bytes, file.nodes, file.racks)
+      }
+    }
   }
 }
 

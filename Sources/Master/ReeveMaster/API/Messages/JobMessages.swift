@@ -22,6 +22,10 @@ extension Reeve_Api_V1_Job {
     let exit = ExitReport(job)
     if let code = exit.code { exitCode = code }
     if let number = exit.signal { signal = number }
+    if let work = job.work {
+      (progress.unit, progress.total) = (work.unit, work.total)
+      (progress.running, progress.completed, progress.failed) = (work.running, work.completed, work.failed)
+    }
     guard !job.locality.isEmpty else { return }
     locality.nodeLocalStarts = job.locality.nodeLocal
     locality.rackLocalStarts = job.locality.rackLocal
@@ -63,6 +67,6 @@ extension JobProgress {
     let texts = cancelledBy.reduce(id.text.utf8.count + name.utf8.count + user.utf8.count) {
       $0 + $1.utf8.count + 3
     }
-    return 208 + texts + JobSpec.bytesMax(of: labels)
+    return (work == nil ? 208 : 272) + texts + JobSpec.bytesMax(of: labels)
   }
 }

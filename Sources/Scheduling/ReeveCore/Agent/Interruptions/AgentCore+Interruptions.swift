@@ -5,7 +5,7 @@ import ReeveModel
 // As in a drain with a deadline, attempts with a checkpoint leave at once, and the others may still finish.
 extension AgentCore {
   /// Plans the end of all attempts. A second notice counts only if its deadline is earlier.
-  mutating func interrupt(_ cause: String, within time: TimeSpan, at now: Instant) {
+  mutating func interrupt(_ cause: String, within time: TimeSpan, at now: Now) {
     var schedule = InterruptionSchedule(cause, within: time, at: now)
     if let earlierInterruption = record.interruption {
       guard schedule.deadline < earlierInterruption.deadline else { return }
@@ -17,7 +17,7 @@ extension AgentCore {
       guard let row = attempts[attempt] else { continue }
       // An attempt that hasn't started has no progress to lose.
       let leavesNow = checkpoints.has(attempt) || !row.isStarted
-      let stop = leavesNow ? now : schedule.stopBy(grace: row.grace)
+      let stop = leavesNow ? now.boot : schedule.stopBy(grace: row.grace)
       schedule.stops.insert(attempt, at: stop)
       if !leavesNow, let warning = row.warning {
         schedule.warnings.insert(attempt, at: stop - warning.before)

@@ -13,6 +13,8 @@ struct InterruptionSchedule: Sendable {
   /// The time at which all remaining processes get SIGKILL.
   let killAt: Instant
   private let graceMax: TimeSpan
+  /// The earliest result of `stopBy`, which frameworks get as their deadline.
+  private let stopTime: WallTime
   var step = Step.draining
   /// The times at which attempts get their warning, and at which they are stopped.
   var warnings = AttemptDeadlines()
@@ -30,17 +32,24 @@ struct InterruptionSchedule: Sendable {
     case handedOver
   }
 
-  init(_ cause: String, within time: TimeSpan, at now: Instant) {
+  init(_ cause: String, within time: TimeSpan, at now: Now) {
     let micros = max(0, time.microseconds)
     self.cause = cause
-    deadline = now + .microseconds(micros)
-    saveBy = now + .microseconds(micros / 3)
+    deadline = now.boot + .microseconds(micros)
+    saveBy = now.boot + .microseconds(micros / 3)
     graceMax = .microseconds(micros / 4)
     killAt = deadline - min(Self.reserveMax, graceMax)
+    stopTime = WallTime(
+      microseconds: now.machineWall.microseconds + (killAt - graceMax - now.boot).microseconds
+    )
   }
 
   var health: NodeHealth {
-    NodeHealth(problem: cause, interruption: step == .handedOver ? .handedOver : .draining)
+    NodeHealth(
+      problem: cause,
+      interruption: step == .handedOver ? .handedOver : .draining,
+      stopTime: stopTime
+    )
   }
 
   /// The latest time at which an attempt with this grace period gets SIGTERM.

@@ -21,6 +21,8 @@ struct AllocationRequest: Sendable {
   var run: ReadyQueue.LaneRun?
   /// The only racks that the tasks may use. Empty: all.
   var racks: [RackNumber] = []
+  /// The only nodes that they may use. `nil`: all.
+  var nodes: Set<Int>?
 
   var key: Key { Key(name: name, lane: run?.laneIndex) }
   var shape: ShapeNumber { name.shape }

@@ -20,6 +20,8 @@ struct Allocator: Sendable {
   private(set) var nextDeepRound = Instant(microseconds: .min)
   /// The earliest time for the next reclaim, and the number of earlier ones.
   var reclaims = (next: Instant(microseconds: .min), count: 0)
+  /// The requests that are going to reclaim resources.
+  var announcedReclaims: [StarvationTable.Name: AnnouncedReclaim] = [:]
   /// The time at which the last round has left something to do.
   private var nextRound: Instant?
 

@@ -1,6 +1,11 @@
 import ReeveModel
 
 extension MasterCore {
+  /// The maximum numbers of slices in a framework's open offers. Each slice can cost a step of the allocator,
+  /// and each pinned one is a reservation on its rack.
+  static let offeredSlicesMax = 16_384
+  static let pinnedSlicesMax = 1_024
+
   /// Allocates the free resources of all racks, in fair order, until no request fits.
   ///
   /// The queue gets assignments in the order of its policy. Frameworks get offers, and their returned tasks
@@ -38,7 +43,7 @@ extension MasterCore {
     allocator.endRound(round, countsWaits: frameworks.hasOthers || cluster.state.policy.preempts)
     dropUnneededPreemptions()
     preempt(after: round)
-    reclaim(after: round)
+    reclaim(after: round, at: now)
     settleReservedNodes(after: round)
     announceReservedNodes(after: round)
     guard !round.postponed.isEmpty else { return }
@@ -55,22 +60,43 @@ extension MasterCore {
   ) -> Bool {
     for shape in frameworks[framework].returned.shapes {
       let name = StarvationTable.Name(framework: framework, key: nil, shape: shape)
-      guard case (var search, let allowance)? = searchNodes(for: name, in: &round) else { continue }
+      guard
+        case (var search, let allowance)? = searchNodes(
+          for: AllocationRequest(name: name),
+          withinShareOf: &round
+        )
+      else { continue }
       let (tasks, placements) = takeTasks(allowance, in: &search, &round)
       assign(tasks, of: search.request, to: placements, in: &round, at: now, into: &effects)
       for task in tasks { frameworks[framework].recordChangedTask(task) }
       return true
     }
-    for demand in frameworks[framework].demands where demand.isOn(at: now.boot) {
+    let slicesLeft = Self.offeredSlicesMax - frameworks[framework].offeredCount
+    guard slicesLeft > 0, !frameworks[framework].isSilenced(at: now.boot) else { return false }
+    // A loop over the array itself would copy it for each offer.
+    for index in frameworks[framework].demands.indices
+    where frameworks[framework].demands[index].isOn(at: now.boot) {
+      let demand = frameworks[framework].demands[index]
       let name = StarvationTable.Name(framework: framework, key: demand.declared.key, shape: demand.shape)
+      guard !round.blockedDemands.contains(name),
+        !demand.declared.isPinned || pinnedSlicesLeft(for: framework) > 0,
+        locateInputs(of: demand, by: framework, at: now.boot)
+      else { continue }
+      var preference = demand.preference
+      preference.racks = demand.declared.racks.compactMap(cluster.state.registry.rack(named:))
+      let request = request(for: name, at: now.boot)
+      if !request.racks.isEmpty || request.nodes != nil {
+        allocator.scheduleRound(at: demand.declaredAt + demand.declared.wait)
+      }
       guard
         case (var search, let allowance)? = searchNodes(
-          for: name,
-          preferring: demand.declared.racks,
-          in: &round
+          for: request,
+          by: preference.isEmpty ? nil : preference,
+          withinShareOf: &round
         )
       else { continue }
-      var remainingCount = min(allowance, demand.open)
+      var remainingCount = min(allowance, demand.open, slicesLeft)
+      if demand.declared.isPinned { remainingCount = min(remainingCount, pinnedSlicesLeft(for: framework)) }
       while remainingCount > 0, let (node, room) = bestNode(in: &search, &round) {
         setAside(min(remainingCount, room), of: demand.declared, on: node, in: &search, &round)
         remainingCount -= min(remainingCount, room)
@@ -78,6 +104,10 @@ extension MasterCore {
       return true
     }
     return false
+  }
+
+  private func pinnedSlicesLeft(for framework: FrameworkNumber) -> Int {
+    Self.pinnedSlicesMax - allocator.reservations.count(of: framework)
   }
 
   /// Sets slices aside for an offer. For pinned slices, the rack reserves their resources first.
@@ -92,9 +122,12 @@ extension MasterCore {
     let amounts = cluster.shapes.amounts(of: name.shape)
     round.shares.addUsage(amounts * count, name.framework)
     // A node that was freed for the framework is pinned, too. Otherwise the backlog could take it.
-    guard !demand.isPinned, allocator.plan[node]?.request != search.request.key else {
+    let wasFreed = allocator.plan[node]?.request == search.request.key
+    if demand.isPinned || wasFreed && count <= pinnedSlicesLeft(for: name.framework) {
       var row = ReservationTable.Reservation(name: name, rack: rack)
-      if charge(count, to: node, in: &search).cause != nil { row.predictedNode = node }
+      if charge(count, to: node, in: &search).cause != nil || search.preference != nil {
+        row.predictedNode = node
+      }
       for _ in 0..<count { reserve(row) }
       return
     }
@@ -112,36 +145,30 @@ extension MasterCore {
 
   /// The nodes for a framework's request, and the number of slices that it may have before another's turn.
   private mutating func searchNodes(
-    for name: StarvationTable.Name,
-    preferring racks: [String] = [],
-    in round: inout AllocationRound
+    for request: AllocationRequest,
+    by preference: NodePreference? = nil,
+    withinShareOf round: inout AllocationRound
   ) -> (NodeSearch, allowance: Int)? {
+    let name = request.name
     guard !round.blockedDemands.contains(name) else { return nil }
     let allowance = round.shares.allowance(of: name.framework, for: cluster.shapes.amounts(of: name.shape))
     guard allowance > 0 else { return nil }
-    let request = request(for: name, at: round.now)
-    if request.racks.isEmpty, !racks.isEmpty {
-      let preferred = AllocationRequest(
-        name: name,
-        racks: racks.compactMap(cluster.state.registry.rack(named:))
-      )
-      if let search = searchNodes(for: preferred, in: &round) { return (search, allowance) }
-    }
-    if let search = searchNodes(for: request, in: &round) { return (search, allowance) }
+    if let search = searchNodes(for: request, by: preference, in: &round) { return (search, allowance) }
     block(request, in: &round)
     return nil
   }
 
-  /// A framework's request. It is limited to the preferred racks of its demand while these are worth waiting for.
+  /// A framework's request. It is limited to the preferred racks and nodes while these are worth waiting for.
   func request(for name: StarvationTable.Name, at now: Instant) -> AllocationRequest {
     guard let demand = frameworks[name.framework].demand(named: name),
       demand.declaredAt + demand.declared.wait > now
     else {
       return AllocationRequest(name: name)
     }
-    return AllocationRequest(
-      name: name,
-      racks: demand.declared.racks.compactMap(cluster.state.registry.rack(named:))
-    )
+    let racks = demand.declared.racks.compactMap(cluster.state.registry.rack(named:))
+    let nodes = (demand.preference.inputShares ?? [:]).keys.filter {
+      cluster.nodes.isDependable($0) && (racks.isEmpty || racks.contains(cluster.nodes.rows[$0].rack))
+    }
+    return AllocationRequest(name: name, racks: racks, nodes: nodes.isEmpty ? nil : Set(nodes))
   }
 }

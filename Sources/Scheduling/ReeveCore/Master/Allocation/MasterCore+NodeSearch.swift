@@ -6,6 +6,8 @@ struct NodeSearch {
   let request: AllocationRequest
   let needs: TaskNeeds
   let rule: PlacementRule
+  /// `nil`: all nodes are equally welcome.
+  let preference: NodePreference?
   fileprivate var candidates: Heap<ScoredNode>
   /// Number of tasks that each reserved node still admits.
   fileprivate var backfillAllowance: [Int: Int] = [:]
@@ -21,11 +23,17 @@ extension MasterCore {
 
   /// Finds the nodes for a request, after reserving nodes for the blocked requests that it would pass.
   /// - Returns: `nil` if the tasks can start on no node now.
-  mutating func searchNodes(for request: AllocationRequest, in round: inout AllocationRound) -> NodeSearch? {
+  mutating func searchNodes(
+    for request: AllocationRequest,
+    by preference: NodePreference? = nil,
+    in round: inout AllocationRound
+  ) -> NodeSearch? {
     let rule = cluster.rule(for: request.shape)
     var candidates = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: rule)
     guard !candidates.isEmpty else { return nil }
-    if !request.racks.isEmpty || cluster.shapes[request.shape].placement.rackAntiAffinity != nil {
+    if !request.racks.isEmpty || request.nodes != nil
+      || cluster.shapes[request.shape].placement.rackAntiAffinity != nil
+    {
       candidates.removeAll { !cluster.isAllowed($0.index, for: request) }
       guard !candidates.isEmpty else { return nil }
     }
@@ -39,23 +47,31 @@ extension MasterCore {
       else { return nil }
       reserveNodes(before: request, in: &round)
     }
-    if allocator.plan.count > 0 {
+    if allocator.plan.count > 0 || preference != nil {
       for index in candidates.indices {
-        candidates[index].score += penalty(of: candidates[index].index, for: request)
+        candidates[index].score = biasedScore(of: candidates[index], for: request, preference)
       }
     }
     var search = NodeSearch(
       request: request,
       needs: cluster.shapes.needs(of: request.shape),
       rule: rule,
+      preference: preference,
       candidates: Heap(candidates)
     )
     return bestNode(in: &search, &round) == nil ? nil : search
   }
 
-  private func penalty(of node: Int, for request: AllocationRequest) -> Double {
-    guard allocator.plan.nodes[node] else { return 0 }
-    return allocator.plan[node]?.request == request.key ? -Self.reservationPenalty : Self.reservationPenalty
+  private func biasedScore(
+    of scored: ScoredNode,
+    for request: AllocationRequest,
+    _ preference: NodePreference?
+  ) -> Double {
+    let node = scored.index
+    guard allocator.plan.nodes[node] else {
+      return preference?.score(of: scored, in: cluster.nodes.rows[node].rack) ?? scored.score
+    }
+    return scored.score + (allocator.plan[node]?.request == request.key ? -1 : 1) * Self.reservationPenalty
   }
 
   /// The best node, with the number of tasks that go there before the choice is repeated. `nil`: all are full.
@@ -114,7 +130,7 @@ extension MasterCore {
     cluster.nodes.charge(charge, search.needs, to: rack)
     if search.candidates.min?.index == node, cluster.nodes.rooms[node].fits(search.needs) {
       var scored = cluster.nodes.score(node, for: search.needs, by: search.rule)
-      scored.score += penalty(of: node, for: search.request)
+      scored.score = biasedScore(of: scored, for: search.request, search.preference)
       search.candidates.replaceMin(with: scored)
     }
     return placement

@@ -58,7 +58,7 @@ extension MasterCore {
         && allocator.failedPreemptions.mayBeAsked(rack, for: run.shape)
     }
     let pending = allocator.reservations.pending
-    var sites = nodes.map { preemptionSite($0, preemption, after: pending, at: round.now) }
+    var sites = nodes.map { preemptionSite($0, allowing: preemption.allows, after: pending, at: round.now) }
     for task in tasks {
       guard let (site, victims) = sites.cheapest(for: cluster.shapes.needs(of: run.shape)) else {
         allocator.failedPreemptions.noteFailedSearch(
@@ -80,7 +80,7 @@ extension MasterCore {
       reserve(row)
       sites[site] = preemptionSite(
         nodes[site],
-        preemption,
+        allowing: preemption.allows,
         after: allocator.reservations.pending,
         at: round.now
       )
@@ -112,12 +112,13 @@ extension MasterCore {
   private static let preemptorsMax = 64
 
   /// A node as it will be after the pending preemptions.
-  private mutating func preemptionSite(
+  mutating func preemptionSite(
     _ node: Int,
-    _ preemption: ReservationRequest.Preemption,
+    allowing isPreemptible: (RoleNumber, _ priority: Int32) -> Bool,
     after pending: [ReservationTable.Reservation],
     at now: Instant
   ) -> PreemptionSite {
+    let queueRole = cluster.roleNumbers.number(of: Role.batchName)
     let earlierRequests = pending.filter { $0.predictedNode == node }
     var (room, candidates) = (cluster.nodes.rooms[node], [VictimSelection.Preemptible]())
     for occupant in cluster.occupants(of: node, at: now) {
@@ -130,13 +131,13 @@ extension MasterCore {
       }
       let role =
         cluster.state.jobs[active.job].framework == .batch
-        ? preemption.role : cluster.roleNumber(of: active.job)
+        ? queueRole : cluster.roleNumber(of: active.job)
       let priority = rackPriority(
         of: occupant.name.task,
         at: cluster.state.jobs[active.job].taskIndex(occupant.name.task),
         in: active.job
       )
-      guard preemption.allows(role: role, priority: priority) else { continue }
+      guard isPreemptible(role, priority) else { continue }
       candidates.append(
         VictimSelection.Preemptible(
           index: candidates.count,
@@ -177,6 +178,9 @@ extension MasterCore {
   /// Notes the preemptors of the attempts that a rack preempts.
   mutating func handle(preempted: [PreemptedAttempt], on rack: RackNumber) {
     for (id, victims) in Dictionary(grouping: preempted, by: \.reservation) {
+      if let row = allocator.reservations[id], row.rack == rack, !row.reclaimLimits.isEmpty {
+        for victim in victims { frameworks.evictions.reclaims[victim.attempt] = WallTime.none }
+      }
       guard let row = allocator.reservations[id], row.rack == rack, row.preemptingTask != TaskNumber(0) else {
         continue
       }

@@ -30,16 +30,25 @@ struct ReservationTable: Sendable {
 
   private(set) var rows: OrderedDictionary<ReservationID, Reservation> = [:]
   private var nextID: UInt64 = 1
+  private var countsByFramework: [FrameworkNumber: Int] = [:]
 
   subscript(id: ReservationID) -> Reservation? { rows[id] }
 
   mutating func add(_ row: Reservation) -> ReservationID {
     defer { nextID += 1 }
     rows[ReservationID(nextID)] = row
+    countsByFramework[row.framework, default: 0] += 1
     return ReservationID(nextID)
   }
 
-  mutating func remove(_ id: ReservationID) -> Reservation? { rows.removeValue(forKey: id) }
+  mutating func remove(_ id: ReservationID) -> Reservation? {
+    guard let row = rows.removeValue(forKey: id) else { return nil }
+    countsByFramework[row.framework, default: 0] -= 1
+    return row
+  }
+
+  func count(of framework: FrameworkNumber) -> Int { countsByFramework[framework] ?? 0 }
+
   mutating func change(_ id: ReservationID, _ body: (inout Reservation) -> Void) {
     guard var row = rows[id] else { return }
     body(&row)

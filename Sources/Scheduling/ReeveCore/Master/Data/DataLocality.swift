@@ -4,6 +4,7 @@ import ReeveModel
 /// Where the inputs of the next tasks are, and the racks' open lookups of each other's data.
 struct DataLocality: Sendable {
   private var lookups = DataLookupRouter()
+  var searches = FileSearches()
   var windows: [ReadyQueue.LaneIndex: InputWindow] = [:]
   /// The lanes of the queries that some rack may still answer, each with its last ID.
   private var openQueries = Deque<(lastID: UInt64, lane: ReadyQueue.LaneIndex, askedAt: Instant)>()
@@ -30,7 +31,7 @@ struct DataLocality: Sendable {
   /// Records a rack's answers, and passes its lookups on to other racks.
   mutating func handle(_ exchange: DataExchange, from rack: RackNumber, in cluster: inout Cluster) {
     guard !exchange.isEmpty else { return }
-    for holder in exchange.holders {
+    for holder in exchange.holders where !searches.add(holder) {
       let index = openQueries.partitioningIndex { $0.lastID >= holder.query }
       guard index < openQueries.count, let shape = windows[openQueries[index].lane]?.shape,
         let node = cluster.nodes.index(of: holder.node, in: rack), cluster.suitableNodes(for: shape)[node]
@@ -57,13 +58,34 @@ struct DataLocality: Sendable {
     guard !windows.isEmpty || !openQueries.isEmpty else { return }
     for lane in windows.keys.filter({ ready.count(at: $0) == 0 }) { windows[lane] = nil }
     entryBudget.inMemory -= windows.values.reduce(0) { $0 + $1.size }
-    lastAnswered = racks.rows.reduce(lastQuery) { last, rack in
-      rack.isSynchronized ? min(last, rack.openQueries.map { $0.lowerBound - 1 } ?? last) : last
-    }
+    lastAnswered = lastQuery(answeredBy: racks)
     // Late answers still help the tasks that are left.
     while let first = openQueries.first, first.lastID <= lastAnswered || first.askedAt + .seconds(10) < now {
       openQueries.removeFirst()
     }
+  }
+
+  /// The ID up to which all connected racks have answered the queries.
+  func lastQuery(answeredBy racks: RackSessions) -> UInt64 {
+    racks.rows.reduce(lastQuery) { last, rack in
+      rack.isSynchronized ? min(last, rack.openQueries.map { $0.lowerBound - 1 } ?? last) : last
+    }
+  }
+
+  /// Asks all racks for groups of files on behalf of a framework.
+  /// - Returns: the ID of the first query.
+  mutating func search(
+    _ groups: [[DataName]],
+    for purpose: FileSearches.Purpose,
+    of framework: FrameworkNumber,
+    in cluster: inout Cluster,
+    at now: Instant
+  ) -> UInt64 {
+    let ids = lastQuery + 1..<lastQuery + 1 + UInt64(groups.count)
+    lastQuery = ids.upperBound - 1
+    searches.begin(ids, for: purpose, of: framework, at: now)
+    cluster.askAllRacks(zip(ids, groups).map { InputQuery(id: $0, names: $1) })
+    return ids.lowerBound
   }
 
   /// Adds the next tasks of a lane to its window, and asks the racks for their inputs.
@@ -106,9 +128,7 @@ struct DataLocality: Sendable {
     if entryBudget.inRound <= 0 { wake(at: now + .microseconds(1)) }
     guard !queries.isEmpty else { return }
     openQueries.append((lastQuery, run.laneIndex, now))
-    for rack in cluster.state.registry.rackList where cluster.racks[rack].isSynchronized {
-      cluster.racks.ask(queries, of: rack)
-    }
+    cluster.askAllRacks(queries)
   }
 
   /// Whether all racks have answered the query of a group, or had enough time.
@@ -176,6 +196,10 @@ private struct InputNames {
 }
 
 extension Cluster {
+  fileprivate mutating func askAllRacks(_ queries: [InputQuery]) {
+    for rack in state.registry.rackList where racks[rack].isSynchronized { racks.ask(queries, of: rack) }
+  }
+
   /// The longest time that a task waits for a node with its inputs. `nil`: their location doesn't matter.
   var localityWait: TimeSpan? {
     nodes.rows.count > 1

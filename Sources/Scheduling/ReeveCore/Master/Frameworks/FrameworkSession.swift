@@ -13,6 +13,16 @@ struct FrameworkSession: Sendable {
   private var demandIndexByKey: [UInt32: Int] = [:]
   /// The resources of its open offers and reservations.
   private(set) var offered = ResourceSet.zero
+  /// The number of slices in them.
+  private(set) var offeredCount = 0
+  /// When it last accepted or declined an open offer.
+  private(set) var answeredAt = Instant(microseconds: .min)
+  /// The end of the pause of all demands, after it has left offers unanswered that others needed.
+  private var silencedUntil: Instant?
+  /// The number of such pauses since `answeredAt`.
+  private var silenceCount = 0
+  /// The inverse offers of this session.
+  var announced: [AttemptID: EvictionTable.Eviction] = [:]
   /// Tasks that racks have returned. They are assigned again without an offer.
   var returned = ReturnedTasks()
   /// Tasks with an update to send, in the order of their changes.
@@ -37,6 +47,9 @@ struct FrameworkSession: Sendable {
     var declines = 0
     /// The end of the pause after such an offer.
     var pausedUntil: Instant?
+    var preference = NodePreference()
+    /// The first query for the demand's inputs, and the time of the last one.
+    var inputSearch: (query: UInt64, askedAt: Instant)?
 
     /// The number of slices that may still be offered.
     var open: Int { max(0, declared.count - offered) }
@@ -51,8 +64,10 @@ struct FrameworkSession: Sendable {
       var demand = OpenDemand(declared: frameworkDemand, shape: shape, declaredAt: now)
       guard let demandIndex = demandIndex(of: frameworkDemand.key, shape) else { return demand }
       let oldDemand = demands[demandIndex]
-      demand.declaredAt = oldDemand.declaredAt
       demand.offered = oldDemand.offered
+      guard frameworkDemand.inputs == oldDemand.declared.inputs else { return demand }
+      demand.declaredAt = oldDemand.declaredAt
+      (demand.preference, demand.inputSearch) = (oldDemand.preference, oldDemand.inputSearch)
       if frameworkDemand.count <= oldDemand.declared.count {
         (demand.declines, demand.pausedUntil) = (oldDemand.declines, oldDemand.pausedUntil)
       }
@@ -86,6 +101,7 @@ struct FrameworkSession: Sendable {
   /// no more.
   mutating func offer(_ count: Int, of key: UInt32?, _ shape: ShapeNumber, _ resources: ResourceSet) {
     offered.add(resources, times: count)
+    offeredCount += count
     if let key { changeDemand(key, shape) { $0.offered += count } }
   }
 
@@ -95,12 +111,25 @@ struct FrameworkSession: Sendable {
   }
 
   /// Whether any demand may get an offer now.
-  func hasDemand(at now: Instant) -> Bool { session != nil && demands.contains { $0.isOn(at: now) } }
+  func hasDemand(at now: Instant) -> Bool {
+    session != nil && !isSilenced(at: now) && demands.contains { $0.isOn(at: now) }
+  }
+
+  func isSilenced(at now: Instant) -> Bool { silencedUntil.map { now < $0 } ?? false }
+
+  mutating func silence(until end: Instant) { (silencedUntil, silenceCount) = (end, silenceCount + 1) }
+
+  /// Ends the pause. A late answer ends only the first one, so that a slow framework can't hold resources forever.
+  mutating func recordAnswer(isInTime: Bool, at now: Instant) {
+    if isInTime { (answeredAt, silenceCount) = (now, 0) }
+    if silenceCount <= 1 { silencedUntil = nil }
+  }
 
   /// The earliest end of a demand's pause.
-  var nextTurn: Instant? {
+  func nextTurn(after now: Instant) -> Instant? {
     guard session != nil else { return nil }
-    return demands.lazy.filter { $0.open > 0 }.compactMap(\.pausedUntil).min()
+    if isSilenced(at: now) { return silencedUntil }
+    return demands.lazy.filter { $0.open > 0 }.compactMap(\.pausedUntil).filter { $0 > now }.min()
   }
 
   // MARK: Updates
@@ -110,7 +139,7 @@ struct FrameworkSession: Sendable {
   /// Opens a session. Unacknowledged updates are sent again.
   mutating func beginStream(_ session: SessionNumber) {
     self.session = session
-    disconnectedSince = nil
+    (disconnectedSince, announced) = (nil, [:])
     (demands, demandIndexByKey) = ([], [:])
     for (_, task) in unacknowledgedUpdates.sorted(by: { $0.key < $1.key }) { changedTasks.append(task) }
     (unacknowledgedUpdates, latestUpdateByTask) = ([:], [:])
@@ -118,7 +147,7 @@ struct FrameworkSession: Sendable {
 
   mutating func endStream(at now: Instant) {
     session = nil
-    disconnectedSince = now
+    (disconnectedSince, announced) = (now, [:])
     (demands, demandIndexByKey) = ([], [:])
   }
 
@@ -199,6 +228,9 @@ struct ReturnedTasks: Sendable {
 struct FrameworkSessions: Sendable {
   private var rows: [FrameworkSession] = [FrameworkSession()]
   private var frameworksBySession: [SessionNumber: FrameworkNumber] = [:]
+  /// The last reported progress. Only the final one is journaled.
+  var progress: [FrameworkNumber: FrameworkProgress] = [:]
+  var evictions = EvictionTable()
 
   subscript(number: FrameworkNumber) -> FrameworkSession {
     _read { yield rows[number.index] }
@@ -242,6 +274,7 @@ struct FrameworkSessions: Sendable {
     let olderSession = self[number].session
     if let olderSession { frameworksBySession[olderSession] = nil }
     self[number].beginStream(session)
+    evictions.hasChanged = true
     frameworksBySession[session] = number
     return olderSession
   }

@@ -17,7 +17,11 @@ extension MasterCore {
   private func check(_ shapes: [ShapeDemand]) throws(Refusal) {
     var nodes = NodeFeasibility(of: cluster)
     for (i, shape) in shapes.enumerated() {
-      if let refusal = neverFits(shape.shape, field: "shapes[\(i)]", &nodes) { throw refusal }
+      if !shape.mayWaitForNodes, let refusal = neverFits(shape.shape, field: "shapes[\(i)]", &nodes) {
+        guard nodes.haveAllReported, cluster.state.pools.table.isEmpty else { throw refusal }
+        throw shape.constraints.compactMap { nodes.lacksDriver(for: $0, field: refusal.field) }.first
+          ?? refusal
+      }
       if let unknownRack = shape.racks.first(where: { cluster.state.registry.rack(named: $0) == nil }) {
         throw Refusal(
           .notFound,
@@ -80,7 +84,7 @@ extension MasterCore {
   }
 
   mutating func makeOffer(_ row: OfferTable.OutstandingOffer) -> FrameworkOffer {
-    FrameworkOffer(
+    var offer = FrameworkOffer(
       id: allocator.offers.make(row, in: cluster.state.term),
       key: row.key,
       resources: row.resources,
@@ -89,6 +93,11 @@ extension MasterCore {
       node: row.node.map { cluster.state.registry[$0].name },
       expires: settings.offerExpiry
     )
+    offer.units = cluster.shapes[row.shape].placement.units
+    if let node = row.node, let status = cluster.racks[row.rack].nodes[node] {
+      (offer.attributes, offer.address) = (status.attributes, status.address)
+    }
+    return offer
   }
 
   /// Removes an offer that is answered or void, and frees its resources.
@@ -142,13 +151,24 @@ extension MasterCore {
   /// Rescinds offers older than `contestedOfferTimeout` if another framework waits for resources.
   /// - Returns: whether any resources became free.
   mutating func rescindHoarded(at now: Instant, into effects: inout [MasterEffect]) -> Bool {
-    let ids = allocator.hoardedOffers(at: now)
+    var ids = allocator.hoardedOffers(at: now)
+    for id in ids {
+      guard let row = allocator.offers[id], frameworks[row.framework].answeredAt < row.createdAt,
+        !frameworks[row.framework].isSilenced(at: now)
+      else { continue }
+      // The whole framework pauses. Otherwise its demands could take turns at holding the resources.
+      frameworks[row.framework].silence(until: now + settings.silencePause)
+      ids += allocator.offers.all { $0.framework == row.framework }
+      dropReservations { $0.framework == row.framework && $0.key != nil }
+    }
     pauseDemands(ids, at: now)
     rescind(ids, for: .wantedByOthers, into: &effects)
     return !ids.isEmpty
   }
 
   /// Pauses the demands of declined or expired offers. The pause doubles each time.
+  ///
+  /// It stays short while a framework declines each node for the first time, so that it can search for one.
   private mutating func pauseDemands(_ ids: [OfferID], at now: Instant) {
     var pausedDemands: Set<UInt64> = []
     for id in ids {
@@ -156,8 +176,11 @@ extension MasterCore {
         pausedDemands.insert(UInt64(row.framework.rawValue) << 32 | UInt64(row.key)).inserted
       else { continue }
       let (first, pauseMax) = (settings.declinePause.microseconds, settings.declinePauseMax.microseconds)
+      let node = nodeIndex(of: row)
       frameworks[row.framework].changeDemand(row.key, row.shape) { demand in
-        demand.pausedUntil = now + TimeSpan(microseconds: min(pauseMax, first << min(demand.declines, 16)))
+        let repeats = node.flatMap { demand.preference.nodeDeclines[$0] }.map { $0 - 1 } ?? .max
+        demand.pausedUntil =
+          now + TimeSpan(microseconds: min(pauseMax, first << min(demand.declines, repeats, 16)))
         demand.declines += 1
       }
     }
@@ -167,231 +190,20 @@ extension MasterCore {
     _ ids: [OfferID],
     by framework: FrameworkNumber,
     at now: Instant
-  ) throws(Refusal) -> Int {
-    _ = try rows(ids, of: framework)
+  ) throws(Refusal) {
+    for row in try rows(ids, of: framework) {
+      let node = nodeIndex(of: row)
+      frameworks[framework].changeDemand(row.key, row.shape) { demand in
+        guard let node else { return demand.preference.rackDeclines[row.rack, default: 0] += 1 }
+        demand.preference.nodeDeclines[node, default: 0] += 1
+      }
+    }
     pauseDemands(ids, at: now)
     for id in ids { takeBack(id) }
-    return 0
   }
 
-  /// Accepts offers with new tasks. The tasks are committed before they are launched, and before the
-  /// framework gets its answer.
-  /// - Returns: the number of tasks.
-  mutating func accept(
-    _ ids: [OfferID],
-    _ spec: JobSpec,
-    journalHasSpace: Bool,
-    by framework: FrameworkNumber,
-    at now: Now,
-    into effects: inout [MasterEffect]
-  ) throws(Refusal) -> Int {
-    if try isDuplicate(spec) {
-      // This is a repetition, because the first answer was lost.
-      for id in ids where allocator.offers[id]?.framework == framework { takeBack(id) }
-      return spec.count
-    }
-    let rows = try rows(ids, of: framework)
-    let rack = try rack(of: rows)
-    let constraints = try constraints(of: rows)
-    try Self.checkReady(spec)
-    try spec.validateContainers(within: constraints)
-    let packing = try pack(spec, into: rows)
-    let isPinned = rows.contains { !$0.reservations.isEmpty }
-    guard !isPinned || LaunchBatch.holds(spec, with: constraints) else {
-      // The rack releases the reservations with the message that uses them, so that one message must hold all
-      // tasks.
-      throw Refusal(
-        .tooLarge,
-        field: "tasks",
-        "the \(spec.count) tasks don't fit into one message to the rack, which pinned offers require",
-        hint: "accept with fewer tasks at a time"
-      )
-    }
-    guard journalHasSpace, !leadership.isDiskLow else { throw Self.diskLow }
-    // Send earlier commands first, so that the reservations apply to these launches alone.
-    if isPinned { sendCommands(to: rack, at: now, into: &effects) }
-    let placements = zip(rows, packing.used).flatMap { cluster.chargeLaunches(for: $0, usedSlices: $1) }
-    for id in ids { takeBack(id) }
-    for (row, count) in zip(rows, packing.used) {
-      frameworks[framework].changeDemand(row.key, row.shape) { demand in
-        demand.declared.count -= min(demand.declared.count, count)
-        (demand.declines, demand.pausedUntil) = (0, nil)
-      }
-    }
-    let job = cluster.state.jobs.next
-    let queuedBefore = queue.pending.count
-    commit(
-      .jobSubmitted(try submitted(spec, constraints: constraints, at: now.wall)),
-      into: &effects
-    )
-    markJobChanged(cluster.state.jobs[job].head)
-    // The tasks have their resources and don't need the queue.
-    queue.pending.removeSubrange(queuedBefore...)
-    let first = cluster.state.firstFreeAttempt
-    assign((0..<spec.count).map { cluster.state.jobs[job].task($0) }, to: rack, at: now, into: &effects)
-    if isPinned { pin(job, from: first, to: rows, packing) }
-    cluster.suggest(placements.filter { allocator.plan.nodes[$0.node] }, from: first)
-    return spec.count
-  }
-
-  /// Tells the rack which task uses which reservation.
-  private mutating func pin(
-    _ job: JobNumber,
-    from first: AttemptID,
-    to rows: [OfferTable.OutstandingOffer],
-    _ packing: SlicePacking
-  ) {
-    var indicesBySize: [Resources: [Int]] = [:]
-    for taskIndex in (0..<cluster.state.jobs[job].count).reversed() {
-      let template = cluster.state.jobs[job].template(at: taskIndex)
-      indicesBySize[cluster.state.templates[template.index].resources, default: []].append(taskIndex)
-    }
-    var claims: [ReservationClaim] = []
-    for (row, contents) in zip(rows, packing.contents) {
-      for (size, count) in contents {
-        for _ in 0..<count {
-          guard let pinIndex = indicesBySize[size]?.popLast(), let reservation = row.reservations.first else {
-            continue
-          }
-          claims.append(ReservationClaim(attempt: first.advanced(by: pinIndex), reservation: reservation))
-        }
-      }
-    }
-    cluster.racks.claim(claims.sorted { $0.attempt < $1.attempt }, on: rows[0].rack)
-  }
-
-  private func rows(_ ids: [OfferID], of framework: FrameworkNumber) throws(Refusal) -> [OfferTable
-    .OutstandingOffer]
-  {
-    guard !ids.isEmpty else {
-      throw Refusal(.invalid, field: "offers", "no offer given", hint: "name at least one open offer")
-    }
-    var rows: [OfferTable.OutstandingOffer] = []
-    var seenOffers: Set<OfferID> = []
-    for (i, id) in ids.enumerated() {
-      guard seenOffers.insert(id).inserted else {
-        throw Refusal(
-          .duplicate,
-          field: "offers[\(i)]",
-          "duplicate offer \(id)",
-          hint: "name each offer once"
-        )
-      }
-      guard let row = allocator.offers[id], row.framework == framework else {
-        throw Refusal(
-          .conflict,
-          field: "offers[\(i)]",
-          "offer \(id) isn't open to framework \"\(cluster.state.frameworks[framework].info.id)\": "
-            + "it has expired, was rescinded or answered, or belongs to another framework",
-          hint: "wait for the next offer"
-        )
-      }
-      rows.append(row)
-    }
-    return rows
-  }
-
-  private func rack(of rows: [OfferTable.OutstandingOffer]) throws(Refusal) -> RackNumber {
-    let rack = rows[0].rack
-    guard let other = rows.firstIndex(where: { $0.rack != rack }) else { return rack }
-    throw Refusal(
-      .invalid,
-      field: "offers[\(other)]",
-      "the offers belong to different racks, \(cluster.state.registry[rack].name.quoted) and "
-        + "\(cluster.state.registry[rows[other].rack].name.quoted)",
-      hint: "accept offers of one rack at a time"
-    )
-  }
-
-  /// The constraints of the demand that the offers are for.
-  private func constraints(of rows: [OfferTable.OutstandingOffer]) throws(Refusal) -> [AttributeConstraint] {
-    let constraints = cluster.shapes[rows[0].shape].constraints
-    guard
-      let other = rows.firstIndex(where: { cluster.shapes[$0.shape].constraints != constraints })
-    else { return constraints }
-    throw Refusal(
-      .invalid,
-      field: "offers[\(other)]",
-      "the offer has other constraints than the first one",
-      hint: "accept offers with the same constraints together"
-    )
-  }
-
-  /// Refuses tasks that couldn't start in a slice at once.
-  private static func checkReady(_ spec: JobSpec) throws(Refusal) {
-    if let template = spec.templates.firstIndex(where: {
-      $0.resources.cpuMillis <= 0 && $0.resources.memory <= 0
-    }) {
-      let task = spec.taskTemplates.firstIndex(of: UInt32(template)) ?? 0
-      throw Refusal(
-        .invalid,
-        field: "tasks[\(task)].resources",
-        "task \(spec.taskNames[task].quoted) requests no resources",
-        hint: "set the resources that it needs from its slice"
-      )
-    }
-    if let template = spec.templates.firstIndex(where: { !$0.constraints.isEmpty }) {
-      let task = spec.taskTemplates.firstIndex(of: UInt32(template)) ?? 0
-      throw Refusal(
-        .invalid,
-        field: "tasks[\(task)].constraints",
-        "task \(spec.taskNames[task].quoted) has constraints",
-        hint: "put the constraints into the demand, so that its offers meet them"
-      )
-    }
-    if let template = spec.templates.firstIndex(where: { $0.placement != .none }) {
-      let task = spec.taskTemplates.firstIndex(of: UInt32(template)) ?? 0
-      throw Refusal(
-        .invalid,
-        field: "tasks[\(task)].placement",
-        "task \(spec.taskNames[task].quoted) has placement settings, but a slice is already placed",
-        hint: "request only CPUs, memory and disk"
-      )
-    }
-    if let template = spec.templates.firstIndex(where: { $0.memoryMax != nil }) {
-      let task = spec.taskTemplates.firstIndex(of: UInt32(template)) ?? 0
-      throw Refusal(
-        .invalid,
-        field: "tasks[\(task)].memory.max",
-        "task \(spec.taskNames[task].quoted) has a memory maximum above its request, but a slice "
-          + "can't grow",
-        hint: "request all of the memory"
-      )
-    }
-    let readinessHint = "the tasks of an accept start at once, so send only tasks that are ready"
-    if spec.isHeld { throw Refusal(.invalid, field: "held", "the tasks are held", hint: readinessHint) }
-    if spec.templates.contains(where: { $0.beginTime != nil }) {
-      throw Refusal(.invalid, field: "begin", "a task has a begin time", hint: readinessHint)
-    }
-    if spec.hasDependencies {
-      throw Refusal(.invalid, field: "dependencies", "the tasks have dependencies", hint: readinessHint)
-    }
-    if let array = spec.arrays.firstIndex(where: { $0.parallel > 0 }) {
-      throw Refusal(
-        .invalid,
-        field: "arrays[\(array)].parallel",
-        "the array limits its running tasks",
-        hint: readinessHint
-      )
-    }
-  }
-
-  private func pack(_ spec: JobSpec, into rows: [OfferTable.OutstandingOffer]) throws(Refusal) -> SlicePacking
-  {
-    var counts = spec.taskTemplates.reduce(into: [UInt32: Int]()) { $0[$1, default: 0] += 1 }
-    for array in spec.arrays { counts[spec.taskTemplates[Int(array.entry)], default: 0] += array.count - 1 }
-    let tasks = counts.map { (size: spec.templates[Int($0.key)].resources, count: $0.value) }
-    var packing = SlicePacking(rows.map { ($0.resources, $0.count) })
-    guard let unplacedTasks = packing.put(tasks) else { return packing }
-    let template = spec.templates.firstIndex { $0.resources == unplacedTasks } ?? 0
-    let task = spec.taskTemplates.firstIndex(of: UInt32(template)) ?? 0
-    throw Refusal(
-      .tooLarge,
-      field: "tasks[\(task)]",
-      "the tasks request more than the offers hold: \(spec.taskNames[task].quoted) (\(unplacedTasks.words)) "
-        + "doesn't fit next to the others in "
-        + "\(rows.map { "\($0.count) x \($0.resources.words)" }.joined(separator: " and "))",
-      hint: "accept with fewer or smaller tasks"
-    )
+  /// The index in `OfferedNodes` of a pinned offer's node.
+  func nodeIndex(of offer: OfferTable.OutstandingOffer) -> Int? {
+    offer.node.flatMap { cluster.nodes.index(of: $0, in: offer.rack) }
   }
 }

@@ -13,9 +13,8 @@ extension MasterCore {
   /// Rescinds offers beyond a lowered limit, the newest first.
   private mutating func rescindBeyondLimit(of role: Role, into effects: inout [MasterEffect]) {
     var ids = allocator.offers.all { cluster.state.frameworks[$0.framework].info.role == role.name }.sorted()
-    while !frameworks.usage(ofRole: role.name, in: cluster.state.frameworks).standard.fits(
-      in: role.limit.standard
-    ),
+    while Self.amounts(frameworks.usage(ofRole: role.name, in: cluster.state.frameworks), role.limit)
+      .contains(where: { $0.1 > $0.2 }),
       let newest = ids.popLast()
     {
       rescind([newest], for: .beyondLimit, into: &effects)
@@ -97,13 +96,23 @@ extension MasterCore {
         hint: "list all frameworks with `reeve frameworks`"
       )
     }
-    let session = frameworks[number].session
     let count = cluster.state.jobs.counts(of: cluster.state.frameworks[number].job).unfinished
-    remove(number, at: now, into: &effects)
-    if let session {
-      let refusal = Refusal(.conflict, field: "framework", "framework \"\(id)\" was removed by an operator")
-      effects.append(.refuseFramework(session, refusal))
-    }
+    dismiss(number, "was removed by an operator", at: now, into: &effects)
     return count
+  }
+
+  /// Ends a framework as cancelled, and tells it the cause.
+  mutating func dismiss(
+    _ number: FrameworkNumber,
+    _ cause: String,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    let (session, id) = (frameworks[number].session, cluster.state.frameworks[number].info.id)
+    remove(number, as: .cancelled, at: now, into: &effects)
+    guard let session else { return }
+    effects.append(
+      .refuseFramework(session, Refusal(.conflict, field: "framework", "framework \"\(id)\" \(cause)"))
+    )
   }
 }

@@ -50,10 +50,10 @@ extension Cluster {
     return state.registry[rack].antiAffinity[name] == nil ? 1 : 0
   }
 
-  /// Whether a request may use the rack of a node.
+  /// Whether a request may use a node and its rack.
   func isAllowed(_ node: Int, for request: AllocationRequest) -> Bool {
     let rack = nodes.rows[node].rack
-    return (request.racks.isEmpty || request.racks.contains(rack))
+    return (request.racks.isEmpty || request.racks.contains(rack)) && request.nodes?.contains(node) ?? true
       && antiAffinityLimit(request.shape, on: rack) > 0
   }
 

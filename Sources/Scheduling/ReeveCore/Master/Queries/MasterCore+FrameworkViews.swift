@@ -4,7 +4,9 @@ import ReeveModel
 extension MasterCore {
   func frameworkViews(at now: Instant) -> [FrameworkView] {
     let (fairAmounts, total) = (fairDivision(), cluster.total)
-    return cluster.state.frameworks.live.map { number in
+    // An ended framework whose tasks still stop gives way to a new one with its ID.
+    let table = cluster.state.frameworks
+    return table.live.filter { $0 == .batch || table[table[$0].info.id] == $0 }.map { number in
       let row = cluster.state.frameworks[number]
       let (share, fairShare) = (share(of: number, in: total), fairAmounts.frameworks[number] ?? 0)
       let (code, sentence) = explainNoOffer(number, has: share, due: fairShare, at: now)
@@ -47,6 +49,7 @@ extension MasterCore {
         FrameworkView.DemandView(
           key: shape.rawValue,
           resources: cluster.shapes.resources(of: shape),
+          units: cluster.shapes[shape].placement.units,
           constraints: cluster.shapes[shape].constraints,
           count: queue.ready.readyCount(shape),
           offered: 0,
@@ -59,6 +62,7 @@ extension MasterCore {
       FrameworkView.DemandView(
         key: demand.declared.key,
         resources: demand.declared.resources,
+        units: demand.declared.units,
         constraints: demand.declared.constraints,
         count: demand.declared.count,
         offered: demand.offered,
@@ -98,6 +102,16 @@ extension MasterCore {
         ? (.noDemand, "The framework has no demand.")
         : (.offered, "The whole demand is offered. Waiting for the framework's answer.")
     }
+    if account.isSilenced(at: now) {
+      return (
+        .resting, "The framework didn't answer offers that others needed. It gets new ones after a delay."
+      )
+    }
+    if account.offeredCount >= Self.offeredSlicesMax
+      || allocator.reservations.count(of: number) >= Self.pinnedSlicesMax
+    {
+      return (.offered, "The framework has the maximum number of offered slices. Waiting for its answer.")
+    }
     if number != .batch, !account.hasDemand(at: now) {
       return (
         .resting,
@@ -133,6 +147,7 @@ extension MasterCore {
         role: info.role,
         rack: cluster.state.registry[row.rack].name,
         resources: row.resources,
+        units: cluster.shapes[row.shape].placement.units,
         count: row.count,
         age: max(.zero, now - row.createdAt),
         expires: max(.zero, row.createdAt + settings.offerExpiry - now)

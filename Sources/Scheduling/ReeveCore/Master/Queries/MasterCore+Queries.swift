@@ -75,6 +75,10 @@ extension MasterCore {
     progress.locality = job.locality
     progress.isOpen = cluster.state.jobs.open(number)?.isOpen ?? false
     progress.isStopped = cluster.state.jobs.open(number)?.isStopped ?? false
+    if job.framework != .batch {
+      let end = cluster.state.frameworks[job.framework].end
+      (progress.outcome, progress.work) = (end?.outcome, end?.progress ?? frameworks.progress[job.framework])
+    }
     if progress.counts[.cancelled] > 0, !cluster.state.cancellations.isEmpty {
       progress.cancelledBy = cluster.state.cancellations.users(of: cluster.state.jobs.parts(of: number))
     }
@@ -85,7 +89,7 @@ extension MasterCore {
     for run in cluster.state.writes.marked.runs(in: .whole(number), cluster.state.jobs) {
       progress.hitByPowerCut += run.taskIndices.count
     }
-    if progress.counts.total == 1, progress.ended != .none {
+    if progress.counts.total == 1, progress.ended != .none, progress.outcome == nil {
       let parts = cluster.state.jobs.parts(of: number).map { cluster.state.jobs[$0] }
       let last = parts.first { $0.count == 1 }?.lastEnd ?? LastEnd()
       progress.reason = last.reason

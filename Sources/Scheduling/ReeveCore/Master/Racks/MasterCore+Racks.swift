@@ -385,6 +385,7 @@ extension MasterCore {
       }
       cluster.racks[rack].recordStatus(node)
       membership.noteInterruption(of: node)
+      frameworks.evictions.recordStatus(node)
       noteWrites(of: node, on: rack, at: now, into: &effects)
       if nodeEntry.isLost != (node.state == .lost) || nodeEntry.isReturning {
         commit(.nodeMarked(node.number, lost: node.state == .lost), into: &effects)

@@ -64,10 +64,18 @@ extension MasterCore {
       for selector in selectors { heads.insert(try openJob(selector)) }
       return heads.sorted().reduce(0) { $0 + close($1, .none, at: now.wall, into: &effects) }
     case .cancel:
+      for selector in selectors { try checkCancel(selector) }
       let runs = try runs(selectors)
       // Open jobs are also closed. Otherwise they would never end.
       for head in selectors.compactMap(openHead) { _ = close(head, .cancelled, at: now.wall, into: &effects) }
-      return end(runs, .cancelled, at: now.wall, into: &effects)
+      let count = end(runs, .cancelled, at: now.wall, into: &effects)
+      // A framework would replace its cancelled tasks.
+      for selector in selectors {
+        if let framework = liveFramework(selector) {
+          dismiss(framework, "was cancelled", at: now, into: &effects)
+        }
+      }
+      return count
     case .deleteFiles:
       let count = try checkDeletion(of: selectors, at: now.wall)
       releaseFiles(of: selectors, into: &effects)
@@ -86,6 +94,21 @@ extension MasterCore {
         into: &effects
       )
     }
+  }
+
+  /// Rejects the ID of a framework that runs as another job. The command would reach only its ended namesake.
+  private func checkCancel(_ selector: TaskSelector) throws(Refusal) {
+    guard let framework = cluster.state.frameworks[JobID(selector.job)],
+      !cluster.state.frameworks[framework].isRemoved,
+      jobID(of: framework).text != selector.job
+    else { return }
+    let job = jobID(of: framework)
+    throw Refusal(
+      .conflict,
+      field: "job",
+      "job \(selector.job.quoted) has ended, and the framework with this ID now runs as job \(job)",
+      hint: "cancel job \(job) instead"
+    )
   }
 
   /// Rejects the retry of a framework's job. The framework has received the results, and resubmits tasks
@@ -110,10 +133,19 @@ extension MasterCore {
     var names = EntryFinder()
     for selector in selectors {
       let runs = try select(selector, &names).get()
-      if runs.isEmpty, openHead(selector) == nil { throw noMatchingTasks(selector) }
+      if runs.isEmpty, openHead(selector) == nil, liveFramework(selector) == nil {
+        throw noMatchingTasks(selector)
+      }
       selected += runs
     }
     return selected.distinct
+  }
+
+  /// The framework whose job a selector names as a whole, unless it has ended.
+  private func liveFramework(_ selector: TaskSelector) -> FrameworkNumber? {
+    guard selector.isWholeJob, let head = cluster.state.jobs[JobID(selector.job)] else { return nil }
+    let framework = cluster.state.jobs[head].framework
+    return framework == .batch || cluster.state.frameworks[framework].isRemoved ? nil : framework
   }
 
   /// Open job that a selector names as a whole. `nil`: the selector means something else.

@@ -32,10 +32,17 @@ extension MasterCore {
 
   /// Handles an event of a user who may read only its own jobs.
   mutating func handle(restricted event: MasterEvent, at now: Now, into effects: inout [MasterEffect]) {
-    if case .submitted(let request, let spec, _) = event, let refusal = foreignInput(of: spec) {
+    if case .submitted(let request, let spec, _) = event,
+      let refusal = foreignInput(among: spec.templates.flatMap(\.inputs), of: spec.id, spec.user)
+    {
       effects.append(.submitted(request, .failure(refusal)))
-    } else if case .frameworkSaid(_, let request, .accept(_, let spec, _)) = event,
-      let refusal = foreignInput(of: spec)
+    } else if case .frameworkSaid(let session, let request, let content) = event,
+      let framework = frameworks.framework(of: session),
+      let refusal = foreignInput(
+        among: content.inputs,
+        of: jobID(of: framework),
+        cluster.state.frameworks[framework].info.user
+      )
     {
       effects.append(.replied(request, .failure(refusal)))
     } else {
@@ -44,13 +51,13 @@ extension MasterCore {
   }
 
   /// Finds an input that is data of another user's job. `nil`: the job has none.
-  private func foreignInput(of spec: JobSpec) -> Refusal? {
-    for input in spec.templates.lazy.flatMap(\.inputs) {
-      let id = JobID(DataName.set(of: input, in: spec.id))
-      guard id != spec.id else { continue }
+  private func foreignInput(among inputs: [String], of job: JobID, _ user: String) -> Refusal? {
+    for input in inputs {
+      let id = JobID(DataName.set(of: input, in: job))
+      guard id != job else { continue }
       let owner = owner(of: id)
       // Any user may get a number that isn't assigned yet.
-      guard owner.map({ $0 != spec.user }) ?? id.isNumber else { continue }
+      guard owner.map({ $0 != user }) ?? id.isNumber else { continue }
       let problem = owner.map { "belongs to \($0.quoted)" } ?? "doesn't exist"
       return Refusal(
         .denied,

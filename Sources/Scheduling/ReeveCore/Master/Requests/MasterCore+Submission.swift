@@ -170,7 +170,7 @@ extension MasterCore {
       .conflict,
       field: "job",
       "job \"\(id)\" belongs to a framework, so only the framework can add tasks",
-      hint: "choose another ID, or remove the framework with `reeve frameworks remove \(id)`"
+      hint: "choose another ID, or end the framework with `reeve cancel \(id)`"
     )
   }
 

@@ -27,13 +27,13 @@ extension ClusterState {
   /// Whether a target as a whole meets the condition of a dependency.
   func isMet(_ condition: DependencyKind.Condition, by target: ExternalTarget) -> Bool {
     guard target.isWhole else { return jobs[target.job].isMet(condition, by: target.indices) }
-    return jobs.isOver(target.job) && jobs.outcomes(of: target.job).satisfies(condition)
+    return jobs.isOver(target.job) && outcomes(ofJob: target.job).satisfies(condition)
   }
 
   /// Reason why a condition can't come true in this round. `.none`: the condition is met or can still be met.
   func verdict(_ condition: DependencyKind.Condition, by target: ExternalTarget) -> FailureReason {
     guard target.isWhole else { return jobs[target.job].verdict(condition, by: target.indices) }
-    return jobs.outcomes(of: target.job).verdict(condition, isOver: jobs.isOver(target.job))
+    return outcomes(ofJob: target.job).verdict(condition, isOver: jobs.isOver(target.job))
   }
 
   /// Queues tasks of the same job that waited for an ended task. All their other dependencies must be met,
@@ -182,5 +182,19 @@ extension ClusterState {
 
   private func edgesMet(byAllOf head: JobNumber) -> [ExternalEdge] {
     (externalDependents[head]?.wholeEdges ?? []).filter { isMet($0.kind.condition, by: $0.target) }
+  }
+}
+
+extension ClusterState {
+  /// The results that count for a dependency on a whole job. A framework decides them at its end.
+  fileprivate func outcomes(ofJob head: JobNumber) -> DependencyOutcome {
+    guard jobs[head].framework != .batch else { return jobs.outcomes(of: head) }
+    guard let end = frameworks[jobs[head].framework].end else { return DependencyOutcome() }
+    return switch end.outcome {
+    case .completed: DependencyOutcome(.succeeded)
+    case .failed: DependencyOutcome(.failed)
+    case .cancelled: DependencyOutcome(.cancelled)
+    case nil: jobs.outcomes(of: head)
+    }
   }
 }

@@ -76,10 +76,11 @@ extension ClusterState {
           framework: SubscribedFramework(
             number: FrameworkNumber(UInt32(i)),
             job: frameworks.rows[i].job,
+            jobID: jobs[frameworks.rows[i].job].spec.id,
             info: frameworks.rows[i].info,
             submitted: jobs[frameworks.rows[i].job].submitted
           ),
-          isRemoved: frameworks.rows[i].isRemoved
+          end: frameworks.rows[i].end
         )
       },
       roles: frameworks.roles.values.sorted { $0.name < $1.name },

@@ -125,8 +125,8 @@ package struct ClusterState: Equatable, Sendable {
       let isNew = framework.number == frameworks.next
       frameworks.subscribe(framework)
       if isNew { add(framework.openJob(before: jobs.nextTask, nextTemplate), queued: &queued) }
-    case .frameworkRemoved(let number):
-      frameworks.remove(number) { jobs[jobs.job(of: $0)].framework == number }
+    case .frameworkRemoved(let number, let end):
+      frameworks.remove(number, end) { jobs[jobs.job(of: $0)].framework == number }
     case .endsAcknowledged(let tasks): for task in tasks { frameworks.acknowledge(task) }
     case .roleSet(let role): frameworks.set(role)
     case .roleForgotten(let name): frameworks.forgetRole(name)

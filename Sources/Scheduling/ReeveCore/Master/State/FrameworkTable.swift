@@ -8,10 +8,12 @@ package struct FrameworkTable: Equatable, Sendable {
     package var info: FrameworkInfo
     /// Open job that contains the framework's tasks. 0: the built-in queue, which has none.
     package var job: JobNumber
-    /// The framework was removed. Its ID can't be used again.
-    package var isRemoved = false
+    /// `nil`: the framework hasn't ended.
+    package var end: FrameworkEnd?
     /// Requested resources of the framework's attempts.
     package var used = ResourceSet.zero
+
+    package var isRemoved: Bool { end != nil }
   }
 
   package private(set) var rows = [
@@ -33,6 +35,7 @@ package struct FrameworkTable: Equatable, Sendable {
 
   package subscript(number: FrameworkNumber) -> RegisteredFramework { rows[number.index] }
 
+  /// The latest framework with an ID.
   package subscript(id: JobID) -> FrameworkNumber? { numbersByID[id] }
 
   package var next: FrameworkNumber { FrameworkNumber(UInt32(rows.count)) }
@@ -61,8 +64,8 @@ package struct FrameworkTable: Equatable, Sendable {
     }
   }
 
-  mutating func remove(_ number: FrameworkNumber, tasks isOwn: (TaskNumber) -> Bool) {
-    rows[number.index].isRemoved = true
+  mutating func remove(_ number: FrameworkNumber, _ end: FrameworkEnd, tasks isOwn: (TaskNumber) -> Bool) {
+    rows[number.index].end = end
     unacknowledged = unacknowledged.filter { !isOwn($0.key) }
     leaveIfDone(number)
   }
@@ -95,7 +98,7 @@ package struct FrameworkTable: Equatable, Sendable {
   /// Restores a framework from a snapshot.
   mutating func restore(_ savedFramework: SnapshotFramework) {
     subscribe(savedFramework.framework)
-    rows[savedFramework.framework.number.index].isRemoved = savedFramework.isRemoved
+    rows[savedFramework.framework.number.index].end = savedFramework.end
   }
 
   /// Removes frameworks without resources from `live`. Called after `restore`, when all attempts are known.

@@ -116,7 +116,7 @@ package struct Restoration: Sendable {
     }
     for savedFramework in head.frameworks {
       guard savedFramework.framework.number == frameworks.next,
-        frameworks[savedFramework.framework.info.id] == nil
+        frameworks[savedFramework.framework.info.id].map({ frameworks[$0].isRemoved }) ?? true
       else {
         throw SnapshotFlaw(
           "framework \(savedFramework.framework.number) does not follow \(frameworks.rows.count - 1)"

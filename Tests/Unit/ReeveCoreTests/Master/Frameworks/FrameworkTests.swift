@@ -237,7 +237,7 @@ import Testing
     master.report { [master] in $0.ends = [master.end(1, .signal)] }
     #expect(master.state(1) == .cancelled)
     #expect(master.replayed == master.core.state)
-    master.subscribe("f", on: two)
+    master.turn(.frameworkSubscribed(two, FrameworkInfo(id: "f"), resuming: "f"))
     guard case .refuseFramework(two, let refusal)? = master.sent.first else {
       Issue.record("\(master.sent)")
       return
@@ -301,7 +301,7 @@ import Testing
   @Test mutating func `removing a framework kills its tasks and closes its job`() {
     let offer = openOffer(2)
     master.accept([offer], 2, of: "f", on: one)
-    master.say(.tearDown, on: one)
+    master.say(.tearDown(nil), on: one)
     #expect(master.kills.count == 2)
     #expect(master.core.state.frameworks[FrameworkNumber(1)].isRemoved)
     #expect(master.core.state.frameworks.live == [.batch, FrameworkNumber(1)])

@@ -61,7 +61,7 @@ class Dependency(_message.Message):
     def __init__(self, task_id: _Optional[str] = ..., job_id: _Optional[str] = ..., condition: _Optional[_Union[DependencyCondition, str]] = ..., each: bool = ...) -> None: ...
 
 class Job(_message.Message):
-    __slots__ = ["cancelling_users", "create_time", "end_time", "exit_code", "files_expire_time", "job_id", "labels", "locality", "name", "open", "power_cut_task_count", "reason", "signal", "state", "stopped", "task_counts", "user"]
+    __slots__ = ["cancelling_users", "create_time", "end_time", "exit_code", "files_expire_time", "job_id", "labels", "locality", "name", "open", "power_cut_task_count", "progress", "reason", "signal", "state", "stopped", "task_counts", "user"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -80,6 +80,7 @@ class Job(_message.Message):
     NAME_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
     POWER_CUT_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    PROGRESS_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
     SIGNAL_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
@@ -97,13 +98,14 @@ class Job(_message.Message):
     name: str
     open: bool
     power_cut_task_count: int
+    progress: JobProgress
     reason: _common_pb2.FailureReason
     signal: int
     state: JobState
     stopped: bool
     task_counts: TaskCounts
     user: str
-    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., stopped: bool = ..., power_cut_task_count: _Optional[int] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., stopped: bool = ..., power_cut_task_count: _Optional[int] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ...) -> None: ...
 
 class JobLocality(_message.Message):
     __slots__ = ["node_local_starts", "rack_local_starts", "remote_bytes", "remote_starts"]
@@ -116,6 +118,20 @@ class JobLocality(_message.Message):
     remote_bytes: int
     remote_starts: int
     def __init__(self, node_local_starts: _Optional[int] = ..., rack_local_starts: _Optional[int] = ..., remote_starts: _Optional[int] = ..., remote_bytes: _Optional[int] = ...) -> None: ...
+
+class JobProgress(_message.Message):
+    __slots__ = ["completed", "failed", "running", "total", "unit"]
+    COMPLETED_FIELD_NUMBER: _ClassVar[int]
+    FAILED_FIELD_NUMBER: _ClassVar[int]
+    RUNNING_FIELD_NUMBER: _ClassVar[int]
+    TOTAL_FIELD_NUMBER: _ClassVar[int]
+    UNIT_FIELD_NUMBER: _ClassVar[int]
+    completed: int
+    failed: int
+    running: int
+    total: int
+    unit: str
+    def __init__(self, unit: _Optional[str] = ..., total: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ...) -> None: ...
 
 class JobSpec(_message.Message):
     __slots__ = ["allow_pending", "defaults", "hold", "labels", "max_failures", "name", "open", "tasks"]

@@ -1,0 +1,149 @@
+import ReeveModel
+
+/// The prediction from which frameworks have got inverse offers.
+struct AnnouncedReclaim: Sendable {
+  /// The number of tasks that needed room.
+  let count: Int
+  let victims: [AttemptID]
+  /// The rack of each task for which nothing has been reclaimed yet.
+  var racks: [RackNumber]
+
+  /// Removes the next tasks of one rack.
+  mutating func takeTasks(atMost limit: Int, on usableRacks: [RackNumber]) -> (rack: RackNumber, count: Int)?
+  {
+    racks.removeAll { !usableRacks.contains($0) }
+    guard let rack = racks.first else { return nil }
+    let count = racks.prefix(limit).prefix { $0 == rack }.count
+    racks.removeFirst(count)
+    return (rack, count)
+  }
+}
+
+// Resources that are reclaimed for roles below their guarantee.
+extension MasterCore {
+  /// The maximum number of tasks for which resources are reclaimed at a time, and the pause after that.
+  private static let reclaimedMax = 16
+  private static let reclaimInterval = TimeSpan.seconds(1)
+  /// The maximum number of tasks of a request whose victims are predicted. Each costs a search of a rack.
+  private static let announcedMax = 256
+
+  /// Reclaims resources from roles above their share, for a request that has waited for `reclaimAfter`.
+  mutating func reclaim(after round: AllocationRound, at now: Now) {
+    // One reclaim runs at a time. Otherwise the same surplus could be taken twice.
+    guard frameworks.hasOthers,
+      allocator.reservations.pending.allSatisfy(\.reclaimLimits.isEmpty)
+    else { return }
+    var dueRequests: [(request: AllocationRequest, count: Int)] = []
+    var starving: Set<StarvationTable.Name> = []
+    for request in round.blocked.prefix(round.shares.hasGuarantees ? Allocator.shallowDepth : 0) {
+      let countBelowGuarantee = round.shares.countWithinGuarantee(
+        of: request.name.framework,
+        cluster.shapes.amounts(of: request.shape)
+      )
+      let count = min(countBelowGuarantee, waitingCount(of: request))
+      guard count > 0, let starvingSince = allocator.starvation[request.name] else { continue }
+      let time = max(starvingSince + settings.reclaimAfter, allocator.reclaims.next)
+      starving.insert(request.name)
+      // Resources that become free at once shouldn't cost a framework its workers.
+      if starvingSince + settings.reserveAfter > round.now {
+        allocator.scheduleRound(at: starvingSince + settings.reserveAfter)
+      } else if allocator.announcedReclaims[request.name]?.count ?? 0 < min(count, Self.announcedMax) {
+        announceReclaim(of: min(count, Self.announcedMax), for: request, due: time, at: now)
+      }
+      if time <= round.now { dueRequests.append((request, count)) } else { allocator.scheduleRound(at: time) }
+    }
+    withdrawReclaims(besides: starving)
+    guard !dueRequests.isEmpty else { return }
+    // Requests and racks take turns, because the surplus on one rack may be useless for one request.
+    let turn = allocator.reclaims.count
+    allocator.reclaims = (round.now + Self.reclaimInterval, turn + 1)
+    allocator.scheduleRound(at: allocator.reclaims.next)
+    let (request, count) = dueRequests[turn % dueRequests.count]
+    var surplus = ReclaimableShares(
+      in: cluster,
+      besides: Set(dueRequests.map { cluster.state.frameworks[$0.request.name.framework].info.role })
+    )
+    let racks = racks(with: surplus, for: request)
+    guard !racks.isEmpty else { return }
+    let announced = allocator.announcedReclaims[request.name]?.takeTasks(atMost: Self.reclaimedMax, on: racks)
+    var row = ReservationTable.Reservation(
+      name: request.name,
+      rack: announced?.rack ?? racks[turn / dueRequests.count % racks.count],
+      lane: request.run?.laneIndex
+    )
+    row.reclaimLimits = surplus.reclaimLimits(from: row.rack, &cluster.roleNumbers)
+    for _
+      in 0..<min(
+        count,
+        announced?.count ?? Self.reclaimedMax,
+        cluster.antiAffinityLimit(row.shape, on: row.rack)
+      )
+    where !row.reclaimLimits.isEmpty {
+      reserve(row)
+    }
+  }
+
+  private mutating func racks(with surplus: ReclaimableShares, for request: AllocationRequest) -> [RackNumber]
+  {
+    surplus.racks.filter {
+      (request.racks.isEmpty || request.racks.contains($0)) && cluster.hasRoomForTask(request.shape, on: $0)
+    }
+  }
+
+  /// Predicts the attempts that racks will stop for some tasks of a request, so that frameworks get inverse offers.
+  private mutating func announceReclaim(
+    of count: Int,
+    for request: AllocationRequest,
+    due: Instant,
+    at now: Now
+  ) {
+    var surplus = ReclaimableShares(
+      in: cluster,
+      besides: [cluster.state.frameworks[request.name.framework].info.role]
+    )
+    let (racks, suitable) = (racks(with: surplus, for: request), cluster.suitableNodes(for: request.shape))
+    // Several requests of a role share its guarantee, so they share their victims, too.
+    var rows: [ReservationTable.Reservation] = []
+    for rack in racks where rows.count < count {
+      var limits = Dictionary(
+        uniqueKeysWithValues: surplus.reclaimLimits(from: rack, &cluster.roleNumbers).map {
+          ($0.role, $0.limit)
+        }
+      )
+      let hasSurplus = { [limits] (role: RoleNumber, _: Int32) in limits[role] != nil }
+      var sites = cluster.nodes.nodes(of: rack).filter { suitable[$0] && cluster.nodes.isDependable($0) }
+        .map { preemptionSite($0, allowing: hasSurplus, after: [], at: now.boot) }
+      while rows.count < count,
+        let (site, victims) = sites.cheapest(for: cluster.shapes.needs(of: request.shape), within: limits)
+      {
+        var row = ReservationTable.Reservation(
+          name: request.name,
+          rack: rack,
+          predictedNode: sites[site].node
+        )
+        for victim in victims.indices.map({ sites[site].candidates[$0] }) {
+          row.victims.append(AttemptID(victim.sequence))
+          limits[victim.role]? -= victim.needs.resources
+        }
+        rows.append(row)
+        sites[site] = preemptionSite(sites[site].node, allowing: hasSurplus, after: rows, at: now.boot)
+      }
+    }
+    let deadline = WallTime(microseconds: now.wall.microseconds + (due - now.boot).microseconds)
+    let victims = rows.flatMap(\.victims)
+    allocator.announcedReclaims[request.name] = AnnouncedReclaim(
+      count: count,
+      victims: victims,
+      racks: rows.map(\.rack)
+    )
+    frameworks.evictions.reclaims.merge(victims.map { ($0, deadline) }, uniquingKeysWith: min)
+  }
+
+  /// Forgets the victims of requests that no longer wait below their guarantee.
+  private mutating func withdrawReclaims(besides starving: Set<StarvationTable.Name>) {
+    guard !allocator.announcedReclaims.keys.allSatisfy(starving.contains) else { return }
+    allocator.announcedReclaims = allocator.announcedReclaims.filter { starving.contains($0.key) }
+    let victims = Set(allocator.announcedReclaims.values.flatMap(\.victims))
+    frameworks.evictions.reclaims = frameworks.evictions.reclaims.filter { victims.contains($0.key) }
+  }
+}
