@@ -15,18 +15,17 @@ SLOW = 10.0
 
 
 class World:
-    def __init__(self, workers: int = 0) -> None:
-        self.stopped: list[str] = []
+    def __init__(self, workers: int = 0, calls_max: int | None = None) -> None:
         self.sent: dict[str, list[frames.Frame]] = {}
-        self.dispatcher = Dispatcher(3, lambda worker: self.stopped.append(worker.task))
+        self.dispatcher = Dispatcher(3, calls_max)
         for n in range(workers):
             self.join(f"w{n}")
 
     def join(self, task: str, held: tuple[bytes, ...] = (), results: tuple[bytes, ...] = ()) -> Worker:
         self.sent[task] = []
-        worker = Worker(task, 1, self.sent[task].append)
+        worker = Worker(task, self.sent[task].append)
         ended = [frames.Result(key, True, b"N.", 0) for key in results]
-        self.dispatcher.join(worker, frames.Hello(task, 1, list(held), ended), 0)
+        self.dispatcher.join(worker, frames.Hello(task, list(held), ended), 0)
         return worker
 
     def submit(self, *keys: bytes, function: Function = F) -> list[Call]:
@@ -96,7 +95,7 @@ def test_calls_of_a_lost_worker_go_first_and_alone() -> None:
     world.keys("w0")
     world.submit(b"1", b"2", b"3")
     assert world.keys("w0") == [b"1", b"2", b"3"]
-    world.dispatcher.lose("w0", 0)
+    world.dispatcher.lose("w0", "crash", 0)
     world.submit(b"4")
     world.join("w1")
     for key in (b"1", b"2", b"3"):
@@ -111,8 +110,8 @@ def test_a_call_that_loses_too_many_workers_fails() -> None:
     for n in range(3):
         assert not call.future.done()
         world.join(f"w{n}")
-        world.dispatcher.lose(f"w{n}", 0)
-    with pytest.raises(WorkerLost, match="3 workers died"):
+        world.dispatcher.lose(f"w{n}", f"w{n} crashed", 0)
+    with pytest.raises(WorkerLost, match=r"3 of 3 .*: w2 crashed"):
         call.future.result()
     assert not world.dispatcher.calls
 
@@ -132,42 +131,42 @@ def test_calls_that_wait_behind_a_long_one_are_asked_back_for_an_idle_worker() -
     assert world.keys("w1") == [b"2"]
 
 
-def test_a_running_call_is_cancelled_by_ending_its_worker_and_no_other_is_blamed() -> None:
-    world = World(workers=1)
+def busy_world(calls_max: int | None = None) -> tuple[World, list[Call]]:
+    """One worker has run a short call, and three more are submitted."""
+    world = World(workers=1, calls_max=calls_max)
     world.submit(b"0")
     world.end("w0", b"0")
-    first, second = world.submit(b"1", b"2")
-    assert first.future.cancel()
-    world.dispatcher.revoke(first.key, 0)
-    world.dispatcher.given_back(world.dispatcher.workers["w0"], [b"2"], 0)
-    assert world.stopped == ["w0"]
-    world.dispatcher.lose("w0", 0)
-    assert second.losses == 0
-    assert not second.worker
+    world.keys("w0")
+    return world, world.submit(b"1", b"2", b"3")
+
+
+def test_only_the_calls_behind_the_running_one_can_be_cancelled() -> None:
+    world, (first, second, _) = busy_world()
+    assert world.keys("w0") == [b"1", b"2", b"3"]
+    assert not first.future.cancel() and second.future.cancel()
+    world.dispatcher.revoke(second.key)
+    assert [type(frame) for frame in world.sent["w0"]] == [frames.GiveBack]
+    world.dispatcher.given_back(world.dispatcher.workers["w0"], [b"2", b"3"], 0)
+    assert world.keys("w0") == [b"3"]
+
+
+def test_a_draining_worker_keeps_only_its_running_call_which_is_not_blamed_for_its_end() -> None:
+    world, (first, _, _) = busy_world()
+    worker = world.dispatcher.workers["w0"]
+    world.dispatcher.drain(worker)
+    assert isinstance(world.sent["w0"][-1], frames.GiveBack)
+    world.dispatcher.given_back(worker, [b"2", b"3"], 0)
+    assert list(worker.calls) == [b"1"]
+    world.dispatcher.lose("w0", None, 0)
     world.join("w1")
-    assert world.keys("w1") == [b"2"]
+    assert (first.losses, world.keys("w1")) == (0, [b"1", b"2", b"3"])
 
 
-def test_a_cancelled_call_that_has_not_begun_costs_no_worker() -> None:
-    world = World(workers=1)
-    world.submit(b"0")
-    world.end("w0", b"0")
-    _first, second = world.submit(b"1", b"2")
-    second.future.cancel()
-    world.dispatcher.revoke(second.key, 0)
-    world.dispatcher.given_back(world.dispatcher.workers["w0"], [b"2"], 0)
-    assert world.stopped == []
-
-
-def test_a_deaf_worker_is_ended_for_a_cancelled_call() -> None:
-    world = World(workers=1)
-    (call,) = world.submit(b"1")
-    call.future.cancel()
-    world.dispatcher.revoke(call.key, 0)
-    world.dispatcher.tick(0.5)
-    assert world.stopped == []
-    world.dispatcher.tick(1.5)
-    assert world.stopped == ["w0"]
+def test_calls_that_are_sent_ahead_count_towards_the_limit_of_a_worker() -> None:
+    world, _ = busy_world(calls_max=3)
+    world.end("w0", b"1", b"2")
+    assert world.keys("w0") == [b"1", b"2"]
+    assert world.dispatcher.is_spent(world.dispatcher.workers["w0"])
 
 
 def test_what_a_worker_says_it_has_is_not_sent_again() -> None:
@@ -200,7 +199,7 @@ def test_results_of_calls_that_nobody_knows_are_no_error() -> None:
     world = World(workers=1)
     world.end("w0", b"nothing")
     world.dispatcher.given_back(world.dispatcher.workers["w0"], [b"nothing"], 0)
-    world.dispatcher.lose("nobody", 0)
+    world.dispatcher.lose("nobody", "crash", 0)
 
 
 def test_a_result_that_cannot_be_read_is_the_calls_error() -> None:
@@ -208,4 +207,4 @@ def test_a_result_that_cannot_be_read_is_the_calls_error() -> None:
     (call,) = world.submit(b"1")
     nonsense: Any = frames.Result(b"1", True, b"nonsense", 0)
     world.dispatcher.results(world.dispatcher.workers["w0"], [nonsense], 0)
-    assert "can't be unpickled" in str(call.future.exception().__notes__)  # type: ignore[union-attr]
+    assert "cannot unpickle the result" in str(call.future.exception())

@@ -1,7 +1,7 @@
 """The exceptions of this package."""
 
 import re
-from concurrent.futures import BrokenExecutor
+from concurrent.futures.process import BrokenProcessPool
 
 import grpc
 from google.rpc import error_details_pb2
@@ -56,8 +56,8 @@ class FrameworkGone(SessionEnded):
     """The framework was removed, or a newer session has taken its ID."""
 
 
-class WorkerLost(BrokenExecutor):
-    """A call has lost its worker `losses_max` times."""
+class WorkerLost(BrokenProcessPool):
+    """A call has lost its worker `losses_max` times. The message names the last task and the cause of its end."""
 
 
 def from_status(error: grpc.RpcError) -> ReeveError:

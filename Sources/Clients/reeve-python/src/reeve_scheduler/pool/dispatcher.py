@@ -1,13 +1,14 @@
 """Assigns calls to workers. It has no I/O and no clock: callers pass the time, and workers have a `send` function."""
 
 import math
+import sys
 from collections import deque
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import dataclass, field
 
 from ..errors import WorkerLost
 from . import frames
-from .calls import Call, settle
+from .calls import Call
 
 # The seconds of work that a worker gets in advance, to hide the round trip.
 _AHEAD_SECONDS = 0.02
@@ -21,8 +22,6 @@ _COSTS_MAX = 1_000
 _FUNCTIONS_MAX = 256
 # If calls wait this long behind a slow one while workers are idle, they are reassigned.
 _STUCK_SECONDS = 0.1
-# A worker that is silent this long is holding the interpreter lock. It is killed to cancel a call.
-_DEAF_SECONDS = 1.0
 
 
 @dataclass(eq=False)
@@ -30,7 +29,6 @@ class Worker:
     """The executor's view of a worker. `task` is its ID in the cluster."""
 
     task: str
-    attempt: int
     send: Callable[[frames.Frame], None]
     calls: dict[bytes, Call] = field(default_factory=dict)
     """The calls that were sent and have no result, in order. The first one is running."""
@@ -40,10 +38,10 @@ class Worker:
     """Seconds that `calls` are expected to take."""
     heard: float = 0
     """The time when the worker last joined, reported results, or got a call while idle."""
-    asked_back: float | None = None
-    """When the worker was asked to return its queued calls."""
-    to_stop: set[bytes] = field(default_factory=set)
-    """The keys of the worker's cancelled calls. One of them may be running."""
+    finished: int = 0
+    """The number of its results."""
+    is_asked_back: bool = False
+    """Whether the worker was asked to return its queued calls, and hasn't answered."""
     leaving: bool = False
 
     @property
@@ -56,10 +54,10 @@ class Dispatcher:
     """Tracks the unfinished calls and the workers.
 
     If a worker dies, its calls are retried first and alone, so that they can't make others fail. After `losses_max`
-    losses, a call fails. `stop` kills a worker whose call was cancelled.
+    losses, a call fails. A worker runs at most `calls_max` calls.
     """
 
-    def __init__(self, losses_max: int, stop: Callable[[Worker], None]) -> None:
+    def __init__(self, losses_max: int, calls_max: int | None = None) -> None:
         self.calls: dict[bytes, Call] = {}
         self.workers: dict[str, Worker] = {}
         self.held = False
@@ -67,7 +65,7 @@ class Dispatcher:
         self._queue: deque[Call] = deque()
         self._elsewhere: dict[bytes, Worker] = {}
         self._losses_max = losses_max
-        self._stop = stop
+        self._calls_max = calls_max or sys.maxsize
         self._costs: dict[bytes, float] = {}
 
     def add(self, calls: Iterable[Call], now: float) -> None:
@@ -75,22 +73,30 @@ class Dispatcher:
         for call in calls:
             self.calls[call.key] = call
             if worker := self._elsewhere.pop(call.key, None):
-                self._give(worker, call, now)
+                self._give(worker, call)
             else:
                 self._queue.append(call)
         self.dispatch(now)
 
-    def revoke(self, key: bytes, now: float) -> None:
-        """Forgets a call whose future was cancelled, and ends it if it runs."""
-        call = self.calls.pop(key, None)
-        if not call:
-            return
-        call.future.set_running_or_notify_cancel()
-        if worker := self.workers.get(call.worker):
-            worker.to_stop.add(key)
-            self._ask_back(worker, now)
+    def revoke(self, key: bytes) -> None:
+        """Forgets a call whose future was cancelled."""
+        if call := self.calls.pop(key, None):
+            call.begin()
+            if worker := self.workers.get(call.worker):
+                self._ask_back(worker)
 
-    # Joining and lost workers.
+    def fail_all(self, error: Exception) -> None:
+        """Ends all calls with an exception."""
+        calls, self.calls = self.calls, {}
+        self._queue.clear()
+        for call in calls.values():
+            call.fail(error)
+
+    def running_calls(self) -> list[Call]:
+        """Returns the first call of each busy worker."""
+        return [next(iter(worker.calls.values())) for worker in self.workers.values() if worker.calls]
+
+    # Joining, leaving and lost workers.
 
     def join(self, worker: Worker, hello: frames.Hello, now: float) -> None:
         """Adds a worker. After a reconnection, `hello` lists the calls that it still has."""
@@ -99,7 +105,7 @@ class Dispatcher:
         worker.heard = now
         for key in hello.held:
             if call := self.calls.get(key):
-                self._give(worker, call, now)
+                self._give(worker, call)
             else:
                 self._elsewhere[key] = worker
         self.results(worker, hello.results, now)
@@ -107,30 +113,34 @@ class Dispatcher:
             self._requeue(call for key, call in before.calls.items() if key not in worker.calls)
         self.dispatch(now)
 
-    def lose(self, task: str, now: float) -> None:
-        """Removes a dead or unreachable worker, and requeues its calls."""
+    def drain(self, worker: Worker) -> None:
+        """Lets a worker finish its running call, and gives it no others."""
+        if not worker.leaving and len(worker.calls) > 1:
+            self._ask_back(worker)
+        worker.leaving = True
+
+    def is_spent(self, worker: Worker) -> bool:
+        """Whether a worker has run `calls_max` calls."""
+        return worker.finished >= self._calls_max
+
+    def lose(self, task: str, cause: str | None, now: float) -> None:
+        """Removes an ended worker, and requeues its calls. `cause` is `None` if its end doesn't count against them."""
         worker = self.workers.pop(task, None)
         if not worker:
             return
         self._elsewhere = {key: other for key, other in self._elsewhere.items() if other is not worker}
-        if not worker.to_stop:
-            for call in worker.calls.values():
-                call.losses += 1
+        for call in worker.calls.values() if cause else ():
+            call.losses += 1
+            if call.losses >= self._losses_max and call.key in self.calls:
+                del self.calls[call.key]
+                call.fail(WorkerLost(f"attempt {call.losses} of {self._losses_max} of this call failed: {cause}"))
         self._requeue(worker.calls.values())
         self.dispatch(now)
 
     def _requeue(self, calls: Iterable[Call]) -> None:
-        again = []
-        for call in calls:
-            if call.key not in self.calls:
-                continue
+        again = [call for call in calls if call.key in self.calls]
+        for call in again:
             call.worker = ""
-            if call.losses < self._losses_max:
-                again.append(call)
-                continue
-            del self.calls[call.key]
-            if call.future.set_running_or_notify_cancel():
-                call.future.set_exception(WorkerLost(f"{call.losses} workers died while they ran this call"))
         self._queue.extendleft(reversed(again))
 
     # Messages of workers.
@@ -138,48 +148,42 @@ class Dispatcher:
     def results(self, worker: Worker, results: Sequence[frames.Result], now: float) -> None:
         """Completes the futures of finished calls."""
         for result in results:
-            worker.to_stop.discard(result.key)
             self._elsewhere.pop(result.key, None)
             if call := worker.calls.pop(result.key, None):
                 worker.load -= call.cost
-                self._learn(call.function.digest, result.seconds)
+                # A call that fails at once says nothing about the duration of the others.
+                if result.succeeded:
+                    self._learn(call.function.digest, result.seconds)
             if call := self.calls.pop(result.key, None):
-                settle(call, result)
-        if not worker.calls:
+                call.settle(result)
+        if worker.calls:
+            next(iter(worker.calls.values())).begin()
+        else:
             worker.load = 0
+        worker.finished += len(results)
         worker.heard = now
         self.dispatch(now)
 
     def given_back(self, worker: Worker, keys: Sequence[bytes], now: float) -> None:
-        """Requeues the calls that a worker returned. If a cancelled call isn't among them, the worker is killed."""
-        worker.asked_back = None
+        """Requeues the calls that a worker returned."""
+        worker.is_asked_back = False
         back = [worker.calls.pop(key) for key in keys if key in worker.calls]
         for call in back:
             worker.load -= call.cost
-        worker.to_stop.difference_update(keys)
         self._requeue(back)
-        if worker.to_stop:
-            self._end(worker)
         self.dispatch(now)
 
     def tick(self, now: float) -> None:
-        """Handles slow and silent workers. Call it a few times a second."""
-        idle = any(worker.is_idle for worker in self.workers.values()) and not self._queue
-        for worker in list(self.workers.values()):
-            if worker.to_stop and worker.asked_back is not None and now - worker.asked_back > _DEAF_SECONDS:
-                self._end(worker)
-            elif idle and len(worker.calls) > 1 and now - worker.heard > _STUCK_SECONDS:
-                self._ask_back(worker, now)
+        """Moves calls from slow workers to idle ones. Call it a few times a second."""
+        if not self._queue and any(worker.is_idle for worker in self.workers.values()):
+            for worker in self.workers.values():
+                if len(worker.calls) > 1 and now - worker.heard > _STUCK_SECONDS:
+                    self._ask_back(worker)
 
-    def _ask_back(self, worker: Worker, now: float) -> None:
-        if worker.asked_back is None:
-            worker.asked_back = now
+    def _ask_back(self, worker: Worker) -> None:
+        if not worker.is_asked_back:
+            worker.is_asked_back = True
             worker.send(frames.GiveBack())
-
-    def _end(self, worker: Worker) -> None:
-        if not worker.leaving:
-            worker.leaving = True
-            self._stop(worker)
 
     # Dispatch.
 
@@ -190,11 +194,11 @@ class Dispatcher:
         ready = [worker for worker in self.workers.values() if self._has_room(worker)]
         share = math.ceil(len(self._queue) / max(1, len(ready)))
         for worker in sorted(ready, key=lambda worker: worker.load):
-            if batch := self._batch(worker, share):
+            if batch := self._batch(worker, min(share, self._calls_max - worker.finished - len(worker.calls))):
                 self._send(worker, batch, now)
 
     def _has_room(self, worker: Worker) -> bool:
-        if worker.leaving or worker.asked_back is not None:
+        if worker.leaving or worker.is_asked_back:
             return False
         return worker.load < _AHEAD_SECONDS and not any(call.losses for call in worker.calls.values())
 
@@ -208,6 +212,9 @@ class Dispatcher:
             if is_alone and (batch or worker.calls):
                 break
             self._queue.popleft()
+            # Calls that wait behind this one can still be cancelled.
+            if not batch and not worker.calls and not call.begin():
+                continue
             call.cost = _AHEAD_SECONDS if cost is None else cost + _OVERHEAD_SECONDS
             room -= call.cost
             batch.append(call)
@@ -232,14 +239,14 @@ class Dispatcher:
         if forget:
             worker.functions.clear()
         for call in batch:
-            self._give(worker, call, now)
+            self._give(worker, call)
             if call.function.digest not in worker.functions:
                 worker.functions.add(call.function.digest)
                 functions[call.function.digest] = call.function.pickled
         wire = [frames.Call(call.key, call.function.digest, call.arguments) for call in batch]
         worker.send(frames.Calls(wire, functions, forget))
 
-    def _give(self, worker: Worker, call: Call, now: float) -> None:
+    def _give(self, worker: Worker, call: Call) -> None:
         call.worker = worker.task
         worker.calls[call.key] = call
         worker.load += call.cost

@@ -1,132 +1,80 @@
 """Accepts the connections of workers and reads their frames."""
 
 import asyncio
-import logging
-import os
-import secrets
-import sys
-import time
+import pickle
 from collections.abc import Callable
+from contextlib import suppress
 
 from ..errors import ReeveError
+from ..workers import tls
 from . import frames
-from .dispatcher import Dispatcher, Worker
-from .record import Record
-
-log = logging.getLogger("reeve")
-
-_ADMISSION_SECONDS_MAX = 10
+from .dispatcher import Worker
 
 
 class Reception:
-    """Admits workers that know the secret and are `expected`. Calls `joined` and `parted` for each connection."""
+    """A server for the workers of one pool. Only holders of its credential get through TLS, because a pickle can run code.
+
+    `on_frame` gets all frames. The worker's `task` is empty before its `Hello`. `on_close` follows the last frame.
+    """
 
     def __init__(
         self,
-        dispatcher: Dispatcher,
-        record: Record | None,
-        *,
-        expected: Callable[[frames.Hello], bool],
-        joined: Callable[[str], None],
-        parted: Callable[[str], None],
+        welcome: frames.Welcome,
+        on_frame: Callable[[Worker, frames.Frame], None],
+        on_close: Callable[[Worker], None],
     ) -> None:
-        self.address = ""
-        """The address for workers, set by `open`."""
-        self.secret = record.secret() if record else secrets.token_bytes(32)
-        self._dispatcher = dispatcher
-        self._record = record
-        self._expected = expected
-        self._joined = joined
-        self._parted = parted
-        self._writers: dict[str, asyncio.StreamWriter] = {}
-        self._visits: set[asyncio.Task[None]] = set()
+        self._welcome = frames.encode(welcome)
+        self._on_frame = on_frame
+        self._on_close = on_close
+        self._server: asyncio.Server | None = None
+        self._connections: dict[asyncio.Task[None], asyncio.StreamWriter] = {}
 
-    async def open(self, address: str) -> None:
-        """Listens at `HOST:PORT`, or at the recorded port. Raises `ReeveError`."""
-        host, _, port = address.rpartition(":")
-        self._server = await self._listen(host.strip("[]"), int(port))
-        bound = str(self._server.sockets[0].getsockname()[1])
-        self.address = f"{host}:{bound}"
-        if self._record:
-            self._record.set_name("port", bound)
-
-    async def _listen(self, host: str, port: int) -> asyncio.Server:
-        wanted = int(self._record.name("port", str(port))) if self._record else port
+    async def open(self, host: str, port: int, credential: str) -> int:
+        """Listens, and returns the port. Raises `ReeveError`."""
+        context = tls.context(credential, is_server=True)
         try:
-            return await asyncio.start_server(self._serve, host, wanted)
+            self._server = await asyncio.start_server(self._accept, host, port, ssl=context)
         except OSError as error:
-            if wanted == port:
-                raise ReeveError("conflict", f"cannot listen on {host}:{port}: {error}", "listen") from error
-            # The recorded port is taken. The earlier workers can't reconnect, and are killed later.
-            return await asyncio.start_server(self._serve, host, port)
+            hint = "set `host` to an address of this machine, and `port` to a free port"
+            raise ReeveError("conflict", f"cannot listen on {host}:{port}: {error}", hint=hint) from error
+        return int(self._server.sockets[0].getsockname()[1])
 
-    async def close(self) -> None:
+    def close(self) -> None:
         """Ends all connections."""
-        self._server.close()
-        visits = list(self._visits)
-        for visit in visits:
-            visit.cancel()
-        await asyncio.gather(*visits, return_exceptions=True)
+        if self._server:
+            self._server.close()
+        for task, writer in self._connections.items():
+            writer.transport.abort()
+            task.cancel()
 
-    @property
-    def is_empty(self) -> bool:
-        """Whether no worker is connected."""
-        return not self._writers
-
-    def has(self, task: str) -> bool:
-        """Whether a worker is connected."""
-        return task in self._writers
-
-    def dismiss(self, task: str) -> None:
-        """Closes a worker's connection without calling `parted`."""
-        if writer := self._writers.pop(task, None):
-            writer.close()
-
-    def _serve(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        visit = asyncio.create_task(self._receive(reader, writer))
-        self._visits.add(visit)
-        visit.add_done_callback(self._visits.discard)
+    def _accept(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        task = asyncio.create_task(self._receive(reader, writer))
+        self._connections[task] = writer
+        task.add_done_callback(self._connections.pop)
 
     async def _receive(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        outbox: asyncio.Queue[bytes] = asyncio.Queue()
+        outbox.put_nowait(self._welcome)
+        sending = asyncio.create_task(_send_all(outbox, writer))
+        worker = Worker("", lambda frame: outbox.put_nowait(frames.encode(frame)))
         try:
-            async with asyncio.timeout(_ADMISSION_SECONDS_MAX):
-                await frames.admit(reader, writer, self.secret)
-                hello = await frames.read(reader)
-            if isinstance(hello, frames.Hello) and self._expected(hello):
-                await self._converse(hello, reader, writer)
-        except PermissionError as error:
-            log.warning("connection rejected error=%s", error)
-        except (TimeoutError, EOFError, OSError):
-            # `IncompleteReadError` is an `EOFError`.
-            pass
+            with suppress(EOFError, OSError):
+                while True:
+                    (length,) = frames.LENGTH.unpack(await reader.readexactly(frames.LENGTH.size))
+                    self._on_frame(worker, pickle.loads(await reader.readexactly(length)))
         finally:
-            writer.close()
+            writer.transport.abort()
+            sending.cancel()
+            self._on_close(worker)
 
-    async def _converse(self, hello: frames.Hello, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
-        worker = Worker(hello.task, hello.attempt, lambda frame: writer.write(frames.encode(frame)))
-        worker.send(frames.Welcome([os.path.abspath(path) for path in sys.path]))
-        self._writers[hello.task] = writer
-        self._keep(worker, hello.results)
-        self._dispatcher.join(worker, hello, time.monotonic())
-        self._joined(hello.task)
-        try:
-            while True:
-                self._hear(worker, await frames.read(reader))
-        finally:
-            worker.leaving = True
-            if self._writers.get(hello.task) is writer:
-                del self._writers[hello.task]
-                self._parted(hello.task)
 
-    def _hear(self, worker: Worker, frame: frames.Frame) -> None:
-        match frame:
-            case frames.Results(results):
-                self._keep(worker, results)
-                self._dispatcher.results(worker, results, time.monotonic())
-            case frames.GivenBack(keys):
-                self._dispatcher.given_back(worker, keys, time.monotonic())
-
-    def _keep(self, worker: Worker, results: list[frames.Result]) -> None:
-        if self._record and results:
-            self._record.add_results(results)
-            worker.send(frames.Kept([result.key for result in results]))
+async def _send_all(outbox: asyncio.Queue[bytes], writer: asyncio.StreamWriter) -> None:
+    with suppress(OSError):
+        while True:
+            data = await outbox.get()
+            for start in range(0, len(data), frames.PIECE_BYTES):
+                if writer.is_closing():
+                    return
+                writer.write(data[start : start + frames.PIECE_BYTES])
+                await writer.drain()
+            del data

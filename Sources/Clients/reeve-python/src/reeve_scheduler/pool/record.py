@@ -7,6 +7,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from ..errors import ReeveError
+from ..workers import tls
 from . import frames
 
 _SCHEMA = """
@@ -16,13 +17,8 @@ create table if not exists results (key blob primary key, succeeded integer not 
 """
 
 
-def new_identity() -> str:
-    """Returns a new framework ID."""
-    return f"executor-{secrets.token_hex(5)}"
-
-
 def _make_private(directory: Path) -> Path:
-    """Returns the database's file. Other users must not read its secret or write its pickles, because both run code."""
+    """Returns the database's file. Other users must not read its key or write its pickles, because both run code."""
     directory.mkdir(mode=0o700, parents=True, exist_ok=True)
     status = directory.stat()
     if status.st_uid not in (0, os.geteuid()) or status.st_mode & 0o002:
@@ -67,15 +63,15 @@ class Record:
 
     def identity(self, id: str | None) -> str:
         """Returns `id`, else the recorded ID, else a new one. A different ID discards the recorded workers."""
-        known = self.name("id", id or new_identity())
+        known = self.name("id", id or f"executor-{secrets.token_hex(5)}")
         if id and id != known:
             self.forget()
             self.set_name("id", id)
         return id or known
 
-    def secret(self) -> bytes:
-        """Returns the pool's secret, and creates it on first use."""
-        return bytes.fromhex(self.name("secret", secrets.token_hex(32)))
+    def credential(self) -> str:
+        """Returns the pool's credential for TLS, and creates it on first use."""
+        return self.name("credential", tls.new_credential())
 
     def workers(self) -> set[str]:
         """Returns the tasks that may still run."""
@@ -84,7 +80,7 @@ class Record:
     def add_workers(self, tasks: Iterable[str]) -> None:
         """Records tasks. Call it before they are started, so that none is forgotten."""
         with self._database:
-            self._database.executemany("insert into workers values (?)", [[task] for task in tasks])
+            self._database.executemany("insert or ignore into workers values (?)", [[task] for task in tasks])
 
     def remove_workers(self, tasks: Iterable[str]) -> None:
         """Removes tasks that have ended."""
@@ -109,6 +105,11 @@ class Record:
         with self._database:
             self._database.execute("delete from pool")
             self._database.execute("delete from workers")
+        self.forget_failures()
+
+    def forget_failures(self) -> None:
+        """Lets the failed calls run again."""
+        with self._database:
             self._database.execute("delete from results where not succeeded")
 
     def close(self) -> None:

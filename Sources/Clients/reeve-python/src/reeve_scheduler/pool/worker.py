@@ -1,26 +1,33 @@
-"""A worker, which runs as the task `python -m reeve_scheduler.pool.worker`.
+"""A worker, which runs as the task `python -m reeve_scheduler.pool.worker HOST PORT PATIENCE`.
 
 The main thread runs calls, so that signals reach them. A second thread receives frames. A third sends results while
-a long call runs. If the connection breaks, the worker tries to reconnect for `REEVE_POOL_PATIENCE` seconds.
+a long call runs. If the connection breaks, the worker tries to reconnect for `PATIENCE` seconds.
 """
 
+import faulthandler
+import logging
+import multiprocessing
 import os
 import pickle
 import queue
-import socket
 import sys
 import threading
 import time
 import traceback
+from collections import deque
 from collections.abc import Callable
+from contextlib import closing, suppress
 from typing import Any, NoReturn
 
-from . import frames
+import cloudpickle
 
-_CONNECT_SECONDS_MAX = 10
+from ..workers import tls
+from . import frames, output, pickling
+from .channel import Channel
+
 _RETRY_SECONDS = 0.1
-# The limit on unpickled functions.
-_FUNCTIONS_MAX = 256
+# A signal handler or a finalizer may print while its thread holds the lock. Its text is sent with the next one.
+_PRINT_SECONDS_MAX = 1.0
 # Results are sent in batches, because a frame costs as much as several calls.
 _GATHERED_MAX = 256
 _GATHERING_SECONDS = 0.005
@@ -29,19 +36,25 @@ _GATHERING_SECONDS = 0.005
 class Worker:
     """Runs calls until the executor tells it to exit or stays unreachable."""
 
-    def __init__(self, address: str, secret: bytes, patience: float) -> None:
-        host, _, port = address.rpartition(":")
-        self._address = (host.strip("[]"), int(port))
-        self._secret = secret
+    def __init__(self, address: tuple[str, int], credential: str, patience: float) -> None:
+        self._address = address
+        self._context = tls.context(credential, is_server=False)
+        self._task = os.environ["REEVE_TASK_ID"]
+        self._name = f"worker {os.environ['REEVE_JOB_ID']}/{self._task} on node {os.environ['REEVE_NODE']}"
+        self._welcomes: queue.SimpleQueue[frames.Welcome] = queue.SimpleQueue()
         self._patience = patience
         # The queued calls, each with its pickled function. `None`: exit.
         self._calls: queue.SimpleQueue[tuple[frames.Call, bytes] | None] = queue.SimpleQueue()
         self._has_gathered = threading.Event()
         self._pickled: dict[bytes, bytes] = {}
-        self._functions: dict[bytes, Callable[..., Any]] = {}
+        # Only the latest function stays unpickled, because the next one may replace its global variables.
+        self._function: tuple[bytes, Callable[..., Any]] | None = None
+        self._streams = [output.copying_stream(descriptor, self._print) for descriptor in (1, 2)]
+        self._printed: deque[frames.Output | frames.Log] = deque()
         # Guards the connection and the fields below.
         self._lock = threading.Lock()
-        self._connection: socket.socket | None = None
+        self._channel: Channel | None = None
+        self._is_initialized = False
         self._held: dict[bytes, None] = {}
         self._gathered: list[frames.Result] = []
         self._unkept: dict[bytes, frames.Result] = {}
@@ -50,10 +63,16 @@ class Worker:
         """Runs calls until the executor says to exit. All results are sent first."""
         threading.Thread(target=self._listen, daemon=True).start()
         threading.Thread(target=self._send_gathered, daemon=True).start()
+        self._initialize(self._welcomes.get())
         while work := self._calls.get():
             result = self._run(*work)
+            for stream in self._streams:
+                # The call may have closed or detached the stream.
+                with suppress(ValueError, OSError):
+                    stream.flush()
             with self._lock:
                 self._gathered.append(result)
+            del work, result
             if self._calls.empty() or len(self._gathered) >= _GATHERED_MAX:
                 self._send_results()
             else:
@@ -62,28 +81,60 @@ class Worker:
 
     # The main thread.
 
+    def _initialize(self, welcome: frames.Welcome) -> None:
+        sys.stdout, sys.stderr = self._streams
+        sys.modules["__main__"] = pickling.main
+        sys.path[:] = dict.fromkeys(map(os.path.abspath, welcome.path + sys.path))
+        sys.argv[:] = welcome.argv
+        os.environ.update(welcome.environment | dict(os.environ))
+        multiprocessing.current_process().authkey = welcome.manager_key
+        for name, level in welcome.log_levels.items():
+            logging.getLogger(name).setLevel(level)
+        if welcome.initializer:
+            pickle.loads(welcome.initializer)()
+            pickling.pin_globals()
+        if welcome.log_levels and not logging.root.handlers:
+            logging.root.addHandler(output.LogForwarder(self._print))
+        with self._lock:
+            self._is_initialized = True
+            self._send_hello()
+
     def _run(self, call: frames.Call, pickled: bytes) -> frames.Result:
         began = time.perf_counter()
         try:
-            args, kwargs = pickle.loads(call.arguments)
-            outcome = _dumps(self._function(call.function, pickled)(*args, **kwargs))
-            succeeded = True
+            function, (args, kwargs) = self._unpickle(call, pickled)
+            outcome, succeeded = _dumps(function(*args, **kwargs)), True
         # `SystemExit` ends only the call.
         except BaseException as error:
-            outcome, succeeded = _dumps_error(error), False
+            outcome, succeeded = _dumps_error(error, self._name), False
         return frames.Result(call.key, succeeded, outcome, time.perf_counter() - began)
 
-    def _function(self, digest: bytes, pickled: bytes) -> Callable[..., Any]:
-        if digest not in self._functions:
-            if len(self._functions) >= _FUNCTIONS_MAX:
-                self._functions.clear()
-            self._functions[digest] = pickle.loads(pickled)
-        return self._functions[digest]
+    def _unpickle(self, call: frames.Call, pickled: bytes) -> tuple[Callable[..., Any], Any]:
+        try:
+            if not self._function or self._function[0] != call.function:
+                self._function = None
+                self._function = (call.function, pickle.loads(pickled))
+            return self._function[1], pickle.loads(call.arguments)
+        except BaseException as error:
+            # This import would delay the start.
+            from concurrent.futures.process import BrokenProcessPool
+
+            hint = "\nhint: install it on the node, or send it with `upload`" if isinstance(error, ImportError) else ""
+            raise BrokenProcessPool(f"{self._name} cannot unpickle the call: {error!r}{hint}") from error
 
     # Any thread.
 
+    def _print(self, text: frames.Output | frames.Log) -> None:
+        self._printed.append(text)
+        if self._lock.acquire(timeout=_PRINT_SECONDS_MAX):
+            try:
+                self._send_printed()
+            finally:
+                self._lock.release()
+
     def _send_results(self) -> None:
         with self._lock:
+            self._send_printed()
             results, self._gathered = self._gathered, []
             for result in results:
                 del self._held[result.key]
@@ -92,13 +143,21 @@ class Worker:
             if results:
                 self._send(frames.Results(results))
 
+    # Any thread that holds the lock.
+
+    def _send_printed(self) -> None:
+        while self._printed:
+            self._send(self._printed.popleft())
+
+    def _send_hello(self) -> None:
+        if self._is_initialized:
+            self._send(frames.Hello(self._task, list(self._held), list(self._unkept.values())))
+
     def _send(self, frame: frames.Frame) -> None:
-        """Sends a frame. The caller holds the lock. The receiving thread notices a broken connection."""
-        if self._connection:
-            try:
-                self._connection.sendall(frames.encode(frame))
-            except OSError:
-                self._connection = None
+        if self._channel:
+            # The receiving thread notices a broken connection.
+            with suppress(OSError):
+                self._channel.send(frame)
 
     # The thread that sends batches of results.
 
@@ -115,49 +174,29 @@ class Worker:
         patient_until = time.monotonic() + self._patience
         while True:
             try:
-                with self._connect() as connection:
-                    self._state(connection)
+                with closing(Channel(self._address, self._context)) as channel:
                     try:
-                        self._follow(connection)
+                        self._follow(channel)
                     finally:
                         patient_until = time.monotonic() + self._patience
-            except (EOFError, OSError):
-                pass
+                        with self._lock:
+                            self._channel = None
+            except OSError as error:
+                if time.monotonic() >= patient_until:
+                    _exit(f"no connection to the executor at {self._address[0]}:{self._address[1]}: {error}\n")
             except Exception:
                 # The executor may have another version. A worker that can't receive would never exit.
-                traceback.print_exc()
-                os._exit(1)
-            with self._lock:
-                self._connection = None
-            if time.monotonic() >= patient_until:
-                # The result isn't needed any more, and an exception wouldn't reach the main thread.
-                os._exit(1)
+                _exit(traceback.format_exc())
             time.sleep(_RETRY_SECONDS)
 
-    def _connect(self) -> socket.socket:
-        connection = socket.create_connection(self._address, timeout=_CONNECT_SECONDS_MAX)
-        frames.enter(connection, self._secret)
-        connection.settimeout(None)
-        connection.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
-        return connection
-
-    def _state(self, connection: socket.socket) -> None:
-        with self._lock:
-            self._connection = connection
-            self._send(
-                frames.Hello(
-                    task=os.environ["REEVE_TASK_ID"],
-                    attempt=frames.attempt_number(os.environ["REEVE_ATTEMPT"]),
-                    held=list(self._held),
-                    results=list(self._unkept.values()),
-                )
-            )
-
-    def _follow(self, connection: socket.socket) -> None:
+    def _follow(self, channel: Channel) -> None:
         while True:
-            match frames.receive(connection):
-                case frames.Welcome(path):
-                    sys.path[:] = path
+            match channel.receive():
+                case frames.Welcome() as welcome:
+                    with self._lock:
+                        self._channel = channel
+                        self._send_hello()
+                    self._welcomes.put(welcome)
                 case frames.Calls(calls, functions, forget):
                     if forget:
                         self._pickled.clear()
@@ -188,45 +227,36 @@ class Worker:
             self._send(frames.GivenBack(keys))
 
 
+def _exit(message: str) -> NoReturn:
+    """Ends the process at once. An exception wouldn't reach the main thread."""
+    with suppress(OSError):
+        os.write(2, message.encode())
+    os._exit(1)
+
+
 def _dumps(value: object) -> bytes:
     try:
         return pickle.dumps(value, pickle.HIGHEST_PROTOCOL)
     except Exception:
-        # Classes of the main program need cloudpickle. It is the second choice, because it is ten times slower.
-        import cloudpickle
-
+        # Lambdas and local classes need cloudpickle. It is the second choice, because it is ten times slower.
         data: bytes = cloudpickle.dumps(value)
         return data
 
 
-def _dumps_error(error: BaseException) -> bytes:
+def _dumps_error(error: BaseException, worker: str) -> bytes:
     # Omit the worker's own frame from the traceback.
     frame = error.__traceback__.tb_next if error.__traceback__ else None
-    trace = "".join(traceback.format_exception(type(error), error, frame))
-    error.add_note(
-        f"\nIn the worker, task {os.environ['REEVE_TASK_ID']} on {os.environ.get('REEVE_NODE', '?')}:\n{trace}"
-    )
+    trace = f"in {worker}\n" + "".join(traceback.format_exception(type(error), error, frame)).rstrip()
     try:
-        data = _dumps(error)
+        data = _dumps((error, trace))
         # Many exceptions can't be unpickled, because they don't keep their constructor's arguments.
         pickle.loads(data)
         return data
     except Exception:
-        stand_in = RuntimeError(f"{type(error).__qualname__}: {error}")
-        stand_in.add_note(trace)
-        return pickle.dumps(stand_in)
-
-
-def main() -> None:
-    """Starts a worker with the settings in the environment."""
-    environment = os.environ
-    worker = Worker(
-        environment["REEVE_POOL_ADDRESS"],
-        bytes.fromhex(environment["REEVE_POOL_SECRET"]),
-        float(environment["REEVE_POOL_PATIENCE"]),
-    )
-    worker.run()
+        return pickle.dumps((RuntimeError(f"{type(error).__qualname__}: {error}"), trace))
 
 
 if __name__ == "__main__":
-    main()
+    # After a crash, the task's log shows the line.
+    faulthandler.enable(all_threads=False)
+    Worker((sys.argv[1], int(sys.argv[2])), os.environ.pop("REEVE_POOL_CREDENTIAL"), float(sys.argv[3])).run()
