@@ -1,0 +1,142 @@
+"""Whole programs with `ReeveExecutor` and joblib. The manual's page on joblib tests scikit-learn."""
+
+import textwrap
+
+import pytest
+
+import support
+from frameworks.racks import PROGRAMS
+
+pytestmark = pytest.mark.libraries
+# A stalled node must not cause retries, because the tests count calls.
+UP_OPTIONS = ["--node-timeout", "2m"]
+IMPORTS = "import asyncio, os, time\nfrom pathlib import Path\nfrom reeve_scheduler import Client, ReeveExecutor\n"
+
+
+def python(*parts):
+    return "python3", "-c", IMPORTS + "\n".join(map(textwrap.dedent, parts))
+
+
+def test_the_cases_within_one_process_pass(racks):
+    cases = support.REPOSITORY / "Sources/Clients/reeve-python/tests/executor"
+    # asyncio leaves a socket to the garbage collector if a worker connects while the server closes.
+    options = ["-W", "ignore::ResourceWarning", "-p", "no:cacheprovider", "--tb=short"]
+    racks.output("pytest", *options, cases, timeout=560)
+
+
+def test_a_script_prints_the_same_as_with_the_standard_library(racks):
+    (racks.directory / "input").write_text("data")
+    script = PROGRAMS / "ordinary_script.py"
+    assert racks.output("python3", script, "reeve") == racks.output("python3", script, "standard")
+
+
+def test_calls_see_the_current_globals_and_finish_before_the_exit(racks):
+    program = """
+        pool = ReeveExecutor(1, directory=".")
+        for factor in [1, 2, 1]:
+            pool.submit(lambda: print(factor, Path.cwd().name))
+    """
+    assert racks.output(*python(program)).splitlines() == [f"{n} {racks.directory.name}" for n in [1, 2, 1]]
+
+
+def test_stored_results_are_found_for_classes_of_the_program(racks):
+    program = """
+        class Trial:
+            def run(self):
+                return os.urandom(8).hex()
+        with ReeveExecutor(1, initializer=Trial, state="trials") as pool:
+            print(pool.submit(Trial.run, Trial()).result(), pool.submit(Trial().run).result())
+    """
+    assert racks.output(*python(program)) == racks.output(*python(program))
+
+
+def test_workers_import_modules_from_the_upload(racks):
+    source = racks.directory / "project/src"
+    source.mkdir(parents=True)
+    (source / "model.py").write_text("import os\ndef path(): return os.path.relpath(__file__, os.environ['REEVE_SANDBOX'])")
+    (source / "main.py").write_text(f"{IMPORTS}import model\nprint(ReeveExecutor(upload='project').submit(model.path).result())")
+    assert racks.output("python3", source / "main.py") == "src/model.py\n"
+
+
+WAITS = {
+    "result": "with pool: pool.submit(block).result()",
+    "shutdown": "with pool: pool.submit(block)",
+    "no-block": "pool.submit(block).result()",
+    "exit": "pool.submit(block)",
+    "asyncio": """
+        async def main():
+            with pool: await asyncio.wrap_future(pool.submit(block))
+        asyncio.run(main())
+    """,
+}
+
+
+@pytest.mark.parametrize("wait", [pytest.param(each, marks=[] if each == "result" else pytest.mark.long) for each in WAITS])
+def test_ctrl_c_stops_the_program_and_its_workers(racks, wait):
+    # The signal is sent once the main thread waits, so that each case tests its own place.
+    start = f"""
+        import signal, sys, threading
+        signal.signal(signal.SIGINT, signal.default_int_handler)
+        def block():
+            Path("{wait}").touch()
+            time.sleep(3600)
+        def press():
+            main = threading.main_thread().ident
+            while not Path("{wait}").exists() or sys._current_frames()[main].f_code.co_name not in ("wait", "select"):
+                time.sleep(0.05)
+            signal.pthread_kill(main, signal.SIGINT)
+        threading.Thread(target=press, daemon=True).start()
+        pool = ReeveExecutor(1, id="{wait}", failover="1h")
+    """
+    assert "KeyboardInterrupt" in racks.run(*python(start, WAITS[wait])).stderr
+    racks.wait_until_idle()
+    assert racks.json("show", wait)["state"] == "cancelled"
+
+
+def test_a_killed_program_continues_with_its_workers_and_results(racks):
+    program = """
+        def square(n):
+            with open("runs", "a") as runs:
+                print(n, file=runs)
+            while n >= 4 and not Path("continue").exists():
+                time.sleep(0.05)
+            return n * n
+        with ReeveExecutor(1, state="state", failover="10m") as pool:
+            print(sum(pool.map(square, range(8))))
+    """
+    runs = racks.directory / "runs"
+    first = racks.start("killed", *python(program))
+    support.wait_for("the fifth call", lambda: runs.exists() and "4" in runs.read_text())
+    first.kill()
+    first.wait()
+    (racks.directory / "continue").touch()
+    assert racks.output(*python(program)) == "140\n"
+    assert sorted(runs.read_text().split()) == list("01234567")
+
+
+def test_joblib_shares_workers_within_a_block_and_continues_after_errors(racks):
+    program = """
+        import gc, threading, joblib, numpy, reeve_scheduler.joblib
+        def run(function, values, **options):
+            return joblib.Parallel(**options)(map(joblib.delayed(function), values))
+        with joblib.parallel_config(backend="reeve", cpus=2):
+            print(joblib.effective_n_jobs(None), run(os.getenv, ["REEVE_CPUS"]))
+            print(run(lambda array: array.flags.writeable, [numpy.memmap("array", mode="w+", shape=1)]))
+        with joblib.parallel_config(backend="reeve", n_jobs=2, inner_max_num_threads=3):
+            for function, values in [(time.sleep, [3600, -1]), (id, [*range(50), threading.Lock()])]:
+                try:
+                    run(function, values)
+                except Exception as error:
+                    print(type(error).__name__)
+            (job,) = run(os.getenv, ["REEVE_JOB_ID"])
+            print(run(os.getenv, ["REEVE_JOB_ID", "OMP_NUM_THREADS"]) == [job, "3"])
+            print(sum(run(abs, range(1000), return_as="generator_unordered")))
+        with Client() as client:
+            while (state := client.job(job).state) in ("pending", "running"):
+                gc.collect()
+                time.sleep(0.2)
+        print(state)
+    """
+    expected = ["4 ['2']", "[False]", "ValueError", "TypeError", "True", "499500", "completed"]
+    assert racks.output(*python(program)).splitlines() == expected
+    racks.wait_until_idle()
