@@ -6,6 +6,7 @@ import signal
 import ssl
 import subprocess
 import time
+from importlib.util import find_spec
 from pathlib import Path
 
 import psutil
@@ -59,6 +60,10 @@ def test_a_worker_has_its_settings_and_the_directory_of_the_program(client):
     assert variable(client, "REEVE_GPU")
 
 
+def test_a_worker_imports_modules_next_to_the_program(client):
+    assert client.submit(lambda: find_spec("dask_cases").origin).result(180) == __file__
+
+
 def test_only_holders_of_the_key_can_connect(client):
     async def visit(address, key):
         context = tls.context(key, is_server=False)
@@ -80,7 +85,7 @@ def test_only_the_private_sandbox_has_the_secrets(client):
         return subprocess.run(["grep", "-rlsF", text, data], capture_output=True, text=True).stdout.splitlines()
 
     # The search would find an ordinary variable in the journal.
-    assert any("journal" in path for path in files_with("REEVE_DASK_SCRIPT_DIRECTORY"))
+    assert any("journal" in path for path in files_with("REEVE_DASK_PATH"))
     assert files_with("REEVE_DASK_SETTINGS") == [variable(client, "REEVE_MESSAGES")]
     assert sandbox.stat().st_mode & 0o077 == 0
 

@@ -5,7 +5,6 @@ import base64
 import logging
 import math
 import os
-import sys
 from collections.abc import Collection, Mapping
 from typing import Any, Unpack
 
@@ -20,7 +19,7 @@ from tornado.ioloop import PeriodicCallback
 from .framework import FinalState
 from .workers import tls
 from .workers.group import Worker, WorkerGroup, check_count, final_state
-from .workers.template import Program, WorkerSettings
+from .workers.template import Program, WorkerSettings, module_path
 
 log = logging.getLogger("reeve")
 
@@ -66,6 +65,7 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
             on_failure=lambda error: log.error("%s", error),
         )
         self._group.scale(n_workers)
+        self._module_path = module_path(settings)
         self._final_state: FinalState = "completed"
         security = _new_security() if security in (None, True) else security or Security()
         shape = self._group.shape
@@ -160,7 +160,7 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
         # A nanny would set these. They keep each thread of a worker from starting one thread per CPU.
         nanny = dask.config.get("distributed.nanny")
         env = {"PYTHONHASHSEED": 1, **nanny["pre-spawn-environ"], **nanny["environ"]}
-        env["REEVE_DASK_SCRIPT_DIRECTORY"] = os.path.abspath(sys.path[0])
+        env["REEVE_DASK_PATH"] = os.pathsep.join(self._module_path)
         settings = cloudpickle.dumps((dask.config.config, self.new_spec["options"]))
         return Program(
             ["-m", "reeve_scheduler.workers.dask_worker", self.scheduler.contact_address or self.scheduler.address],
@@ -187,7 +187,7 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
 
     def _remove_worker(self, worker: Worker, cause: str) -> None:
         if worker.is_ready and not worker.is_leaving and self.status is Status.running:
-            log.warning("%s", cause)
+            log.warning("%s\nhint: see its output with `reeve logs %s/%s`", cause, self.job_id, worker.id)
         # After the loss of a node, the connection still looks open.
         if address := self.scheduler.aliases.get(worker.id):
             self.loop.add_callback(self.scheduler.remove_worker, address, stimulus_id=f"ended-{worker.id}")

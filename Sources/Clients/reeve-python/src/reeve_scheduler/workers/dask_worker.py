@@ -11,7 +11,7 @@ from distributed import Worker
 
 
 async def _serve(scheduler: str) -> None:
-    sys.path.append(os.environ["REEVE_DASK_SCRIPT_DIRECTORY"])
+    sys.path[:] = dict.fromkeys(map(os.path.abspath, os.environ["REEVE_DASK_PATH"].split(os.pathsep) + sys.path))
     configuration, options = pickle.loads(base64.b64decode(os.environ.pop("REEVE_DASK_SETTINGS")))
     dask.config.update(dask.config.config, configuration)
     if "dashboard_address" not in options:

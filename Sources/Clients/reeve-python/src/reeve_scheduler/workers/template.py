@@ -3,10 +3,12 @@
 import inspect
 import json
 import os
+import site
 import socket
 import sys
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from pathlib import Path
 from typing import Any, Literal, TypedDict
 
 from ..client import spec
@@ -120,6 +122,19 @@ def checked(settings: WorkerSettings) -> dict[str, Any]:
     for key in settings:
         spec.check_name(key, WorkerSettings.__annotations__, "worker")
     return spec.given(settings)
+
+
+def module_path(settings: Mapping[str, Any]) -> list[str]:
+    """Returns `sys.path` for workers with these settings. Relative entries are in the uploaded directory."""
+    paths = [Path(path).resolve() for path in sys.path]
+    if settings.get("image") or settings.get("python"):
+        # Another installation of Python has its own packages.
+        roots = [os.path.dirname(os.__file__), *site.getsitepackages(), site.getusersitepackages()]
+        paths = [path for path in paths if not any(path.is_relative_to(Path(root).resolve()) for root in roots)]
+    if upload := settings.get("upload"):
+        root = Path(upload).resolve()
+        paths = [*(path.relative_to(root) for path in paths if path.is_relative_to(root)), Path(), *paths]
+    return [str(path) for path in paths]
 
 
 def local_host(cluster: Cluster) -> str:
