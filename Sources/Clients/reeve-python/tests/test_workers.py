@@ -14,8 +14,9 @@ import pytest
 from fake_master import MasterStream, fake_master, task_update
 from test_framework import counts, meanwhile, story
 
-from reeve_scheduler import ReeveError, SessionEnded, TaskState
+from reeve_scheduler import Constraint, ReeveError, SessionEnded, TaskState
 from reeve_scheduler._api import framework_service_pb2 as pb
+from reeve_scheduler.client.spec import encode_constraints
 from reeve_scheduler.workers import launcher
 from reeve_scheduler.workers.group import WorkerGroup
 from reeve_scheduler.workers.template import Program
@@ -81,9 +82,37 @@ async def test_secrets_are_repeated_and_a_requeued_worker_is_killed_and_replaced
 async def test_workers_that_never_connect_fail_the_group() -> None:
     with patch("reeve_scheduler.workers.group.last_output", AsyncMock(return_value="no route")):
         async with demanding(3, start_timeout=0, host="far") as (group, stream, _):
-            await start_workers(group, stream)
+            await stream.reply(await stream.expect("accept"), used=[3])
+            updates = [task_update(0, id, TaskState.RUNNING, attempt_id="1.1") for id in group.workers]
+            for index, update in enumerate(updates):
+                update.node = f"node-{index}"
+            await stream.say(updates={"updates": updates})
             with pytest.raises(ReeveError, match=r"didn't connect to the host far .*\nno route"):
                 await group.wait_ready()
+
+
+@story
+async def test_a_node_on_which_workers_fail_is_avoided_until_no_other_fits() -> None:
+    with patch("reeve_scheduler.workers.group.last_output", AsyncMock(return_value="no mount")):
+        async with demanding(3, allow_pending=True) as (group, stream, _):
+            await stream.reply(await stream.expect("accept"), used=[3])
+            await stream.update(*((0, id, TaskState.FAILED) for id in group.workers))
+            while counts(request := await stream.expect("set_demand")) != [3]:
+                await stream.reply(request)
+            (demand,) = request.set_demand.demands
+            assert list(demand.constraints) == encode_constraints([Constraint("node", ["node-1"], excluded=True)])
+            assert not demand.allow_pending and not group.error
+            await stream.reply(request, problem=("invalid", "constraints", "no node matches"))
+            with pytest.raises(ReeveError, match=r"on node node-1 .*\nno mount"):
+                await group.wait_ready()
+
+
+@story
+async def test_one_task_id_is_not_split_into_letters() -> None:
+    async with demanding(1) as (group, stream, _):
+        await stream.expect("accept")
+        async with meanwhile(group.framework.kill("12")):
+            assert (await confirm(stream, "kill")).kill.task_ids == ["12"]
 
 
 @story

@@ -181,7 +181,7 @@ class Framework:
 
     async def kill(self, tasks: Iterable[str]) -> int:
         """Kills tasks, and returns how many it affected. For each of the others you get an update."""
-        tasks = list(tasks)
+        tasks = texts(tasks)
         self._acknowledgements.forget(tasks)
         reply = await self._request(pb.OpenSessionRequest(kill=pb.KillTasks(task_ids=tasks)))
         return reply.count
@@ -203,7 +203,7 @@ class Framework:
 
         The framework does this for all tasks after each reconnection.
         """
-        tasks = list(tasks)
+        tasks = texts(tasks)
         self._acknowledgements.forget(tasks)
         await self._request(pb.OpenSessionRequest(reconcile=pb.ReconcileTasks(task_ids=tasks)))
 

@@ -21,7 +21,7 @@ def demand(demands: Iterable[Demand]) -> pb.SetDemand:
                 ),
                 count=demand.count,
                 constraints=encode_constraints(demand.constraints),
-                preferred_racks=demand.racks,
+                preferred_racks=texts(demand.racks),
                 preference_timeout=duration(demand.wait, f"demands[{index}].wait"),
                 pinned=demand.pinned,
                 gpus=demand.shape.gpus,

@@ -5,6 +5,7 @@ import itertools
 import logging
 import re
 import secrets
+from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field, replace
@@ -15,14 +16,16 @@ from ..client.status import TaskState
 from ..cluster import Cluster
 from ..errors import ReeveError, SessionEnded
 from ..framework import FinalState, Framework
-from ..model import Offer, Update
+from ..model import Constraint, Offer, Update
 from .causes import describe_end, last_output
 from .template import Program, Template, WorkerSettings, checked, local_host
 
 log = logging.getLogger("reeve")
 
-# If this many workers in a row end before they are ready, more tries wouldn't help.
+# If this many workers in a row end before they are ready, their node is avoided.
 _FAILED_STARTS_MAX = 3
+# If that happens to a worker on each of this many nodes, more tries wouldn't help.
+_FAILED_NODES_MAX = 3
 # The pause before a request or a message is repeated.
 _RETRY_SECONDS = 2
 # This outlasts the election of a leader.
@@ -101,7 +104,10 @@ class WorkerGroup:
         self._ids = map(f"worker-{secrets.token_hex(3)}-{{}}".format, itertools.count())
         self._demanded = 0
         self._demand_changed = asyncio.Event()
-        self._failed_starts = 0
+        # By node, since a worker last became ready.
+        self._failed_starts: Counter[str] = Counter()
+        # For each node, its last worker and the cause of its end.
+        self._avoided: dict[str, tuple[Worker, str]] = {}
         self._is_closed = False
         self._background: set[asyncio.Task[None]] = set()
         self._session = AsyncExitStack()
@@ -157,7 +163,7 @@ class WorkerGroup:
         """Records that a worker has connected. `False`: it is unknown or has ended, so reject it."""
         if (worker := self.workers.get(id)) and not worker.is_ready:
             worker.is_ready = True
-            self._failed_starts = 0
+            self._failed_starts.clear()
         return worker is not None
 
     async def wait_ready(self, count: int | None = None) -> None:
@@ -186,18 +192,28 @@ class WorkerGroup:
     # Offers.
 
     def _missing(self) -> int:
-        is_failing = self.error or self._failed_starts >= _FAILED_STARTS_MAX
+        is_failing = self.error or len(self._failed_starts) >= _FAILED_NODES_MAX
         return 0 if is_failing else max(0, self.target - len(self.staying()))
 
     async def _follow_target(self) -> None:
         def demand() -> Awaitable[None]:
             self._demanded = count = self._missing()
-            return self.framework.demand([replace(self._template.demand, count=count)] if count else [])
+            wanted = replace(self._template.demand, count=count)
+            if self._avoided:
+                elsewhere = Constraint("node", list(self._avoided), excluded=True)
+                wanted = replace(wanted, constraints=[*wanted.constraints, elsewhere], allow_pending=False)
+            return self.framework.demand([wanted] if count else [])
 
         while await self._demand_changed.wait():
             self._demand_changed.clear()
             if self._missing() != self._demanded:
-                await _retrying(demand)
+                try:
+                    await _retrying(demand)
+                except ReeveError as error:
+                    if self._avoided and not isinstance(error, SessionEnded):
+                        # No other node fits.
+                        await self._raise_failed_start(*self._avoided.popitem()[1])
+                    raise
 
     async def _follow_offers(self) -> None:
         async for offers in self.framework.offers():
@@ -297,14 +313,19 @@ class WorkerGroup:
     # Failures.
 
     def _count_failed_start(self, worker: Worker, cause: str) -> None:
-        async def fail() -> None:
-            task = f"{self.framework.job_id}/{worker.id}"
-            message = f"workers don't start: {self._describe(worker, cause)}\n{await last_output(self._cluster, task)}"
-            raise ReeveError("conflict", message.strip(), hint=f"see all output with `reeve logs {task}`")
+        self._failed_starts[worker.node] += 1
+        count = self._failed_starts[worker.node]
+        if count == 1 and len(self._failed_starts) == _FAILED_NODES_MAX:
+            self._spawn(self._raise_failed_start(worker, cause))
+        elif count == _FAILED_STARTS_MAX:
+            log.warning("workers don't start on a node, avoiding it cause=%r", self._describe(worker, cause))
+            self._avoided[worker.node] = worker, cause
+            self._demanded = -1
 
-        self._failed_starts += 1
-        if self._failed_starts == _FAILED_STARTS_MAX:
-            self._spawn(fail())
+    async def _raise_failed_start(self, worker: Worker, cause: str) -> None:
+        task = f"{self.framework.job_id}/{worker.id}"
+        message = f"workers don't start: {self._describe(worker, cause)}\n{await last_output(self._cluster, task)}"
+        raise ReeveError("conflict", message.strip(), hint=f"see all output with `reeve logs {task}`")
 
     def _fail(self, error: ReeveError) -> None:
         if not self.error:
