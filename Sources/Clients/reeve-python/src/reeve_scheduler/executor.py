@@ -86,6 +86,8 @@ class ReeveExecutor(Executor):
             settings, pickling.dumps(partial(initializer, *initargs)) if initializer else None
         )
         self._is_durable = bool(state)
+        # Results also depend on the state in which workers start.
+        self._setup = pickling.fingerprint((welcome.initializer or b"") + repr(settings.get("env")).encode())
         self._fingerprint = lru_cache(1)(pickling.fingerprint)
         self._serials: dict[bytes, Iterator[int]] = {}
         self._last_function = calls.Function(b"", b"")
@@ -94,7 +96,7 @@ class ReeveExecutor(Executor):
         try:
             if record:
                 resources.callback(record.close)
-                chosen["id"] = record.identity(settings.get("id"))
+                chosen["id"] = record.identity(settings.get("id"), self._setup.hex())
             self._thread = PoolThread(Pool(options, chosen, welcome, record), resources.close)
         except BaseException:
             resources.close()
@@ -164,7 +166,9 @@ class ReeveExecutor(Executor):
 
     def _key(self, function: calls.Function, arguments: bytes) -> bytes:
         """Returns a serial number. With `state`, returns a hash of the call and a serial number among equal calls."""
-        digest = pickling.fingerprint(self._fingerprint(function.pickled) + arguments) if self._is_durable else b""
+        digest = b""
+        if self._is_durable:
+            digest = pickling.fingerprint(self._setup + self._fingerprint(function.pickled) + arguments)
         return digest + next(self._serials.setdefault(digest, itertools.count())).to_bytes(8)
 
 

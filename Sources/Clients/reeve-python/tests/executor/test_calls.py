@@ -222,6 +222,18 @@ def test_results_outlive_the_framework_and_its_workers(tmp_path: Path) -> None:
     assert len(results) == 1
 
 
+def test_another_setup_gets_neither_stored_results_nor_earlier_workers(tmp_path: Path) -> None:
+    for directory, value in [("/", "a"), ("/usr", "a"), ("/usr", "b")]:
+        with ReeveExecutor(1, None, os.chdir, [directory], state=tmp_path, env={"VALUE": value}) as pool:
+            assert pool.submit(lambda: (os.getcwd(), os.getenv("VALUE"))).result() == (directory, value)
+    record = Record(tmp_path)
+    record.identity(None, "first")
+    record.add_workers(["worker"])
+    record.identity(None, "second")
+    assert not record.workers()
+    record.close()
+
+
 @pytest.mark.parametrize("attack", ["plain", "no key", "other key", "relay"])
 def test_the_executor_unpickles_nothing_of_strangers(attack: str, tmp_path: Path) -> None:
     class Exploit:

@@ -61,12 +61,13 @@ class Record:
         with self._database:
             self._database.execute("insert or replace into pool values (?, ?)", [name, value])
 
-    def identity(self, id: str | None) -> str:
-        """Returns `id`, else the recorded ID, else a new one. A different ID discards the recorded workers."""
+    def identity(self, id: str | None, setup: str) -> str:
+        """Returns `id`, else the recorded ID, else a new one. Another ID or setup discards the recorded workers."""
         known = self.name("id", id or f"executor-{secrets.token_hex(5)}")
-        if id and id != known:
+        if self.name("setup", setup) != setup or (id and id != known):
             self.forget()
-            self.set_name("id", id)
+            self.set_name("id", id or known)
+            self.set_name("setup", setup)
         return id or known
 
     def credential(self) -> str:
