@@ -22,6 +22,16 @@ _LOG4J_PROPERTIES = {
     "logger.deploy.name": "org.apache.spark.deploy",
     "logger.deploy.level": "info",
 }
+# The head passes these to all nodes and drivers.
+_RAY_CONFIG = {
+    # Python starts slowly from a shared file system.
+    "agent_register_timeout_ms": 120_000,
+    # `RayCluster` needs this to fail waiting tasks.
+    "enable_infeasible_task_early_exit": True,
+    # By default, a task on a lost node is repeated only after seven minutes.
+    "grpc_client_keepalive_time_ms": 20_000,
+    "grpc_client_keepalive_timeout_ms": 60_000,
+}
 
 
 @dataclass(frozen=True)
@@ -99,7 +109,6 @@ class RayDaemon:
             "RAY_USAGE_STATS_ENABLED": "0",
             # The cluster ends a retirement, after `retire_timeout`.
             "RAY_GRACEFUL_SHUTDOWN_DRAIN_TIMEOUT_S": "86400",
-            "RAY_agent_register_timeout_ms": "120000",
         }
         self.env = defaults | dict(os.environ) | {"RAY_AUTH_MODE": "token", "RAY_AUTH_TOKEN": plan.secret}
         if host == "127.0.0.1":
@@ -115,7 +124,8 @@ class RayDaemon:
             parameters.update(gcs_address=plan.head, node_name=os.environ["REEVE_TASK_ID"])
         else:
             parameters.update(num_cpus=0, num_gpus=0, include_dashboard=False, no_monitor=True)
-            parameters.update(_system_config={"enable_infeasible_task_early_exit": True})
+            config = {key: value for key, value in _RAY_CONFIG.items() if f"RAY_{key}" not in os.environ}
+            parameters.update(_system_config=config)
         self.command = [sys.executable, "-P", "-m", f"{__package__}.ray_node", json.dumps(parameters)]
 
     def has_work(self, pid: int) -> bool:
