@@ -198,8 +198,8 @@ extension World {
       lostMaster(frameworkIndex)
     case (.tearDown, _): frameworks[frameworkIndex].isDone = true
     case (.other, .failure(let refusal)):
-      // A declined offer may have been rescinded, and the present nodes may not suit the shape.
-      if [.exceedsLargestNode, .noMatchingNode].contains(refusal.code) {
+      // A declined offer may have been rescinded, and the nodes or the role's limit may not suit the shape.
+      if [.exceedsLargestNode, .noMatchingNode, .tooLarge].contains(refusal.code) {
         frameworks[frameworkIndex].isDone = true
       }
     case (.other, .success): break

@@ -40,6 +40,9 @@ struct Explain: Command {
       let first = try await client.firstTasks(2, of: selector)
       guard first.count > 1 else {
         show(try await client.explain(first[0].taskID, in: first[0].jobID))
+        if self.selector.isWholeJob, !output.json {
+          try await client.job(first[0].jobID).reportFrameworkFailure()
+        }
         return ExitStatus.done
       }
       guard self.selector.isWholeJob else {
@@ -48,6 +51,7 @@ struct Explain: Command {
       let job = try await client.job(selector.job)
       show(try await client.explain(try await Self.task(of: job, client), in: job.jobID))
       if !output.json {
+        job.reportFrameworkFailure()
         StandardError.notice(
           "job \(job.jobID) has \(Amounts.count(Int(job.taskCounts.total) - 1, "other task"))",
           hint: "list all tasks with `reeve ps \(job.jobID)`"

@@ -111,6 +111,7 @@ struct JobWait: Sendable {
 
   /// Prints which tasks have failed and why.
   private func nameFailures(in endedJobs: [Reeve_Api_V1_Job], _ client: ClusterClient) async {
+    for job in endedJobs { job.reportFrameworkFailure() }
     guard let failed = endedJobs.first(where: { $0.taskCounts.failed > 0 }) else { return }
     do {
       for line in try await FailureReport.of(endedJobs, client).lines { StandardError.write(line + "\n") }
@@ -118,6 +119,18 @@ struct JobWait: Sendable {
       // The exit code is already known, even if the master has gone away.
       StandardError.write("hint: list all failed tasks with `reeve ps \(failed.jobID) --state failed`\n")
     }
+  }
+}
+
+extension Reeve_Api_V1_Job {
+  /// Explains a failed job without a failed task, which only its framework can cause.
+  func reportFrameworkFailure() {
+    guard state == .failed, taskCounts.failed == 0 else { return }
+    let detail = progress.failed > 0 ? " in \(progress.failed) of \(progress.total) \(progress.unit)" : ""
+    StandardError.notice(
+      "the framework of job \(jobID) has reported a failure\(detail)",
+      hint: "see the output of the program that started it"
+    )
   }
 }
 

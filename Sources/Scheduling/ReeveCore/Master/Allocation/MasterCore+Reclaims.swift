@@ -36,6 +36,8 @@ extension MasterCore {
     var dueRequests: [(request: AllocationRequest, count: Int)] = []
     var starving: Set<StarvationTable.Name> = []
     for request in round.blocked.prefix(round.shares.hasGuarantees ? Allocator.shallowDepth : 0) {
+      // Others shouldn't lose their work for offers that are never answered.
+      guard request.name.key == nil || frameworks[request.name.framework].silenceCount == 0 else { continue }
       let countBelowGuarantee = round.shares.countWithinGuarantee(
         of: request.name.framework,
         cluster.shapes.amounts(of: request.shape)

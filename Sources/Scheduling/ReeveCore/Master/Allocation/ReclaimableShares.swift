@@ -38,11 +38,32 @@ struct ReclaimableShares: Sendable {
         demanded - demanded.scaled(by: keptFraction).maximum(guarantee.standard).minimum(demanded)
     }
     guard remainingByRole.values.contains(where: { $0 != .zero }) else { return }
+    var sizesByRole: [String: Set<Resources>] = [:]
     for attempt in state.active.values {
       let role = state.role(ofJob: attempt.job)
       guard remainingByRole[role] ?? .zero != .zero else { continue }
-      usageByRackAndRole[attempt.rack, default: [:]][role, default: .zero] +=
-        state.templates[attempt.template.index].resources
+      let size = state.templates[attempt.template.index].resources
+      usageByRackAndRole[attempt.rack, default: [:]][role, default: .zero] += size
+      sizesByRole[role, default: []].insert(size)
+    }
+    roundUp(to: sizesByRole, usageByRole, in: state.frameworks)
+  }
+
+  /// If no surplus holds a whole attempt, raises each to the role's smallest one. Roles keep their guarantees.
+  private mutating func roundUp(
+    to sizesByRole: [String: Set<Resources>],
+    _ usageByRole: [String: ResourceSet],
+    in frameworks: FrameworkTable
+  ) {
+    for (role, sizes) in sizesByRole
+    where sizes.contains(where: { $0.fits(in: remainingByRole[role] ?? .zero) }) { return }
+    for (role, sizes) in sizesByRole {
+      let guarantee = frameworks.role(named: role).guarantee?.finite ?? .zero
+      let spare = (usageByRole[role, default: .zero] - guarantee).standard.orZero
+      let smallest = sizes.filter { $0.fits(in: spare) }.min {
+        ($0.cpuMillis, $0.memory, $0.disk) < ($1.cpuMillis, $1.memory, $1.disk)
+      }
+      if let smallest, guarantee.custom.isEmpty { remainingByRole[role] = smallest }
     }
   }
 

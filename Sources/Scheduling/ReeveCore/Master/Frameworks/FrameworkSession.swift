@@ -20,7 +20,7 @@ struct FrameworkSession: Sendable {
   /// The end of the pause of all demands, after it has left offers unanswered that others needed.
   private var silencedUntil: Instant?
   /// The number of such pauses since `answeredAt`.
-  private var silenceCount = 0
+  private(set) var silenceCount = 0
   /// The inverse offers of this session.
   var announced: [AttemptID: EvictionTable.Eviction] = [:]
   /// Tasks that racks have returned. They are assigned again without an offer.

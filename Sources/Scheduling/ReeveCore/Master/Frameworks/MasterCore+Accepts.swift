@@ -276,7 +276,7 @@ extension MasterCore {
       .tooLarge,
       field: "tasks[\(task)]",
       "the tasks request more than the offers hold: \(spec.taskNames[task].quoted) (\(unplacedTasks.words)) "
-        + "doesn't fit next to the others in "
+        + "doesn't fit \(spec.count > 1 ? "next to the others " : "")in "
         + "\(rows.map { "\($0.count) x \(cluster.shapes.amounts(of: $0.shape).words)" }.joined(separator: " and "))",
       hint: "accept with fewer or smaller tasks; each amount that a task doesn't set is that of a whole slice"
     )

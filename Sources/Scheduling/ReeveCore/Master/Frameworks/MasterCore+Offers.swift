@@ -9,8 +9,24 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) throws(Refusal) {
     try check(shapes)
+    try checkLimit(of: framework, for: shapes)
     frameworks[framework].demand(shapes.map { ($0, cluster.shapes.number(of: $0.shape)) }, at: now)
     forgetUndemanded(from: framework, into: &effects)
+  }
+
+  /// Refuses a first slice above the whole limit of the role. Later ones wait, because an operator may pause a role.
+  private func checkLimit(of framework: FrameworkNumber, for shapes: [ShapeDemand]) throws(Refusal) {
+    guard cluster.state.jobs.counts(of: cluster.state.frameworks[framework].job).total == 0 else { return }
+    let role = cluster.state.frameworks.role(of: framework)
+    for (i, demand) in shapes.enumerated()
+    where !demand.mayWaitForNodes && !role.allows(.zero, and: demand.shape.amounts) {
+      throw Refusal(
+        .tooLarge,
+        field: "shapes[\(i)]",
+        "one slice (\(demand.shape.amounts.words)) is above the limit of role \(role.name.quoted)",
+        hint: "see the limit with `reeve roles`, and request less or use another role"
+      )
+    }
   }
 
   /// Refuses shapes that fit on no node and in no pool, and racks that don't exist.

@@ -34,12 +34,15 @@ import Testing
     #expect(master.inverseOffers(on: 11) == [offer])
   }
 
-  /// Lets a role with a guarantee of one node wait for a second.
-  private mutating func starveOtherRole() {
+  /// Lets a role with a guarantee in CPU thousandths wait for a second.
+  private mutating func starveOtherRole(guarantee: Int64 = 4_000) {
     master.fillNodes()
     master.order(
       .role(
-        RoleChange(name: "gold", guarantee: .amounts(Resources(cpuMillis: 4_000, memory: .max, disk: .max)))
+        RoleChange(
+          name: "gold",
+          guarantee: .amounts(Resources(cpuMillis: guarantee, memory: .max, disk: .max))
+        )
       )
     )
     master.subscribe("g", on: 12, role: "gold")
@@ -63,6 +66,32 @@ import Testing
     master.time += 4_000
     master.subscribe("f", on: 13)
     #expect(master.inverseOffers(on: 13) == [] && master.rackCommands.flatMap(\.reservations) == [])
+  }
+
+  @Test mutating func `nothing is reclaimed for a framework that has left its offer unanswered`() {
+    master.order(
+      .role(
+        RoleChange(
+          name: "default",
+          guarantee: .amounts(Resources(cpuMillis: 8_000, memory: .max, disk: .max))
+        )
+      )
+    )
+    master.demand(4, of: .cores(4), on: 11)
+    master.submit(.of(16))
+    for _ in 0..<30 {
+      master.time += 1_000
+      master.turn()
+      for node: NodeNumber in [1, 2, 3, 4] {
+        #expect(master.rackCommands.flatMap(\.reservations) == [])
+        master.reportNode(node, freeCores: 0)
+      }
+    }
+    #expect(master.launches.count == 16)
+  }
+
+  @Test mutating func `a surplus below the size of one task is rounded up`() {
+    starveOtherRole(guarantee: 2_000)
   }
 
   @Test mutating func `the rack's victims are announced without time left`() throws {

@@ -57,6 +57,16 @@ import Testing
     #expect(master.reply == .success(1))
   }
 
+  @Test mutating func `a slice above the limit of its role is refused`() {
+    master.order(
+      .role(
+        RoleChange(name: "default", limit: .amounts(Resources(cpuMillis: 1_000, memory: .max, disk: .max)))
+      )
+    )
+    master.demand(1, of: .cores(2), on: 11)
+    #expect(master.refusal?.code == .tooLarge)
+  }
+
   @Test mutating func `a declined node comes again only after all others, which come quickly`() throws {
     master.say(.demand([ShapeDemand(key: 1, resources: .cores(1), count: 1, isPinned: true)]), on: 11)
     var nodes: [String?] = []
