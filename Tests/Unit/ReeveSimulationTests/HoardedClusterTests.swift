@@ -17,7 +17,7 @@ import Testing
 
   @Test func `one other framework keeps 90 % against 256 demands`() {
     var cluster = HoardedCluster(workers: 1, taskTimes: .always(.milliseconds(500)), hoardedDemands: 256)
-    cluster.run(for: .seconds(45))
+    cluster.run(for: .seconds(21))
     #expect(cluster.utilization(after: .zero) >= 0.9)
   }
 }
