@@ -159,7 +159,9 @@ extension World {
     // The tasks get these from their demand.
     (spec.templates[0].constraints, spec.templates[0].placement) = ([], .none)
     for name in names {
-      spec.append(name: name, template: 0, arguments: [], after: [])
+      // Frameworks never see a short task running.
+      let behaviour = Behaviour(milliseconds: name.hasSuffix("0") ? 2_000 : 1, status: 0)
+      spec.append(name: name, template: 0, arguments: behaviour.arguments, after: [])
       frameworks[frameworkIndex].tasks[name] = .sent
     }
     sendRequest(
@@ -219,6 +221,21 @@ extension World {
         continue
       }
       if state == .running { message(update.task, frameworkIndex) }
+      // Random drains hardly ever meet a task of a framework.
+      if state == .running, update.task == "t0", now < faults.healsAt, random.chance(0.3) {
+        let deadline = random.chance(0.5) ? random.span(.milliseconds(1), .seconds(2)) : nil
+        let (drain, end) = (clients[0].plannedRequests.count, now + .seconds(2))
+        clients[0].plannedRequests += [
+          .init(request: .order(.drain([update.node], within: deadline), []), time: now, mayBeUnknown: true),
+          .init(
+            request: .order(.resume([update.node]), []),
+            time: end,
+            prerequisite: drain,
+            mayBeUnknown: true
+          ),
+        ]
+        wantTurn(.client(0))
+      }
       if state.isTerminal {
         frameworks[frameworkIndex].tasks[update.task] = .ended
         if let previousState = frameworks[frameworkIndex].ends.updateValue(state, forKey: update.task),
