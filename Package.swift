@@ -387,7 +387,10 @@ let package = Package(
         // These two are not imported. Listing them compiles the programs in parallel with the tests.
         "ReeveCLI", "ReeveBench",
       ] + grpc + protobuf,
-      exclude: ["Support/slow_line.py", "HTTP/browser.py", "HTTP/failover.py", "HTTP/strangers.py"],
+      exclude: [
+        "Support/slow_line.py", "HTTP/browser.py", "HTTP/existing_jobs.py", "HTTP/failover.py",
+        "HTTP/strangers.py",
+      ],
       swiftSettings: tests
     ),
     .testTarget(

@@ -88,7 +88,7 @@ import Testing
     let spec = job(["x"], in: ContainerSpec(driver: "d"))
     try spec.validateContainers(within: [AttributeConstraint("driver", in: ["d"])])
     let refusal = #expect(throws: Refusal.self) { try spec.validateContainers(within: []) }
-    #expect(refusal?.field == "tasks[0].driver" && refusal?.hint.contains("driver=d") == true)
+    #expect(refusal?.field == "tasks[0].driver" && refusal?.hint.contains("demand") == true)
   }
 
   private static let commands: [([String], String?)] = [
