@@ -16,13 +16,13 @@ async def launch(framework: Framework, task: TaskSpec) -> Update:
 
 def test_a_framework_finds_its_data_and_its_id_can_be_used_again() -> None:
     async def run() -> list[str]:
-        async with Framework("twice") as first:
+        async with Framework("reused") as first:
             node = (await launch(first, TaskSpec("a", "echo 7 >out", outputs=["out"]))).node
             await first.tear_down()
-        async with Framework("twice") as second:
-            (location,) = await second.locate(["twice:out"])
+        async with Framework("reused") as second:
+            (location,) = await second.locate(["reused:out"])
             assert location.size == 2 and node in location.nodes
-            await second.demand([Demand(Resources(0.5, "100MiB"), 1, inputs=["twice:out"], wait="5m")])
+            await second.demand([Demand(Resources(0.5, "100MiB"), 1, inputs=["reused:out"], wait="5m")])
             (offer,) = await anext(second.offers())
             assert offer.node in location.nodes and offer.host
             await second.accept([offer], [TaskSpec("a", ["true"])])
