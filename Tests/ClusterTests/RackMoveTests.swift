@@ -47,7 +47,7 @@ extension ClusterTests {
         let took = ContinuousClock.now - start
         // The process counts as dead after 3 s, and the racks need 1 s. The limit is larger because the
         // machine may be busy.
-        #expect(took < .seconds(12), "\(took)")
+        #expect(took < .seconds(20), "\(took)")
         try await waitUntil("the others have its racks", within: .seconds(30)) {
           try await byHand.loads() == [13, 13, 14]
         }

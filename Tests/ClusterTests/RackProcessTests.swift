@@ -47,7 +47,7 @@ extension ClusterTests {
             + ["--run-time", "1s", "--data", "\(byHand.data)-nodes"] + byHand.connection
         )
         defer { for process in racks + [agents] { process.endNow() } }
-        try await waitUntil("all are up, and racks are spread evenly", within: .seconds(60)) {
+        try await waitUntil("all are up, and racks are spread evenly", within: .seconds(120)) {
           let states = try await byHand.rows("nodes", "state")
           guard states.count == 1_000, states.allSatisfy({ $0 == ["up"] }) else { return false }
           return try await byHand.loads() == [10, 10, 10, 10]
@@ -71,8 +71,8 @@ extension ClusterTests {
           waits.append(start.timeIntervalSince(death))
         }
         print("first starts after \(waits.sorted()) s")
-        // Takes four seconds on an idle machine.
-        #expect(waits.allSatisfy { $0 <= 8 }, "\(waits)")
+        // Takes four seconds on a fast machine, and seven on a slow one. Nodes would be lost after 30.
+        #expect(waits.allSatisfy { $0 <= 20 }, "\(waits)")
       }
     }
 
