@@ -20,7 +20,7 @@ extension ClusterTests {
         }
         #expect(try value("event_age_p99") <= 300)
         #expect(try value("of_unwatched") >= 0.85)
-        #expect(try value("master_memory_per_client") <= 80)
+        #expect(try value("master_memory_per_client") <= 68)
         #expect(try value("events_per_second") > 500, "they were told something")
       }
     }
