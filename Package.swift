@@ -16,7 +16,7 @@ let tests: [SwiftSetting] = strict + [.unsafeFlags(["-Onone"])]
 
 // Debian's packages have an archive of each library. With these, programs also run where only glibc is installed.
 let hasArchives = ["x86_64", "aarch64"].contains { architecture in
-  ["expat", "yaml", "z", "zstd"].allSatisfy {
+  ["expat", "sqlite3", "yaml", "z", "zstd"].allSatisfy {
     FileManager.default.fileExists(atPath: "/usr/lib/\(architecture)-linux-gnu/lib\($0).a")
   }
 }
@@ -36,7 +36,10 @@ let selfContained: [LinkerSetting] = [
       ].map { "-l\($0)" }
       // The Swift runtime searches all exported symbols at each start, and Reeve needs none of them.
       + ["-Xlinker", "--no-export-dynamic"]
-  )
+  ),
+  // See Sources/System/CStartup/conformances.c.
+  .unsafeFlags(["-Xlinker", "--wrap=swift_conformsToProtocol"]),
+  .unsafeFlags(["-Xlinker", "--wrap=swift_conformsToProtocolWithExecutionContext"]),
 ]
 
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")
@@ -133,6 +136,7 @@ let package = Package(
       ]
     ),
     .systemLibrary(name: "CZstd", providers: [.apt(["libzstd-dev"])]),
+    .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(name: "ReeveReplication", dependencies: ["ReeveModel", "CZstd"], swiftSettings: strict),
     .target(
       name: "ReeveNode",
@@ -146,6 +150,7 @@ let package = Package(
       dependencies: [
         "ReeveModel", log, metrics, orderedCollections,
         .product(name: "NIOHTTP2", package: "swift-nio-http2"),
+        .product(name: "NIOTLS", package: "swift-nio"),
       ] + grpc + protobuf + nio + tls,
       swiftSettings: strict
     ),
@@ -198,7 +203,7 @@ let package = Package(
         "ReeveJobFile",
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveReplication", "ReeveEtcd",
         "ReeveGateway", "ReeveAPI", "ReeveOutput", "ReeveProcess", "ReeveCloud", "ReeveStorage",
-        deque, log, metrics,
+        "CSQLite", deque, log, metrics,
       ] + grpc + protobuf
         + nio,
       swiftSettings: strict
@@ -383,14 +388,11 @@ let package = Package(
       dependencies: [
         "ReeveAPI",
         "ReeveModel", "ReeveProcess", "ReeveRuntime", "ReeveClient", "ReeveFaults", "ReeveFramework",
-        "ReeveWire", "ReeveTestSupport", "ReeveMaster", "ReeveAgent", "ReeveCommandClient",
+        "ReeveWire", "ReeveTestSupport", "ReeveMaster", "ReeveAgent", "ReeveCommandClient", log,
         // These two are not imported. Listing them compiles the programs in parallel with the tests.
         "ReeveCLI", "ReeveBench",
       ] + grpc + protobuf,
-      exclude: [
-        "Support/slow_line.py", "HTTP/browser.py", "HTTP/existing_jobs.py", "HTTP/failover.py",
-        "HTTP/strangers.py",
-      ],
+      exclude: ["Support/slow_line.py", "HTTP/existing_jobs.py", "HTTP/strangers.py"],
       swiftSettings: tests
     ),
     .testTarget(
@@ -423,7 +425,7 @@ let folders = [
   "Sources/Shared": [
     "ReeveRuntime", "ReeveWire", "ReeveJobFile", "ReeveOutput", "ReeveProcess", "ReeveCloud", "ReeveStorage",
   ],
-  "Sources/System": ["CExpat", "CGlibc", "CStartup", "CYaml", "CZlib", "CZstd"],
+  "Sources/System": ["CExpat", "CGlibc", "CSQLite", "CStartup", "CYaml", "CZlib", "CZstd"],
   "Sources/Lab": ["ReeveSimulation", "ReeveBench", "ReeveFaults", "ReeveLab"],
   "Tests": ["ClusterTests", "ChaosTests", "TidyTests"],
   "Tests/Unit": package.targets.map(\.name).filter { $0.hasPrefix("Reeve") && $0.contains("Test") },

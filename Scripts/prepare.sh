@@ -1,7 +1,7 @@
 # The other scripts source this file. It checks the machine, installs Debian packages, and builds Reeve.
 
 default_suites=(style unit simulator cluster chaos etcd api libraries browser manual bubblewrap pools scripts)
-optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality frameworks)
+optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality frameworks genomics network screens)
 
 check_suite() { # NAME
   local name
@@ -47,6 +47,7 @@ need_build_tools() {
   need /usr/include/zlib.h zlib1g-dev
   need /usr/include/yaml.h libyaml-dev
   need /usr/include/expat.h libexpat1-dev
+  need /usr/include/sqlite3.h libsqlite3-dev
   need /usr/include/jansson.h libjansson-dev
   # Agents pack checkpoints with it.
   need zstd zstd

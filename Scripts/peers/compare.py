@@ -26,6 +26,7 @@ FIGURES = {
     "unlimited_true_per_second": ("tasks/s", "the same, with `--limits none`"),
     "latency_p50": ("ms", "one `/bin/true`, from submission to known end: ms, median"),
     "latency_p99": ("ms", "the same, 99th percentile"),
+    "two_calls_latency_p50": ("ms", "the median, with one call to submit and one to wait"),
     "chain_hop": ("ms", "`/bin/true` after `/bin/true`: ms a hop"),
     "accept_100k": ("s", "100,000 different tasks taken on in one submission: s"),
     "accept_million": ("s", "1,000,000 of them: s"),
@@ -106,7 +107,7 @@ def compared(figures, peers):
     for who in ["floor", *peers]:
         for what, (unit, _) in FIGURES.items():
             # The other schedulers don't limit their tasks here.
-            other = figures.get((who, what.removeprefix("unlimited_")))
+            other = figures.get((who, what.removeprefix("unlimited_").removeprefix("two_calls_")))
             if other and ("reeve", what) in figures:
                 reeve = figures["reeve", what]
                 better = reeve / other if unit == "tasks/s" else other / reeve

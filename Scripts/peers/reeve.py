@@ -12,6 +12,7 @@ FIGURES = {
         "latency.floor_spawn_p50": ("floor", "latency_p50"),
         "latency.api_p50": ("reeve", "latency_p50"),
         "latency.api_p99": ("reeve", "latency_p99"),
+        "latency.two_calls_p50": ("reeve", "two_calls_latency_p50"),
     },
     "chain": {"chain.hop": ("reeve", "chain_hop")},
     "submit": {

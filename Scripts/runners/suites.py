@@ -23,10 +23,13 @@ OPTIONAL = {
     "aws": "an emulator of AWS and root",
     "arm": "a compiler and an emulator for ARM",
     "go": "Go",
+    "genomics": "minimap2, samtools, bcftools and root",
     "packages": "debootstrap, systemd-nspawn and root",
     "machine": "QEMU, and root to build its disk",
     "quality": "an idle machine for five minutes",
     "frameworks": "Spark, Ray, Snakemake and Jupyter",
+    "screens": "Firefox and axe-core",
+    "network": "nftables, Prometheus and root",
 }
 
 # Each Swift test belongs to the first lane whose pattern matches its ID.
@@ -34,7 +37,6 @@ SWIFT_PATTERNS = {
     "simulator": r"^ReeveSimulationTests\.",
     "chaos": r"^ChaosTests\.",
     "libraries": r"^ClusterTests\.ClusterTests/(FrameworkLibrary|CClient)Tests",
-    "browser": r"^ClusterTests\.ClusterTests/BrowserTests",
     "frameworks-manual": r"^ClusterTests\.ClusterTests/FrameworkManualTests",
     "manual-timed": r"^ClusterTests\.ClusterTests/TimedManualTests",
     "manual": r"^ClusterTests\.ClusterTests/ParallelTests/Manual",
@@ -115,6 +117,7 @@ def stages(mode):
             [
                 shell("style-format", "swift format lint --strict -r Package.swift Sources Tests"),
                 shell("style-warnings", "Scripts/runners/check-warnings"),
+                shell("style-foundation", "Scripts/runners/check-foundation"),
                 shell("style-proto", "Scripts/generate --check && Scripts/check-api"),
                 # These tests build in directories that other cluster tests use.
                 swift("libraries", width=None),
@@ -122,7 +125,7 @@ def stages(mode):
         ],
         [
             [swift("cluster")],
-            chaos,
+            [*chaos, pytest("etcd-cluster", jobs=1)],
             [
                 swift("manual", width=2),
                 pytest("api", jobs=2),
@@ -135,13 +138,15 @@ def stages(mode):
             ],
         ],
         [
-            [pytest(name) for name in ("docker", "podman", "apptainer", "charliecloud", "go")],
+            [pytest(name) for name in ("docker", "podman", "apptainer", "charliecloud", "go", "genomics")],
             [pytest("kubernetes"), pytest("slurm", jobs=7), pytest("s3", jobs=6), swift("s3-client")],
         ],
         [[pytest("frameworks", jobs=2), swift("frameworks-manual", width=1)]],
+        [[pytest("network")]],
         long_chaos,
+        [[pytest("browser", jobs=3), pytest("screens", jobs=2)]],
         # These tests measure times, so they run one at a time.
-        [[*(swift(name, width=None) for name in ("browser", "manual-timed", "cluster-timed")), pytest("aws")]],
+        [[*(swift(name, width=None) for name in ("manual-timed", "cluster-timed")), pytest("aws")]],
         # With -rA, the log has the measurements of passed tests, too.
         [[pytest("quality", "-rA")]],
         [

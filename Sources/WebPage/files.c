@@ -2,6 +2,9 @@
 
 // The build depends on each embedded file. Swift would take 22 s to compile them as arrays.
 
+static const unsigned char access_js[] = {
+#embed "Files/access.js"
+};
 static const unsigned char amounts_js[] = {
 #embed "Files/amounts.js"
 };
@@ -11,8 +14,23 @@ static const unsigned char api_js[] = {
 static const unsigned char app_js[] = {
 #embed "Files/app.js"
 };
+static const unsigned char attention_js[] = {
+#embed "Files/attention.js"
+};
+static const unsigned char causes_js[] = {
+#embed "Files/causes.js"
+};
+static const unsigned char cluster_css[] = {
+#embed "Files/cluster.css"
+};
+static const unsigned char cluster_js[] = {
+#embed "Files/cluster.js"
+};
 static const unsigned char dom_js[] = {
 #embed "Files/dom.js"
+};
+static const unsigned char efficiency_js[] = {
+#embed "Files/efficiency.js"
 };
 static const unsigned char explain_js[] = {
 #embed "Files/explain.js"
@@ -23,17 +41,26 @@ static const unsigned char figure_js[] = {
 static const unsigned char filter_js[] = {
 #embed "Files/filter.js"
 };
+static const unsigned char form_js[] = {
+#embed "Files/form.js"
+};
 static const unsigned char graph_js[] = {
 #embed "Files/graph.js"
 };
 static const unsigned char heatmap_js[] = {
 #embed "Files/heatmap.js"
 };
+static const unsigned char hierarchy_js[] = {
+#embed "Files/hierarchy.js"
+};
 static const unsigned char icon_svg[] = {
 #embed "Files/icon.svg"
 };
 static const unsigned char index_html[] = {
 #embed "Files/index.html"
+};
+static const unsigned char job_css[] = {
+#embed "Files/job.css"
 };
 static const unsigned char job_js[] = {
 #embed "Files/job.js"
@@ -83,6 +110,9 @@ static const unsigned char places_js[] = {
 static const unsigned char plot_js[] = {
 #embed "Files/plot.js"
 };
+static const unsigned char policy_js[] = {
+#embed "Files/policy.js"
+};
 static const unsigned char pools_js[] = {
 #embed "Files/pools.js"
 };
@@ -92,8 +122,26 @@ static const unsigned char pulse_js[] = {
 static const unsigned char queue_js[] = {
 #embed "Files/queue.js"
 };
+static const unsigned char resubmit_js[] = {
+#embed "Files/resubmit.js"
+};
 static const unsigned char rows_js[] = {
 #embed "Files/rows.js"
+};
+static const unsigned char sandbox_js[] = {
+#embed "Files/sandbox.js"
+};
+static const unsigned char search_js[] = {
+#embed "Files/search.js"
+};
+static const unsigned char selection_js[] = {
+#embed "Files/selection.js"
+};
+static const unsigned char shares_js[] = {
+#embed "Files/shares.js"
+};
+static const unsigned char spec_js[] = {
+#embed "Files/spec.js"
 };
 static const unsigned char states_js[] = {
 #embed "Files/states.js"
@@ -113,6 +161,9 @@ static const unsigned char tasks_js[] = {
 static const unsigned char terminal_js[] = {
 #embed "Files/terminal.js"
 };
+static const unsigned char timeline_js[] = {
+#embed "Files/timeline.js"
+};
 static const unsigned char widgets_css[] = {
 #embed "Files/widgets.css"
 };
@@ -120,17 +171,26 @@ static const unsigned char widgets_css[] = {
 #define FILE(name, bytes) {name, bytes, sizeof bytes}
 
 static const struct reeve_web_file files[] = {
+    FILE("access.js", access_js),
     FILE("amounts.js", amounts_js),
     FILE("api.js", api_js),
     FILE("app.js", app_js),
+    FILE("attention.js", attention_js),
+    FILE("causes.js", causes_js),
+    FILE("cluster.css", cluster_css),
+    FILE("cluster.js", cluster_js),
     FILE("dom.js", dom_js),
+    FILE("efficiency.js", efficiency_js),
     FILE("explain.js", explain_js),
     FILE("figure.js", figure_js),
     FILE("filter.js", filter_js),
+    FILE("form.js", form_js),
     FILE("graph.js", graph_js),
     FILE("heatmap.js", heatmap_js),
+    FILE("hierarchy.js", hierarchy_js),
     FILE("icon.svg", icon_svg),
     FILE("index.html", index_html),
+    FILE("job.css", job_css),
     FILE("job.js", job_js),
     FILE("jobs.js", jobs_js),
     FILE("layers.js", layers_js),
@@ -147,16 +207,24 @@ static const struct reeve_web_file files[] = {
     FILE("picture.js", picture_js),
     FILE("places.js", places_js),
     FILE("plot.js", plot_js),
+    FILE("policy.js", policy_js),
     FILE("pools.js", pools_js),
     FILE("pulse.js", pulse_js),
     FILE("queue.js", queue_js),
+    FILE("resubmit.js", resubmit_js),
     FILE("rows.js", rows_js),
+    FILE("sandbox.js", sandbox_js),
+    FILE("search.js", search_js),
+    FILE("selection.js", selection_js),
+    FILE("shares.js", shares_js),
+    FILE("spec.js", spec_js),
     FILE("states.js", states_js),
     FILE("style.css", style_css),
     FILE("submit.js", submit_js),
     FILE("task.js", task_js),
     FILE("tasks.js", tasks_js),
     FILE("terminal.js", terminal_js),
+    FILE("timeline.js", timeline_js),
     FILE("widgets.css", widgets_css),
 };
 

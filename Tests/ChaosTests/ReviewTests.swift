@@ -79,9 +79,9 @@ import Testing
     #expect(plan.steps == FaultPlan(seed: 7, count: 2_000, on: .etcd).steps)
     #expect(plan.steps != FaultPlan(seed: 8, count: 2_000, on: .etcd).steps)
     // Counts kills and terminations of three levels, kills of everything, and shutdowns of a node. The other
-    // kinds are short and long pauses of three levels, eight cuts of five lines, one long cut, and clock
+    // kinds are short and long pauses of three levels, eight cuts of four lines, one long cut, and clock
     // steps of two levels.
-    let kinds = 6 + 2 + 1 + 6 + 40 + 1 + 2
+    let kinds = 6 + 2 + 1 + 6 + 32 + 1 + 2
     #expect(Set(plan.steps.map(\.fault.kind)).count >= kinds)
     #expect(plan.steps.prefix(100).count { $0.fault.length >= Fault.long } == 4)
   }
@@ -143,7 +143,7 @@ private struct Plant: Sendable {
     },
     Plant(check: .restarts, what: "it was handed back while it ran") { record in
       record.faults.entries = []
-      record.replace { if case .lost(let attempts) = $0 { .returned(attempts) } else { $0 } }
+      record.replace { if case .lost(let attempts, _) = $0 { .returned(attempts) } else { $0 } }
     },
     Plant(check: .restarts, what: "nobody gave it up") { record in
       record.entries.removeAll { if case .lost = $0.entry { true } else { false } }
@@ -247,7 +247,7 @@ extension Record {
       (.jobSubmitted(job), 4), (assigned(1, [1, 3, 4]), 5), (end(1, 1), 6), (assigned(4, [2]), 7),
       (.endOrdered([TaskNumber(4)], .cancelled), 8), (end(2, 3, .exitCode, Workload.failingCode), 9),
       (end(3, 4, .cancelled), 10), (end(4, 2), 11), (assigned(5, [5]), 12),
-      (.lost([TaskAttempt(attempt: id(5), task: TaskNumber(5))]), 111_000_000),
+      (.lost([TaskAttempt(attempt: id(5), task: TaskNumber(5))], at: .none), 111_000_000),
       (assigned(6, [5]), 112_000_000), (end(6, 5), 113_000_000),
     ]
   }

@@ -121,8 +121,6 @@ extension ClusterTests.ParallelTests {
         let script = try cluster.write("#!/bin/sh\n", to: "job.sh")
         for (words, warning) in [
           ("--each-line - -- echo {}", "{} isn't replaced"),
-          ("--each-line - -- echo %{job} %{file}", "%{file} isn't replaced"),
-          ("-- echo %{value}", "%{value} isn't replaced"), ("-- echo %{index}", "%{index} isn't replaced"),
           ("'\(script)' --time 5m", "--time is passed to the script"),
         ] {
           let ended = try await cluster.shell("echo a | reeve submit --hold " + words)

@@ -8,10 +8,10 @@ extension ClusterTests.ParallelTests {
       "signal",
       "priority", "cpus", "memory", "disk", "submitted", "started", "ended", "cpuSeconds", "memoryPeak",
       "readBytes", "writeBytes", "labels", "inputs", "outputs", "constraints", "placement",
-      "exclusive", "apart", "apartBy", "resources", "memoryMax", "powerCut",
+      "exclusive", "apart", "apartBy", "resources", "memoryMax", "reusedFrom", "powerCut",
     ]
     private let details: Set = [
-      "time", "begin", "command", "value", "env", "stdoutFile", "stderrFile", "after", "message",
+      "time", "begin", "command", "value", "env", "secrets", "stdoutFile", "stderrFile", "after", "message",
       "stdoutTail", "stderrTail", "outputValues", "durable", "queued", "history", "inheritedPriority",
       "inheritedFrom",
       "cpusUsed", "memoryUsed", "processes", "cpusHistory", "memoryHistory",

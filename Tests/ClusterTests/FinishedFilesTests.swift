@@ -47,7 +47,7 @@ extension ClusterTests.ParallelTests {
         #expect(logs.status == 4 && logs.stderr.contains("deleted"), "\(logs)")
         let list = try await cluster.reeve("ls", "one")
         #expect(list.status == 4 && list.stderr.contains("deleted"), "\(list)")
-        #expect(try await cluster.reeve("delete", "one").status == 4)
+        #expect(try await cluster.reeve("delete", "one").status == 0)
       }
     }
   }

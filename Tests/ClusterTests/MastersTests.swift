@@ -147,27 +147,6 @@ extension ClusterTests.ParallelTests {
       int fdatasync(int file) { return sync_by(SYS_fdatasync, file); }
       """
 
-    @Test func `a new master learns from etcd how earlier tasks ended`() async throws {
-      try await TemporaryCluster.prepare { cluster in
-        let etcd = try EtcdMembers(of: cluster)
-        let options = ["--store", "etcd://\(etcd.addresses)/test", "--snapshot-every", "1B"]
-        try await cluster.start(options)
-        let ended = try await cluster.reeve("run", "--id", "old", "--", "sh", "-c", "exit 7")
-        #expect(ended.status == 7, "\(ended)")
-        try await waitUntil("a snapshot has it", within: .seconds(20)) {
-          _ = try await cluster.reeve("run", "--", "true")
-          let checked = try await cluster.reeve(["store", "check"] + options.prefix(2))
-          return checked.status == 0 && !checked.stdout.contains("0 snapshots")
-        }
-        try await cluster.stop()
-        // Simulates a new machine.
-        try FileManager.default.removeItem(atPath: "\(cluster.data)/masters")
-        try await cluster.start(options)
-        let shown = try await cluster.reeve("ps", "old", "-o", "jsonl")
-        #expect(shown.stdout.contains(#""exitCode":7"#), "\(shown)")
-      }
-    }
-
     @Test func `a master that starts while etcd is down ends its former lease later`() async throws {
       try await TemporaryCluster.prepare { cluster in
         let etcd = try EtcdMembers(of: cluster)
@@ -179,7 +158,7 @@ extension ClusterTests.ParallelTests {
         let lease = String(granted.split(separator: " ")[1])
         try await etcd.control("put", "/test/leader", "", "--lease", lease, in: cluster)
         let own = try #require(
-          FileManager.default.contentsOfDirectory(atPath: "\(cluster.data)/masters").first
+          FileManager.default.contentsOfDirectory(atPath: "\(cluster.data)/masters").first { $0 != "cluster" }
         )
         _ = try cluster.write("\(try #require(Int64(lease, radix: 16)))", to: "data/masters/\(own)/lease")
         for member in etcd.members { member.endNow() }

@@ -26,6 +26,7 @@ extension ClusterTests.ParallelTests {
         let client = try connect(cluster)
         try await example(client)
         try await findFailures(client)
+        try await runShortJobs(client)
         try await runWorkflow(client)
         try await changeLargeJob(client)
         try await listLargeJobWithOutage(client)
@@ -68,6 +69,25 @@ extension ClusterTests.ParallelTests {
       try await client.wait(for: id)
       #expect(try await client.task(failed.taskID, in: id).attemptID != failed.attemptID)
       #expect(try await client.explain(failed.taskID, in: id).code == .ended)
+    }
+
+    private func runShortJobs(_ client: ClusterClient) async throws {
+      let waiting = Task {
+        try await client.run(.with { ($0.tasks, $0.hold) = ([shell("true")], true) }, id: "held")
+      }
+      #expect(try await client.run(.with { $0.tasks = [shell("test $LANG = C")] }).state == .completed)
+      #expect(try await client.run(.with { $0.tasks = [shell("false")] }, id: "short").state == .failed)
+      let error = await #expect(throws: ClusterError.self) {
+        try await client.run(.with { $0.tasks = [shell("true")] }, id: "short")
+      }
+      #expect(error?.code == "conflict")
+      try await waitUntil("the job exists") { (try? await client.job("held")) != nil }
+      waiting.cancel()
+      await #expect(throws: CancellationError.self) { try await waiting.value }
+      try await client.release("held")
+      #expect(try await client.wait(for: "held").state == .completed)
+      // The result of the abandoned job must not reach the next caller.
+      #expect(try await client.run(.with { $0.tasks = [shell("true")] }, id: "next").jobID == "next")
     }
 
     private func runWorkflow(_ client: ClusterClient) async throws {
@@ -147,8 +167,12 @@ extension ClusterTests.ParallelTests {
         }
         async let job = client.wait(for: id)
         try await waitUntil("the first line has arrived") { text.withLock { $0 == "one\n" } }
+        async let other = client.run(.with { $0.tasks = [task] })
+        try await waitUntil("both jobs exist") { try await client.jobs().count == 2 }
         try await cluster.killRole("master")
         _ = try cluster.write("", to: "go")
+        #expect(try await other.state == .completed)
+        #expect(try await client.jobs().count == 2)
         #expect(try await last.task.state == .completed)
         #expect(try await job.state == .completed)
         #expect(text.withLock { $0 } == "one\ntwo\n")

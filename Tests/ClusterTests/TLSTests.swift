@@ -61,7 +61,8 @@ extension ClusterTests.ParallelTests {
           Reeve_V1_Scheduler.Method.descriptors + Reeve_Api_V1_ClusterService.Method.descriptors
           + Reeve_Api_V1_FrameworkService.Method.descriptors
         let (ofRacks, ofNodes) = (
-          Reeve_V1_RackSession.Method.descriptors, Reeve_V1_Directory.Method.descriptors
+          Reeve_V1_RackSession.Method.descriptors,
+          Reeve_V1_Directory.Method.descriptors + MethodDescriptor.peerMethods
         )
         for method in ofUsers + ofRacks { _ = try await failure(method, ports[0], as: node) }
         for method in ofUsers + ofNodes { _ = try await failure(method, ports[0], as: rack) }

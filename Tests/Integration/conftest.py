@@ -6,7 +6,6 @@ fixtures may change the environment and leave daemons behind. The child sends it
 
 import collections
 import os
-import re
 import shutil
 import signal
 import subprocess
@@ -27,7 +26,7 @@ from frameworks.racks import ADAPTER_TOOLS, FRAMEWORK_TOOLS, Racks
 from storage import weed
 
 SUITES = "api bubblewrap pools scripts docker podman apptainer charliecloud kubernetes slurm s3 aws go machine quality".split()
-SUITES += ["libraries", "frameworks"]
+SUITES += ["browser", "screens", "etcd", "libraries", "frameworks", "genomics", "network"]
 # This includes the fixtures of a test. A failing wait ends earlier, with a better message.
 TEST_SECONDS_MAX = 600
 
@@ -188,16 +187,7 @@ def api_cluster(request):
     """A cluster that clients find through the environment. A module can set UP_OPTIONS for `reeve up`."""
     cluster, address = support.Cluster(), support.free_address()
     options = ["--data", cluster.directory / "data", "--address", address, "--cpus", "2", "--memory", "4GiB"]
-    variables = cluster.up(*options, *getattr(request.module, "UP_OPTIONS", []))
-    cluster.environment.update(variables)
-    token = Path(variables["REEVE_TOKEN_FILE"])
-    os.environ.update(
-        variables,
-        API_ADDRESS=variables["REEVE_ADDRESS"].split(",")[0],
-        API_URL=re.sub("/login.*", "", cluster.reeve("ui", "--print")).strip(),
-        API_TOKEN=token.read_text().strip(),
-        API_CA_FILE=str(token.with_name("ca.pem")),
-    )
+    cluster.export(cluster.up(*options, *getattr(request.module, "UP_OPTIONS", [])))
     return cluster
 
 

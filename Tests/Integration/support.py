@@ -137,6 +137,18 @@ class Cluster:
         wait_for("the cluster", is_ready)
         return dict(re.findall(r"export (\w+)=(.*)", self.log("up")))
 
+    def export(self, variables):
+        """Lets this process and its children find the cluster. `variables` are the result of `up`."""
+        self.environment.update(variables)
+        token = Path(variables["REEVE_TOKEN_FILE"])
+        os.environ.update(
+            variables,
+            API_ADDRESS=variables["REEVE_ADDRESS"].split(",")[0],
+            API_URL=re.sub("/login.*", "", self.reeve("ui", "--print")).strip(),
+            API_TOKEN=token.read_text().strip(),
+            API_CA_FILE=str(token.with_name("ca.pem")),
+        )
+
     def stop(self):
         """Ends the server like Ctrl-C."""
         self.server.send_signal(signal.SIGINT)

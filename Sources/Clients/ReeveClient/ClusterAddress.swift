@@ -9,6 +9,8 @@ package struct ClusterAddress: Sendable {
   package var credentials: Credentials
   /// The next step if none of the addresses answers.
   private(set) var advice = "check that the cluster is running"
+  /// Keeps the addresses that clients learn from the leader. `nil`: they aren't stored.
+  package var directory: String?
 
   package init(addresses: [Address], credentials: Credentials) {
     precondition(!addresses.isEmpty, "a cluster without an address")
@@ -70,6 +72,7 @@ package struct ClusterAddress: Sendable {
       do throws(Refusal) {
         var cluster = try find { configured.variable($0, in: environment) }
         cluster.advice = advice
+        cluster.directory = configurationDirectory(environment: environment)
         return cluster
       } catch {
         // The file takes the place of the variables.
@@ -99,7 +102,9 @@ package struct ClusterAddress: Sendable {
       let login = try ClusterLogin(parsing: text, from: file)
       let advice =
         "start the cluster, or replace the login in \(file); `reeve logout` removes an installed login"
-      return try ClusterAddress(login, Credentials(login), advice: advice, environment)
+      var cluster = try ClusterAddress(login, Credentials(login), advice: advice, environment)
+      cluster.directory = configurationDirectory(environment: environment)
+      return cluster
     }
     guard UserToken(unverified: text) == nil else {
       throw Refusal(
@@ -111,6 +116,7 @@ package struct ClusterAddress: Sendable {
     }
     let (addresses, advice) = try findMasters(environment: environment)
     var cluster = ClusterAddress(addresses: addresses, token: Token(text: text))
+    cluster.directory = configurationDirectory(environment: environment)
     cluster.advice = advice
     return cluster
   }
@@ -147,7 +153,7 @@ package struct ClusterAddress: Sendable {
   /// The directory in which `reeve login` stores a file for each cluster.
   package static func clustersDirectory(environment: (String) -> String? = ClusterAddress.variable) -> String
   {
-    loginFile(environment: environment).dropLast("login".count) + "clusters"
+    configurationDirectory(environment: environment) + "/clusters"
   }
 
   /// The file with the login of a named cluster.
@@ -169,7 +175,14 @@ package struct ClusterAddress: Sendable {
 
   /// The login of the default cluster, usually a link into `clustersDirectory`.
   package static func loginFile(environment: (String) -> String? = ClusterAddress.variable) -> String {
-    "\(environment("XDG_CONFIG_HOME") ?? "\(environment("HOME") ?? "")/.config")/reeve/login"
+    configurationDirectory(environment: environment) + "/login"
+  }
+
+  /// The directory with the user's logins and settings.
+  package static func configurationDirectory(environment: (String) -> String? = ClusterAddress.variable)
+    -> String
+  {
+    "\(environment("XDG_CONFIG_HOME") ?? "\(environment("HOME") ?? "")/.config")/reeve"
   }
 
   /// Finds the addresses in `REEVE_ADDRESS` or the data directory, with the next step if none of them answers.

@@ -29,7 +29,7 @@ package struct ClusterConfiguration: Sendable {
   /// Reads the user's file.
   /// - Throws: `invalid` with the line of a mistake, or if the file exists and can't be read.
   package init(environment: (String) -> String? = ClusterAddress.variable) throws(Refusal) {
-    path = ClusterAddress.loginFile(environment: environment).dropLast("login".count) + "config.yaml"
+    path = ClusterAddress.configurationDirectory(environment: environment) + "/config.yaml"
     let (source, home) = (try Self.bytes(of: path), environment("HOME") ?? "")
     do throws(Refusal) {
       let file = try YAMLParser.parseSettings(source)

@@ -24,6 +24,8 @@ package final class Outage: Sendable {
     var outagePolicy: OutagePolicy
     var began: ContinuousClock.Instant?
     var isAnnounced = false
+    /// The last fault of the masters' store. It says more than the silence of other masters.
+    var storeFault: Refusal?
   }
 
   private let state: Mutex<State>
@@ -72,8 +74,15 @@ package final class Outage: Sendable {
   /// - Returns: the time to the next try, about a tenth of the outage so far. Short outages therefore
   ///   cost little.
   /// - Throws: the failure, if the outage has lasted too long.
-  package func pause(after failure: Refusal) throws(Refusal) -> Duration {
+  package func pause(after latest: Refusal) throws(Refusal) -> Duration {
     begin(at: .now)
+    let failure = state.withLock { state in
+      if latest.field == "store" {
+        if state.storeFault == nil { state.isAnnounced = false }
+        state.storeFault = latest
+      }
+      return state.storeFault ?? latest
+    }
     let remainingTime = remainingTime
     if let remainingTime, remainingTime == .zero { throw failure }
     announce(failure)

@@ -1,6 +1,5 @@
 import GRPCCore
 import GRPCNIOTransportHTTP2
-import ReeveAPI
 import ReeveModel
 import ReeveRuntime
 import Synchronization
@@ -12,25 +11,31 @@ import Synchronization
 package final class ReeveClient: Sendable {
 
   struct Connection {
-    fileprivate let address: Address
-    fileprivate let opened: OpenChannel
+    fileprivate let peer: PeerConnection
     let services: ClusterClient.Services
-    /// Whether a call has reached a server.
-    fileprivate let contact: Contact
 
-    var channel: Channel { opened.channel }
+    var channel: Channel { peer.opened.channel }
   }
 
   private struct State {
     var connection: Connection?
+    /// Opens the next connection, for all calls that wait.
+    var dialing: Task<Void, Never>?
+    var waiters: [AsyncThrowingStream<Connection, any Error>.Continuation] = []
+    var outagePolicy: OutagePolicy
     /// Whether a master has ever answered. Before that, the address may be wrong.
     var isKnown = false
   }
 
   private let cluster: ClusterAddress
   private let endpoints: MasterEndpoints
-  private let outagePolicy: OutagePolicy
-  private let state = Mutex(State())
+  private let state: Mutex<State>
+
+  /// The time after which a pending connection counts as an outage. With a round trip of 0.8 s and a lost
+  /// packet, a handshake takes five seconds.
+  private static let handshakeTime = Duration.seconds(6)
+  /// The time after which a handshake starts again, if the outage policy allows that much.
+  private static let handshakeMax = TimeSpan.seconds(30)
 
   /// - Parameters:
   ///   - cluster: the addresses of its masters.
@@ -40,30 +45,32 @@ package final class ReeveClient: Sendable {
     outagePolicy: OutagePolicy = OutagePolicy(limit: OutagePolicy.usualLimit)
   ) {
     self.cluster = cluster
-    endpoints = MasterEndpoints(cluster.addresses)
-    self.outagePolicy = outagePolicy
+    endpoints = MasterEndpoints(cluster.addresses, storedIn: cluster.directory)
+    state = Mutex(State(outagePolicy: outagePolicy))
   }
 
-  /// Takes over the connection of a client that hasn't made a call yet.
-  package convenience init(continuing other: ReeveClient, outagePolicy: OutagePolicy) {
-    self.init(other.cluster, outagePolicy: outagePolicy)
-    let connection = other.state.withLock { state -> Connection? in state.connection.take() }
-    state.withLock { $0.connection = connection }
+  /// The policy for short calls, and for the first contact of long ones.
+  package var outagePolicy: OutagePolicy {
+    get { state.withLock { $0.outagePolicy } }
+    set { state.withLock { $0.outagePolicy = newValue } }
   }
 
   /// The name under which the master knows this client's user.
   package var user: String { cluster.credentials.user }
 
   /// Starts to connect before the first call. If that fails, the first call reports it.
-  package func connect() { _ = try? connection() }
+  package func connect() { state.withLock { dial(&$0) } }
 
   /// Closes the connection. Calls in progress throw an error.
   package func close() {
-    let connection = state.withLock { state -> Connection? in state.connection.take() }
-    connection?.opened.close()
+    let (connection, dialing) = state.withLock { state -> (Connection?, Task<Void, Never>?) in
+      (state.connection.take(), state.dialing)
+    }
+    dialing?.cancel()
+    connection?.peer.opened.close()
   }
 
-  /// Makes a call, and tries each address until one can be reached.
+  /// Makes a call, and repeats it until a master can be reached.
   ///
   /// The call may arrive several times, so it must be idempotent, unless `once` is set.
   func callOnConnection<R: Sendable>(
@@ -74,9 +81,7 @@ package final class ReeveClient: Sendable {
     while true {
       var mayHaveArrived = false
       do {
-        let result = try await tryEachAddress(outage, once: once, &mayHaveArrived) { [self] in
-          try await run(body, on: $0)
-        }
+        let result = try await call(outage, once: once, &mayHaveArrived, body)
         state.withLock { $0.isKnown = true }
         return result
       } catch {
@@ -127,104 +132,40 @@ package final class ReeveClient: Sendable {
     _ body: @escaping @Sendable (Connection) async throws -> R
   ) async throws -> R {
     var mayHaveArrived = false
-    return try await tryEachAddress(outage, once: false, &mayHaveArrived) { [self] in
-      try await run(body, on: $0)
-    }
+    return try await call(outage, once: false, &mayHaveArrived, body)
   }
 
   /// Sets `mayHaveArrived` if a call with `once` has failed but may have reached a master.
-  private func tryEachAddress<R: Sendable>(
+  private func call<R: Sendable>(
     _ outage: Outage,
     once: Bool,
     _ mayHaveArrived: inout Bool,
     _ body: @escaping @Sendable (Connection) async throws -> R
   ) async throws -> R {
-    var failure = Refusal(.unavailable, "no master address to connect to")
-    for _ in endpoints.addresses {
-      let connection = try connection()
-      let start = ContinuousClock.now
-      do {
-        guard !connection.contact.isMade else { return try await body(connection) }
-        return try await firstCall(body, on: connection, outage)
-      } catch {
-        try Task.checkCancellation()
-        guard let refusal = Refusal(error) else { throw noMaster(error, at: connection.address) ?? error }
-        guard MasterEndpoints.isGone(error) else { throw refusal }
-        failure = connection.contact.distrust.value?.refusal ?? explain(refusal, at: connection.address)
-        switchMaster(from: connection)
-        if !connection.contact.isMade { outage.begin(at: start) }
-        mayHaveArrived = once && connection.contact.isMade
-        guard !mayHaveArrived else {
-          throw Refusal(
-            failure.code,
-            failure.message,
-            hint: "the command may have succeeded, so check before you repeat it"
-          )
-        }
-      }
-    }
-    throw failure
-  }
-
-  /// Makes the first call on a connection. The time is limited, because other programs may accept connections
-  /// without answering.
-  private func firstCall<R: Sendable>(
-    _ body: @escaping @Sendable (Connection) async throws -> R,
-    on connection: Connection,
-    _ outage: Outage
-  ) async throws -> R {
-    let start = ContinuousClock.now
-    let silence = Refusal(.unavailable, "it accepts connections but sends nothing")
-    let remainingTime = outage.remainingTime ?? OutagePolicy.usualLimit
-    let limit = remainingTime == .zero ? Self.greetingMax : max(remainingTime, Outage.silentMax)
-    return try await withThrowingTaskGroup(of: R?.self) { group in
-      group.addTask { try await body(connection) }
-      group.addTask { [self] in
-        try await Task.sleep(until: start + Outage.silentMax)
-        guard !connection.contact.isMade else { return nil }
-        outage.begin(at: start)
-        outage.announce(explain(silence, at: connection.address))
-        try await Task.sleep(until: start + limit)
-        guard !connection.contact.isMade else { return nil }
-        throw silence
-      }
-      defer { group.cancelAll() }
-      while let result = try await group.next() { if let result { return result } }
-      throw CancellationError()
+    let connection = try await connection(outage)
+    let address = connection.peer.address
+    do { return try await body(connection) } catch {
+      try Task.checkCancellation()
+      guard let refusal = Refusal(error) else { throw noMaster(error, at: address) ?? error }
+      guard MasterEndpoints.isGone(error) else { throw refusal }
+      leave(connection)
+      let failure = refusal.field == "store" ? refusal : explain(refusal, at: [address])
+      guard once else { throw failure }
+      mayHaveArrived = true
+      throw Refusal(
+        failure.code,
+        failure.message,
+        hint: "the command may have succeeded, so check before you repeat it"
+      )
     }
   }
 
-  /// Makes a call, and checks the master's presence if it takes long.
-  ///
-  /// A suspended master accepts connections without answering, and another one may lead by now.
-  private func run<R: Sendable>(
-    _ body: @escaping @Sendable (Connection) async throws -> R,
-    on connection: Connection
-  ) async throws -> R {
-    guard endpoints.addresses.count > 1 else { return try await body(connection) }
-    return try await withThrowingTaskGroup(of: R?.self) { group in
-      group.addTask { try await body(connection) }
-      group.addTask {
-        try await Task.sleep(for: Self.answerTime)
-        try await connection.services.checkPresence(within: Self.answerTime)
-        return nil
-      }
-      defer { group.cancelAll() }
-      while let result = try await group.next() { if let result { return result } }
-      throw CancellationError()
-    }
-  }
-
-  private static let answerTime = Duration.seconds(2)
-  /// The time limit if there is only one try. A busy machine needs seconds.
-  private static let greetingMax = Duration.seconds(5)
-
-  private func explain(_ refusal: Refusal, at address: Address) -> Refusal {
+  private func explain(_ refusal: Refusal, at addresses: [Address]) -> Refusal {
     let isPlain = refusal.message.hasPrefix("Could not establish a connection")
     let reason =
       isPlain
       ? "" : ": \(refusal.message.hasSuffix(".") ? String(refusal.message.dropLast()) : refusal.message)"
-    return Refusal(refusal.code, "no answer from \(address)\(reason)", hint: refusal.hint)
+    return Refusal(refusal.code, "no answer from \(addresses.list)\(reason)", hint: refusal.hint)
   }
 
   /// Describes an answer of another program or another version of Reeve. Repeating the call doesn't help.
@@ -239,66 +180,76 @@ package final class ReeveClient: Sendable {
     )
   }
 
-  private func connection() throws -> Connection {
-    try state.withLock { state in
-      if let connection = state.connection { return connection }
-      let address = endpoints.current
-      let contact = Contact()
-      let opened = try openChannel(
-        to: address,
-        .master,
-        credentials: cluster.credentials,
-        noticesSilence: endpoints.addresses.count > 1,
-        distrust: contact.distrust,
-        interceptors: [contact]
-      )
-      let services = ClusterClient.Services(opened.channel)
-      let connection = Connection(address: address, opened: opened, services: services, contact: contact)
-      state.connection = connection
-      return connection
+  /// Returns the open connection, or waits for the next one as long as the outage may last.
+  private func connection(_ outage: Outage) async throws -> Connection {
+    if let connection = state.withLock({ $0.connection }) {
+      if connection.peer.opened.isConnected { return connection }
+      leave(connection)
+    }
+    let (connections, waiter) = AsyncThrowingStream.makeStream(of: Connection.self)
+    state.withLock { state in
+      if let connection = state.connection { waiter.yield(connection) } else { state.waiters.append(waiter) }
+      dial(&state)
+    }
+    let start = ContinuousClock.now
+    let silence = Refusal(.unavailable, "the connection timed out")
+    let remainingTime = outage.remainingTime ?? OutagePolicy.usualLimit
+    let limit = outage.outagePolicy.limit == .zero ? Self.handshakeTime : max(remainingTime, Outage.silentMax)
+    let timer = Task { [self] in
+      if limit > Self.handshakeTime {
+        try await Task.sleep(until: start + Self.handshakeTime)
+        outage.begin(at: start)
+        outage.announce(explain(silence, at: endpoints.addresses))
+      }
+      try await Task.sleep(until: start + limit)
+      waiter.finish(throwing: silence)
+    }
+    defer { timer.cancel() }
+    do {
+      for try await connection in connections { return connection }
+    } catch let server as UntrustedServer {
+      throw server.refusal
+    } catch {
+      outage.begin(at: start)
+      throw explain(Refusal(error) ?? silence, at: endpoints.addresses)
+    }
+    throw CancellationError()
+  }
+
+  /// Starts to connect, unless a connection is open or pending.
+  private func dial(_ state: inout State) {
+    guard state.connection == nil, state.dialing == nil else { return }
+    state.dialing = Task { @concurrent [self] in
+      let result: Result<Connection, any Error>
+      do {
+        let peer = try await endpoints.connect(
+          credentials: cluster.credentials,
+          within: Self.handshakeMax,
+          noticesSilence: true
+        )
+        if Task.isCancelled { peer.opened.close() }
+        result = .success(Connection(peer: peer, services: ClusterClient.Services(peer.opened.channel)))
+      } catch { result = .failure(error) }
+      finishDialing(with: result)
     }
   }
 
-  /// Closes a failed connection and moves to the next address. Otherwise the next call would wait for the old
-  /// connection's back-off.
-  private func switchMaster(from failed: Connection) {
+  private func finishDialing(with result: Result<Connection, any Error>) {
+    state.withLock { state in
+      (state.connection, state.dialing) = (try? result.get(), nil)
+      for waiter in state.waiters { waiter.yield(with: result) }
+      state.waiters = []
+    }
+  }
+
+  /// Closes a failed connection. Otherwise the next call would wait for its back-off.
+  private func leave(_ failed: Connection) {
     state.withLock { state in
       // Another call may have opened a new connection already.
-      guard state.connection?.contact === failed.contact else { return }
-      endpoints.switchMaster(from: failed.address)
+      guard state.connection?.channel === failed.channel else { return }
+      endpoints.noteFailure(of: failed.peer.address)
       state.connection = nil
     }
-    failed.opened.close()
-  }
-}
-
-/// Records that a call has reached a server. The transport calls interceptors only then.
-private final class Contact: ClientInterceptor {
-  private let state = Atomic<Bool>(false)
-
-  /// The reason why the server's certificate was rejected.
-  let distrust = LatestValue<UntrustedServer>()
-
-  var isMade: Bool { state.load(ordering: .relaxed) }
-
-  @concurrent func intercept<Input: Sendable, Output: Sendable>(
-    request: StreamingClientRequest<Input>,
-    context: ClientContext,
-    next:
-      @concurrent (StreamingClientRequest<Input>, ClientContext) async throws
-      -> StreamingClientResponse<Output>
-  ) async throws -> StreamingClientResponse<Output> {
-    state.store(true, ordering: .relaxed)
-    return try await next(request, context)
-  }
-}
-
-extension ClusterClient.Services {
-  /// Sends a cheap query to check that the master's core responds.
-  /// - Throws: if no answer comes within `time`.
-  func checkPresence(within time: Duration) async throws {
-    var options = callOptions
-    options.timeout = time
-    _ = try await cluster.getPolicy(Reeve_Api_V1_GetPolicyRequest(), options: options)
+    failed.peer.opened.close()
   }
 }

@@ -251,14 +251,13 @@ public final class Framework: Sendable {
   // MARK: Stream
 
   private func keepOpen() async {
-    let masters = MasterEndpoints(cluster.addresses)
+    let masters = MasterEndpoints(cluster.addresses, storedIn: cluster.directory)
     var backoff = Backoff()
     var hasConnected = false
     while !Task.isCancelled {
-      let address = masters.current
       let opened = BootClock.boot()
       do {
-        try await open(address)
+        try await open(masters)
       } catch {
         // At first, a foreign certificate means a wrong address. Later, another program has a master's port.
         let isWrong = error is UntrustedServer && !hasConnected
@@ -268,7 +267,6 @@ public final class Framework: Sendable {
       }
       if state.withLock({ $0.outbox.take() != nil }) { hasConnected = true }
       if BootClock.boot() - opened > .seconds(1) { backoff.reset() }
-      masters.switchMaster(from: address)
       try? await Task.sleep(for: backoff.delay())
     }
     finish(ClusterError(Refusal(.unavailable, "the framework has ended")))
@@ -293,11 +291,11 @@ public final class Framework: Sendable {
     mailboxes.close()
   }
 
-  @concurrent private func open(_ address: Address) async throws {
-    try await withChannel(to: address, .master, credentials: cluster.credentials) { [self] channel in
+  @concurrent private func open(_ masters: MasterEndpoints) async throws {
+    try await masters.withChannel(credentials: cluster.credentials) { [self] channel in
       let outbox = Outbox<Request>()
       defer { outbox.close() }
-      try await openStream(answeredWithin: Self.heartbeatTimeout) { [self] answered in
+      try await openStream(answeredWithin: Self.heartbeatTimeout + masters.allowance) { [self] answered in
         try await Reeve_Api_V1_FrameworkService.Client(wrapping: channel).openSession(
           options: callOptions,
           requestProducer: { [self] writer in
@@ -309,7 +307,7 @@ public final class Framework: Sendable {
             try await converse(
               outbox: outbox,
               heartbeat: Request.with { $0.heartbeat = Reeve_Api_V1_Heartbeat() },
-              heartbeatTimeout: Self.heartbeatTimeout,
+              heartbeatTimeout: Self.heartbeatTimeout + masters.allowance,
               inbound: response.messages,
               handle: { [self] in handle($0, outbox) }
             )

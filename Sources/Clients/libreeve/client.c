@@ -16,6 +16,9 @@
 #define OUTAGE_DEFAULT (60 * SECOND)
 #define PAUSE_LEAST (SECOND / 50)
 #define PAUSE_MOST (2 * SECOND)
+// On a slow link, a ping waits behind the bytes of files. Its time limit doubles each time that it expires.
+#define PING_MILLIS_FIRST 10000
+#define PING_DOUBLINGS_MAX 6
 /// A result of `call_once`: no master has answered.
 #define AWAY 1
 
@@ -83,6 +86,8 @@ static int judge_end(reeve_client *client, const struct call *call, const struct
   if (stream_was_rejected(stream) || stream->status == GRPC_STATUS_RESOURCE_EXHAUSTED) {
     client_fail(client, status, "%s%s%s", stream->field, *stream->field == 0 ? "" : ": ", reason);
   } else {
+    bool has_expired = strstr(reason, "keepalive") != NULL || strstr(reason, "ping timeout") != NULL;
+    if (has_expired && client->expired_pings < PING_DOUBLINGS_MAX) client->expired_pings++;
     status = client_fail(client, AWAY, "no answer from %s: %s; check that the cluster is up", address, reason);
   }
   memcpy(client->code, stream->code, sizeof client->code);
@@ -95,7 +100,7 @@ static int call_once(reeve_client *client, struct call *call, const uint8_t *req
   const char *address = client->cluster.addresses[client->address];
   struct stream stream;
   stream_create(&stream);
-  stream.pings = true;
+  stream.ping_millis = PING_MILLIS_FIRST << client->expired_pings;
   stream_open(&stream, call->method, address, client->cluster.authority, client->cluster.authorization);
   stream_send(&stream, request, length);
   int status = 0;

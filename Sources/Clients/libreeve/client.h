@@ -11,6 +11,7 @@ struct reeve_client {
   bool is_open;
   size_t address;  // the index of the next address to try
   int64_t outage_micros;
+  int expired_pings;
   char code[32], error[2048];
 };
 

@@ -308,6 +308,29 @@ static int use_defaults(struct cluster *cluster, const char *addresses, char *wh
   return result;
 }
 
+/// Takes the masters that commands or Python programs of this user have learned. They include the given ones.
+static void use_learned_addresses(struct cluster *cluster) {
+  char given[201] = "", ignored[512], *installed = installed_login_path(), *path = NULL;
+  for (size_t i = 0; i < cluster->address_count; i++) {
+    size_t length = strlen(given);
+    snprintf(given + length, sizeof given - length, "%s%s", i == 0 ? "" : ",", cluster->addresses[i]);
+  }
+  gpr_asprintf(&path, "%.*smasters/%s", (int)(strlen(installed) - strlen("login")), installed, given);
+  struct stat status;
+  struct cluster unused = {0};
+  char *text = read_text(path, &status);
+  if (text != NULL && parse_addresses(&unused, text, path, ignored, sizeof ignored) == 0) {
+    struct cluster learned = unused;
+    unused = (struct cluster){.addresses = cluster->addresses, .address_count = cluster->address_count};
+    cluster->addresses = learned.addresses;
+    cluster->address_count = learned.address_count;
+  }
+  cluster_free(&unused);
+  gpr_free(text);
+  gpr_free(path);
+  gpr_free(installed);
+}
+
 int cluster_find(struct cluster *cluster, const char *addresses, const char *token_file, char *why, size_t why_size) {
   *cluster = (struct cluster){0};
   const char *file = token_file != NULL ? token_file : variable("REEVE_TOKEN_FILE");
@@ -322,6 +345,7 @@ int cluster_find(struct cluster *cluster, const char *addresses, const char *tok
   } else {
     result = use_defaults(cluster, addresses, why, why_size);
   }
+  if (result == 0 && cluster->login_socket == NULL) use_learned_addresses(cluster);
   if (result != 0) cluster_free(cluster);
   return result;
 }

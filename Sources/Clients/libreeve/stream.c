@@ -23,7 +23,7 @@ static void start(struct stream *s, const grpc_op *operations, size_t count, uin
   s->outstanding++;
 }
 
-static grpc_channel *open_channel(const char *address, const char *authority, bool pings) {
+static grpc_channel *open_channel(const char *address, const char *authority, int ping_millis) {
   grpc_arg arguments[] = {
       // Only certificates of masters have this name. It is the same at every address.
       {.type = GRPC_ARG_STRING, .key = GRPC_SSL_TARGET_NAME_OVERRIDE_ARG, .value.string = "reeve"},
@@ -40,8 +40,8 @@ static grpc_channel *open_channel(const char *address, const char *authority, bo
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, .value.integer = 1},
       // Connect to the master directly, even if `http_proxy` is set.
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_ENABLE_HTTP_PROXY, .value.integer = 0},
-      {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_KEEPALIVE_TIME_MS, .value.integer = pings ? 5000 : INT_MAX},
-      {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_KEEPALIVE_TIMEOUT_MS, .value.integer = 10000},
+      {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_KEEPALIVE_TIME_MS, .value.integer = ping_millis > 0 ? 5000 : INT_MAX},
+      {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_KEEPALIVE_TIMEOUT_MS, .value.integer = ping_millis > 0 ? ping_millis : INT_MAX},
       {.type = GRPC_ARG_INTEGER, .key = GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, .value.integer = 0},
   };
   grpc_channel_args all = {.num_args = sizeof arguments / sizeof *arguments, .args = arguments};
@@ -62,7 +62,7 @@ void stream_destroy(struct stream *s) {
 }
 
 void stream_open(struct stream *s, const char *method, const char *address, const char *authority, const char *authorization) {
-  s->channel = open_channel(address, authority, s->pings);
+  s->channel = open_channel(address, authority, s->ping_millis);
   s->call = grpc_channel_create_call(
       s->channel, NULL, GRPC_PROPAGATE_DEFAULTS, s->queue,
       grpc_slice_from_static_string(method), NULL, gpr_inf_future(GPR_CLOCK_MONOTONIC), NULL);

@@ -33,7 +33,7 @@ struct stream {
   grpc_slice details;
   char *reason;  // the reason why the last call ended. Valid until the next call ends
   char code[32], field[512];  // from the master's error that ended the last call. Empty: none
-  bool pings;                 // whether HTTP/2 pings detect a silent master
+  int ping_millis;            // the time for answers to HTTP/2 pings. 0: no pings
 };
 
 void stream_create(struct stream *);

@@ -125,6 +125,9 @@ static int choose_file(struct upload *upload, const char *path, int64_t size) {
 }
 
 static int choose_files(struct upload *upload, char *directory) {
+  char rules[PATH_MAX + 16];
+  snprintf(rules, sizeof rules, "%s/.reeveignore", directory);
+  if (access(rules, F_OK) == 0) return reject(upload, rules, "isn't supported by libreeve; use `reeve submit --upload`");
   struct strings names = {0};
   int status = upload->has_git ? list_with_git(upload, directory, &names) : list_all(upload, directory, &names);
   for (size_t i = 0; status == 0 && i < names.count; i++) {

@@ -19,19 +19,21 @@ package struct Reeve: ParsableCommand {
         name: "Run jobs",
         subcommands: [
           Run.self, Submit.self, Wait.self, Cancel.self, Retry.self, Hold.self, Release.self, Priority.self,
-          Resize.self, Close.self, Delete.self,
+          Resize.self, Close.self, Delete.self, Secrets.self,
         ]
       ),
       CommandGroup(
         name: "Look at jobs",
         subcommands: [
-          Ps.self, Show.self, Logs.self, Explain.self, ListFiles.self, GetFiles.self, Top.self, UI.self,
+          Ps.self, Show.self, Logs.self, Explain.self, ListFiles.self, GetFiles.self, ShowUsage.self,
+          Top.self, UI.self,
         ]
       ),
       CommandGroup(
         name: "Manage the cluster",
         subcommands: [
-          Nodes.self, Pools.self, Racks.self, Masters.self, Policy.self, Roles.self, Frameworks.self,
+          Nodes.self, Pools.self, Racks.self, Masters.self, Policy.self, Users.self, Roles.self,
+          Frameworks.self,
           Offers.self, Tokens.self, Store.self,
         ]
       ),

@@ -9,7 +9,7 @@ import SwiftProtobuf
 package enum TaskChange: Sendable {
   case cancel, hold, release
   case priority(Int32)
-  case retry(alsoCancelled: Bool)
+  case retry(alsoCancelled: Bool, alsoCompleted: Bool, change: ResourceChange)
 }
 
 extension ClusterClient {
@@ -18,6 +18,9 @@ extension ClusterClient {
     "job_id": "job", "job_ids": "job", "task_id": "task", "attempt_id": "attempt", "memory_bytes": "memory",
     "disk_bytes": "disk", "framework_id": "framework", "token_id": "id", "selectors": "what",
     "selectors.job_id": "job", "selectors.task_id": "task", "selectors.user": "user",
+    "selector.job_id": "job", "selector.task_id": "task", "change.cpus": "cpus",
+    "change.memory_bytes": "memory",
+    "change.disk_bytes": "disk", "change.time_limit": "time",
   ]
 
   /// Replaces the field of a request by the argument of the command line.
@@ -83,14 +86,29 @@ extension ClusterClient {
           .with { ($0.selectors, $0.priority) = (messages, priority) },
           options: options
         )
-      case .retry(let alsoCancelled):
+      case .retry(let alsoCancelled, let alsoCompleted, let size):
         return try await tasks.retryTasks(
-          .with { ($0.selectors, $0.includeCancelled, $0.requestID) = (messages, alsoCancelled, requestID) },
+          .with {
+            ($0.selectors, $0.includeCancelled, $0.requestID) = (messages, alsoCancelled, requestID)
+            ($0.includeCompleted, $0.change) = (alsoCompleted, Reeve_Api_V1_ResourceChange(size))
+          },
           options: options
         )
       }
     }
     return Int(response.changedCount)
+  }
+
+  @concurrent package func resize(_ selector: TaskSelector, by size: ResourceChange) async throws
+    -> Reeve_Api_V1_ResizeTasksResponse
+  {
+    try selector.validateNamed()
+    let request = Reeve_Api_V1_ResizeTasksRequest.with {
+      ($0.selector, $0.change) = (Reeve_Api_V1_TaskSelector(selector), Reeve_Api_V1_ResourceChange(size))
+    }
+    return try await change(once: size.isRelative) {
+      try await $0.tasks.resizeTasks(request, options: $0.options)
+    }
   }
 
   /// - Returns: The new policy.
@@ -114,5 +132,22 @@ extension ClusterClient {
 extension Refusal {
   fileprivate func withField(from names: [String: String]) -> Refusal {
     Refusal(code, field: names[field] ?? field, message, hint: hint)
+  }
+}
+
+extension Reeve_Api_V1_ResourceChange {
+  fileprivate init(_ change: ResourceChange) {
+    func duration(_ micros: Int64) -> Google_Protobuf_Duration {
+      Google_Protobuf_Duration(seconds: micros / 1_000_000, nanos: Int32(micros % 1_000_000) * 1_000)
+    }
+    self.init()
+    if case .to(let millis) = change.cpuMillis { cpus = Double(millis) / 1_000 }
+    if case .by(let millis) = change.cpuMillis { addedCpus = Double(millis) / 1_000 }
+    if case .to(let bytes) = change.memory { memoryBytes = bytes }
+    if case .by(let bytes) = change.memory { addedMemoryBytes = bytes }
+    if case .to(let bytes) = change.disk { diskBytes = bytes }
+    if case .by(let bytes) = change.disk { addedDiskBytes = bytes }
+    if case .to(let micros) = change.time { timeLimit = duration(micros) }
+    if case .by(let micros) = change.time { addedTimeLimit = duration(micros) }
   }
 }

@@ -13,6 +13,16 @@ extension ClusterClient {
     try await call { try await $0.cluster.getPolicy(.init(), options: $0.options) }
   }
 
+  @concurrent package func usage(_ request: Reeve_Api_V1_GetUsageRequest) async throws
+    -> Reeve_Api_V1_UsageReport
+  {
+    try await call { try await $0.cluster.getUsage(request, options: $0.options) }
+  }
+
+  @concurrent package func usage(of job: String) async throws -> Reeve_Api_V1_JobUsage {
+    try await call { try await $0.jobs.getJobUsage(.with { $0.jobID = job }, options: $0.options) }
+  }
+
   /// Returns the masters, starting with the leader.
   @concurrent package func masters() async throws -> [Reeve_Api_V1_Master] {
     try await call { try await $0.cluster.listMasters(.init(), options: $0.options).masters }
@@ -76,6 +86,19 @@ extension ClusterClient {
         options: services.options
       )
       return (page.users, page.nextPageToken)
+    }
+  }
+
+  /// Returns a user with the limits that apply. `nil`: the caller.
+  @concurrent package func user(named name: String?) async throws -> Reeve_Api_V1_User {
+    try await call { services in
+      var request = Reeve_Api_V1_GetUserRequest()
+      if let name {
+        request.user = name
+      } else {
+        request.user = try await services.cluster.getCaller(.init(), options: services.options).user
+      }
+      return try await services.cluster.getUser(request, options: services.options)
     }
   }
 

@@ -1,9 +1,12 @@
+import Foundation
 import GRPCCore
 import GRPCNIOTransportHTTP2
+package import ReeveAPI
 package import ReeveClient
 package import ReeveModel
 import ReeveRuntime
 import ReeveWire
+import SwiftProtobuf
 import Synchronization
 
 /// The result of a submission.
@@ -12,6 +15,8 @@ package struct Submitted: Hashable, Sendable {
   package var tasks: Int
   /// Whether an earlier call had submitted the same job.
   package var isDuplicate: Bool
+  /// `nil`: the job resumes no other one.
+  package var report: Reeve_Api_V1_ResumeReport?
 
   package init(id: JobID, tasks: Int, isDuplicate: Bool) {
     self.id = id
@@ -22,6 +27,9 @@ package struct Submitted: Hashable, Sendable {
   init(wire: Reeve_V1_SubmitReply) throws {
     if wire.hasProblem { throw try Refusal(wire: wire.problem) }
     self.init(id: JobID(wire.id), tasks: Int(clamping: wire.tasks), isDuplicate: wire.known)
+    if !wire.resumeReport.isEmpty {
+      report = try Reeve_Api_V1_ResumeReport(serializedBytes: wire.resumeReport)
+    }
   }
 }
 
@@ -31,26 +39,32 @@ extension ClusterClient {
   private static var unaryBytesMax: Int { 900 << 10 }
 
   /// Submits a job. If the answer is lost, the call is repeated with the same key, so that there is one job.
-  @concurrent package func submit(_ job: JobSpec) async throws -> Submitted {
+  @concurrent package func submit(_ job: JobSpec, resuming options: Reeve_Api_V1_ResumeOptions? = nil)
+    async throws -> Submitted
+  {
     var job = job
     job.addKey()
-    return job.wireBytesMax > Self.unaryBytesMax ? try await submitLarge(job) : try await submitSmall(job)
+    let resume: Data = try options?.serializedBytes() ?? Data()
+    return job.wireBytesMax > Self.unaryBytesMax
+      ? try await submitLarge(job, resume) : try await submitSmall(job, resume)
   }
 
-  private func submitSmall(_ job: JobSpec) async throws -> Submitted {
-    let request = Reeve_V1_SubmitRequest(job)
+  private func submitSmall(_ job: JobSpec, _ resume: Data) async throws -> Submitted {
+    let request = Reeve_V1_SubmitRequest.with { ($0.job, $0.resume) = (Reeve_V1_JobSpec(job), resume) }
     let reply = try await call { services in
       try await services.scheduler.submit(request, options: callOptions)
     }
     return try Submitted(wire: reply)
   }
 
-  private func submitLarge(_ job: JobSpec) async throws -> Submitted {
+  private func submitLarge(_ job: JobSpec, _ resume: Data) async throws -> Submitted {
     let reply = try await call { services in
       try await services.scheduler.submitLarge(
         options: callOptions,
         requestProducer: { writer in
-          for chunk in job.chunks() { try await writer.write(chunk) }
+          var chunks = job.chunks()
+          chunks[chunks.count - 1].commit.resume = resume
+          for chunk in chunks { try await writer.write(chunk) }
         }
       )
     }

@@ -23,14 +23,15 @@ struct BenchCluster: Sendable {
 
   private static let timeout = Duration.seconds(60)
 
-  /// Runs `body` with a new cluster, and removes the cluster afterwards.
+  /// Runs `body` with a new cluster, and removes the cluster afterwards. Its roles get the `variables`.
   static func with<R: Sendable>(
     _ setting: BenchSetting,
+    variables: [String: String] = [:],
     body: @Sendable (BenchCluster) async throws -> R
   ) async throws -> R {
     let directory = try TemporaryDirectory("cluster")
     defer { directory.remove() }
-    let cluster = try await BenchCluster(setting, directory: directory.path)
+    let cluster = try await BenchCluster(setting, directory: directory.path, variables: variables)
     defer { cluster.end() }
     return try await body(cluster)
   }
@@ -49,7 +50,7 @@ struct BenchCluster: Sendable {
   }
 
   /// Starts the cluster with `reeve up`.
-  init(_ setting: BenchSetting, directory: String) async throws {
+  init(_ setting: BenchSetting, directory: String, variables: [String: String] = [:]) async throws {
     var arguments = [setting.executable, "up", "--data", "\(directory)/data"]
     arguments += [
       setting.isVirtual ? "--virtual" : "--nodes", "\(setting.nodes)", "--racks", "\(setting.racks)",
@@ -64,6 +65,7 @@ struct BenchCluster: Sendable {
     let parentDeathPipe = try ParentDeathPipe()
     let upProcess = try Program(
       arguments + ["--exit-with-parent"],
+      variables: variables,
       output: announcement,
       parentDeathPipe: parentDeathPipe
     )

@@ -16,6 +16,12 @@ struct MasterLoad {
   private var submitted = 0
   /// The recorded entries. `nil`: they aren't kept.
   var entries: [JournalEntry]?
+  /// Microseconds that are added to the wall time.
+  var wallOffset: Int64 = 0
+
+  var time: Now {
+    Now(boot: Now.turn(now).boot, wall: WallTime(microseconds: Now.turn(now).wall.microseconds + wallOffset))
+  }
 
   /// Runs jobs of 100,000 tasks.
   /// - Throws: a refusal if the racks stop before all tasks have ended.
@@ -43,7 +49,7 @@ struct MasterLoad {
     while unfinished > 0 {
       let endedBefore = ended
       for i in racks.indices {
-        turn(.rackReported(racks[i].session, racks[i].report(at: Now.turn(now).wall)))
+        turn(.rackReported(racks[i].session, racks[i].report(at: time.wall)))
       }
       unfinished -= ended - endedBefore
       if ended == endedBefore, racks.allSatisfy(\.isIdle) {
@@ -71,9 +77,11 @@ struct MasterLoad {
 
   private mutating func turn(_ event: MasterEvent) {
     now += 1
+    let time = time
+    var replies: [MasterEvent] = []
     deciding.during {
-      core.handle(event, at: .turn(now), into: &effects)
-      core.decide(at: .turn(now), into: &effects)
+      core.handle(event, at: time, into: &effects)
+      core.decide(at: time, into: &effects)
     }
     for effect in effects {
       switch effect {
@@ -81,10 +89,14 @@ struct MasterLoad {
       case .record(let entry):
         if case .ended(let ends) = entry { ended += ends.count }
         entries?.append(entry)
+      // A master that replays the entries fills the archive.
+      case .archive: replies.append(.archived(isStored: true))
+      case .lookUp(let number, _): replies.append(.lookedUp(number, .success([])))
       default: break
       }
     }
     effects.removeAll(keepingCapacity: true)
+    for reply in replies { turn(reply) }
   }
 }
 

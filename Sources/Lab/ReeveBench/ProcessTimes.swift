@@ -9,9 +9,13 @@ struct ProcessTimes: Sendable {
   init(of pid: pid_t) {
     guard let fields = Self.stat(pid), fields.count > 14 else { return }
     let tick = Double(sysconf(Int32(_SC_CLK_TCK)))
-    let times = fields[11...14].map { (Double($0) ?? 0) / tick }
-    ownSeconds = times[0] + times[1]
-    children = times[2] + times[3]
+    children = fields[13...14].map { (Double($0) ?? 0) / tick }.reduce(0, +)
+    // Ticks of 10 ms are too coarse for short runs.
+    var clock = clockid_t()
+    let time = UnsafeMutablePointer<timespec>.allocate(capacity: 1)
+    defer { time.deallocate() }
+    guard clock_getcpuclockid(pid, &clock) == 0, clock_gettime(clock, time) == 0 else { return }
+    ownSeconds = Duration(time.pointee).seconds
   }
 
   static func parent(of pid: pid_t) -> pid_t? {

@@ -7,14 +7,12 @@ import ReeveModel
 import ReeveReplication
 import SwiftProtobuf
 
-/// Measures the time from the start of a master with a long history to its first answer.
+/// Measures the time from the start of a master with a long history to its first answer, and searches.
 struct RestartScenario: Scenario {
   let name = "restart"
-  let summary = "Restart of a master with 1,000,000 ended and 100,000 queued tasks"
+  let summary = "Restart and search with --tasks ended and a tenth as many queued"
 
-  private static let ended = 1_000_000
-  private static let queued = 100_000
-  private static let timeout = Duration.seconds(120)
+  private static let timeout = Duration.seconds(900)
 
   @concurrent func run(_ setting: BenchSetting, report: @Sendable (Figure) -> Void) async throws {
     // The same history is measured with jobs of two sizes, because a job costs more than a task.
@@ -22,8 +20,8 @@ struct RestartScenario: Scenario {
       let directory = try TemporaryDirectory("restart")
       defer { directory.remove() }
       let data = "\(directory.path)/data"
-      try write(tasksPerJob: tasksPerJob, to: data)
-      // The first start replays the whole history, because there is no snapshot yet.
+      try write(setting.tasks, tasksPerJob: tasksPerJob, to: data)
+      // The first start replays the whole history, because there is no snapshot yet. It fills the archive.
       let replaying = try await start(on: data, setting)
       report(Figure("restart.replayed\(name)", replaying.milliseconds, "ms"))
       let compactionStart = ContinuousClock.now
@@ -33,6 +31,26 @@ struct RestartScenario: Scenario {
       for _ in 0..<setting.repeats { times.append(try await start(on: data, setting).milliseconds) }
       report(Figure("restart.ready\(name)", Samples(times).median, "ms"))
       report(Figure("restart.ready\(name)_max", Samples(times).maximum, "ms"))
+      if tasksPerJob == 1 { _ = try await start(on: data, setting) { try search($0, setting, report) } }
+    }
+  }
+
+  /// Times whole commands, each in a new process.
+  private func search(_ variables: [String: String], _ setting: BenchSetting, _ report: (Figure) -> Void)
+    throws
+  {
+    for (name, words) in [
+      ("ps_since", "ps --all --since 200d"), ("ps_period", "ps --all --since 200d --until 100d"),
+      ("ps_no_match", "ps --all --name absent"), ("usage", "usage --by user --since 200d"),
+    ] {
+      let arguments = [setting.executable] + words.split(separator: " ").map(String.init)
+      let times = try (0..<setting.repeats).map { _ in
+        let start = ContinuousClock.now
+        let status = try Program(arguments, variables: variables, log: "/dev/null").wait()
+        guard status == 0 else { throw Refusal(.unavailable, "`reeve \(words)` exited with \(status)") }
+        return (ContinuousClock.now - start).milliseconds
+      }
+      report(Figure("restart.\(name)", Samples(times).median, "ms"))
     }
   }
 
@@ -40,20 +58,21 @@ struct RestartScenario: Scenario {
     try MasterFiles(under: FileLease(taking: data + "/master")) { _ in }
   }
 
-  /// Writes a history that a master's core has recorded turn by turn.
-  private func write(tasksPerJob: Int, to data: String) throws {
+  /// Writes a history of 300 days that a master's core has recorded turn by turn.
+  private func write(_ ended: Int, tasksPerJob: Int, to data: String) throws {
     let files = try files(in: data)
-    let batch = max(1, 100_000 / tasksPerJob)
+    let (jobs, days) = (ended / tasksPerJob, 300)
     var load = MasterLoad()
     load.entries = []
     load.begin()
-    for _ in 0..<Self.ended / 100_000 {
-      load.submit(jobs: batch, tasksPerJob: tasksPerJob)
+    for day in 0..<days {
+      load.wallOffset = Int64(time(nil) - (days - day) * 86_400) * 1_000_000
+      load.submit(jobs: jobs * (day + 1) / days - jobs * day / days, tasksPerJob: tasksPerJob)
       try load.finish()
       try flush(&load, to: files)
     }
     load.disconnect()
-    load.submit(jobs: batch * Self.queued / 100_000, tasksPerJob: tasksPerJob)
+    load.submit(jobs: jobs / 10, tasksPerJob: tasksPerJob)
     try flush(&load, to: files)
   }
 
@@ -63,13 +82,17 @@ struct RestartScenario: Scenario {
     load.entries = []
     for start in stride(from: 0, to: entries.count, by: 32) {
       let group = Array(entries[start..<min(start + 32, entries.count)])
-      _ = try files.append(group, at: WallTime(microseconds: 1_000_000_000))
+      _ = try files.append(group, at: load.time.wall)
     }
   }
 
-  /// Starts a master.
+  /// Starts a master, and calls `body` with the variables that find it.
   /// - Returns: the time until it has answered a query for its jobs.
-  @concurrent private func start(on data: String, _ setting: BenchSetting) async throws -> Duration {
+  @concurrent private func start(
+    on data: String,
+    _ setting: BenchSetting,
+    body: @Sendable ([String: String]) throws -> Void = { _ in }
+  ) async throws -> Duration {
     unlink("\(data)/address")
     let start = ContinuousClock.now
     // Snapshots would disturb the measurement.
@@ -85,18 +108,14 @@ struct RestartScenario: Scenario {
       }
       try await Task.sleep(for: .milliseconds(2))
     }
-    let address = try ClusterAddress.find { name in
-      switch name {
-      case "REEVE_ADDRESS": readSmallFile("\(data)/address")?.split(separator: "\n").first.map(String.init)
-      case "REEVE_TOKEN_FILE": "\(data)/token"
-      default: nil
-      }
-    }
-    let client = ClusterClient(address)
+    let address = readSmallFile("\(data)/address")?.split(separator: "\n").first ?? ""
+    let variables = ["REEVE_ADDRESS": String(address), "REEVE_TOKEN_FILE": "\(data)/token"]
+    let client = ClusterClient(try ClusterAddress.find { variables[$0] })
     defer { client.close() }
     let jobs = try await client.jobs(.with { $0.recent = true }, limit: 1_000)
     let time = ContinuousClock.now - start
     guard !jobs.isEmpty else { throw Refusal(.unavailable, "the master lost its jobs in the restart") }
+    try body(variables)
     return time
   }
 }

@@ -22,6 +22,8 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   case inherited
   case policySet
   case roleSet
+  /// Assignments while a user was at a limit.
+  case passedLimitedUser
   /// Nodes that were taken out of service.
   case drained
   /// Nodes that became unhealthy, and healthy again.
@@ -66,6 +68,10 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   case fetched
   case fetchFailed
   case dataMissing
+  /// Completed tasks that ran again, because one of their outputs was lost.
+  case outputRemade
+  /// Pending or retried tasks that got other resources.
+  case requestChanged
   // Processes that died.
   case masterDied
   case rackDied
@@ -89,6 +95,8 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   /// Racks that standby processes adopted, and gave up again.
   case racksAdopted
   case racksLetGo
+  /// Nodes whose rack has moved away from a rack scheduler that they couldn't reach.
+  case leftUnreachableScheduler
   // Frameworks: offered slices, the outcome of offers, and reopened streams.
   case offered
   case offeredPinned
@@ -110,6 +118,9 @@ package enum CoverageMark: Int, Sendable, CaseIterable {
   case snapshots
   case restartsFromSnapshot
   case tornGroups
+  // Jobs that moved to the archive, and that returned.
+  case archived
+  case unarchived
 
   package var name: String { "\(self)" }
 }

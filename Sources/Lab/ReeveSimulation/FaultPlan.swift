@@ -54,6 +54,8 @@ struct FaultPlan: Sendable {
   /// The time at which all accepted tasks must have ended.
   var deadline: Instant
   var isHealed = false
+  /// Whether outputs of tasks vanish from nodes.
+  var losesOutputs = false
   /// The share of slow messages, and their longest delay.
   var slowMessages = 0.0
   var slowestMessage = TimeSpan.milliseconds(10)
@@ -81,5 +83,6 @@ struct FaultPlan: Sendable {
       }
     }
     schedule.sort { $0.time < $1.time }
+    losesOutputs = options.seed.isMultiple(of: 3)
   }
 }

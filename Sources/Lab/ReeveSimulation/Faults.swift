@@ -209,7 +209,12 @@ extension World {
     let rack = ProcessID.rack(random.below(rackNames))
     let agent = ProcessID.agent(random.below(agents.count))
     let (a, b) = random.pick([(rack, ProcessID.master), (agent, rack), (agent, .master)])
-    part(a, b, for: random.span(.milliseconds(500), .seconds(15)))
+    let length = random.span(.milliseconds(500), .seconds(15))
+    part(a, b, for: length)
+    // A firewall in front of a rack scheduler stops all nodes. Only an adopted rack can move then.
+    if let i = racks.firstIndex(where: { !$0.adoptedRackName.isEmpty }) {
+      for node in agents.indices { part(.agent(node), .rack(i), for: length + .seconds(5)) }
+    }
     return true
   }
 
@@ -284,6 +289,8 @@ extension World {
         let entry = layout.entry(at: i)
         let template = spec.templates[Int(spec.taskTemplates[entry])]
         let tries = 1 + Int64(template.retry.limit) + Int64(template.memorySteps.count)
+        // A task waits for lost inputs before it reports them.
+        if !template.inputs.isEmpty { sum += AgentSettings().dataWait.microseconds / 1_000 }
         sum += tries * min(40_000, Behaviour(arguments: spec.arguments[entry]).milliseconds)
       }
     }

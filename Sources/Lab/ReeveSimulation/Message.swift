@@ -16,6 +16,7 @@ enum Message: Sendable {
   case welcome(Generation)
   case nodeOrders(NodeCommands)
   case locate(node: String, rack: String?)
+  case rackUnreachable(node: String, at: String, reached: String)
   case located(Result<NodeLocation, Refusal>)
   case request(Int, Request)
   /// An answer of the master's core, with the tag of the request.
@@ -54,6 +55,7 @@ enum Message: Sendable {
     case .nodeOrders(let commands):
       "orders: launches \(commands.launches.launches.map(\.attempt)), kills \(commands.kills.map(\.attempt)),"
         + " acknowledged \(commands.acknowledged)"
+    case .rackUnreachable(let node, let address, let reached): "\(node) reaches \(reached), not \(address)"
     case .locate(let node, _): "where does \(node) belong"
     case .located(let result): "located: \(result)"
     case .request(let tag, let request): "request \(tag): \(request.summary)"

@@ -12,11 +12,13 @@ enum Inbound: Sendable {
   indirect case synced(WriteRecord)
   /// The agent's store has new files.
   case stored([HeldData])
+  case dataLost([DataName])
   case fetched(DataItem)
   case fetchFailed(DataItem, from: String)
   case foundInStorage([DataItem])
   indirect case providerReplied(ProviderReply)
   indirect case filesSaved(FileSaveRequest, problem: String?)
+  indirect case archiveAnswered(MasterEvent)
 }
 
 /// The state that all processes have in common.
@@ -64,6 +66,7 @@ struct MasterProcess: Sendable {
   var lifecycle = Lifecycle()
   var core = MasterCore()
   var disk = Disk()
+  var archive: [JobNumber: ArchiveRow] = [:]
   var ledSince = Instant(microseconds: 0)
   /// Effects that wait until the journal is durable up to a position.
   var undurableEffects: [(position: Int, effects: [MasterEffect])] = []

@@ -47,17 +47,20 @@ package struct SimulationOptions: Sendable {
     hasPowerCuts = bug == .hidesPowerCut
   }
 
+  /// Whether the machines of pools have an object storage.
+  var hasStorage: Bool { hasPools && seed.isMultiple(of: 2) }
+  /// Whether the master keeps so few finished jobs that it archives some.
+  var hasArchive: Bool { bug == nil && seed % 5 == 4 }
+
   /// The settings of the master.
   ///
   /// Simulations last for a minute or two. With a short timeout, most of them lose nodes that come back
   /// later.
-  /// Whether the machines of pools have an object storage.
-  var hasStorage: Bool { hasPools && seed.isMultiple(of: 2) }
-
   var master: MasterCore.Settings {
     var settings = MasterCore.Settings()
     settings.hasStorage = hasStorage
     settings.nodeTimeout = seed % 4 == 0 ? Limits.defaultNodeTimeout : .seconds(10)
+    if hasArchive { settings.finishedMax.jobs = seed.isMultiple(of: 3) ? 2 : 0 }
     return settings
   }
 

@@ -28,6 +28,35 @@ extension Workload {
     )
   }
 
+  /// Adds a user who requests the highest priority, and whose limits an operator changes during the faults.
+  mutating func addLimitedUser(until end: Instant) {
+    guard !nodes.isEmpty, random.chance(0.2) else { return }
+    var change = UserChange(name: "greedy")
+    (change.limits.priority, change.limits.pendingTasks) = (Int32(random.within(0...2)), 12)
+    var template = TaskTemplate(command: ["work"], resources: Resources(cpuMillis: 1_000, memory: 128 << 20))
+    template.priority = Limits.priority.upperBound
+    var requests: [Client.PlannedRequest] = []
+    for step in 0..<4 {
+      let time = Instant(microseconds: end.microseconds / 8 * Int64(step))
+      let cpuMillis = Int64(random.within(1...4)) * 1_000
+      change.limits.resources = ResourceQuota(Resources(cpuMillis: cpuMillis, memory: .max, disk: .max))
+      change.isDisabled = step == 1 && random.chance(0.5)
+      var job = JobSpec(id: JobID("greedy\(step)"), user: change.name)
+      job.append(template, behaviours(random.within(4...10)))
+      requests.append(
+        Client.PlannedRequest(
+          request: .order(.user(change), []),
+          time: time,
+          prerequisite: step == 0 ? nil : 2 * step - 2
+        )
+      )
+      requests.append(
+        Client.PlannedRequest(request: .submit(job), time: time, prerequisite: 2 * step, mayBeRefused: true)
+      )
+    }
+    clients.append(requests)
+  }
+
   private mutating func addPlannedRequest(_ request: Request, at time: Instant, after prerequisite: Int)
     -> Int
   {

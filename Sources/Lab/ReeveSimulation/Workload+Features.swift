@@ -21,8 +21,10 @@ enum WorkloadFeature: CaseIterable {
   case holdsTask
   case holdsJob
   case prioritises
-  /// Starts a new round of failed tasks, and sometimes of cancelled ones.
+  /// Starts a new round of failed tasks, and sometimes of cancelled or completed ones.
   case retries
+  /// Gives pending tasks other resources.
+  case resizes
   case setsPolicy
   /// Sets the weight and the guarantee of a role. The guarantees together may exceed the cluster.
   case setsRole
@@ -50,7 +52,7 @@ enum WorkloadFeature: CaseIterable {
     case .cancelsJob, .submitsOther, .cancelsTwice, .asksCluster: 0.1
     case .cancelsBefore, .submitsOtherAtOnce, .submitsExtremeValues: 0.05
     case .cancelsAtTheEnd, .follows, .prioritises, .retries: 0.2
-    case .holdsTask, .holdsJob, .submitsWithoutID: 0.1
+    case .holdsTask, .holdsJob, .resizes, .submitsWithoutID: 0.1
     case .setsPolicy, .setsRole, .drains, .moves: 0.05
     case .asksTasks, .asksWhy: 0.3
     }
@@ -103,11 +105,11 @@ extension Workload {
         to: job,
         within: .seconds(6)
       )
-    case .retries:
-      // Endless tasks aren't retried, because their new round would never end.
-      guard !mustEnd else { return }
-      let alsoCancelled = random.chance(0.3) && !isEndless(job.spec)
-      add(.order(.retry(alsoCancelled: alsoCancelled), [jobSelector]), to: job, within: .seconds(30))
+    // Endless tasks aren't retried, because their new round would never end.
+    case .retries: if !mustEnd { retry(job, task: taskSelector) }
+    case .resizes:
+      let request = smallRequest()
+      addChange(.resize(request), of: random.pick([taskSelector, jobSelector]), job, within: .seconds(6))
     case .setsPolicy:
       add(.order(.policy(policySetting()), []), to: job, within: .seconds(20))
     case .setsRole:
@@ -323,5 +325,37 @@ extension Workload {
     var other = spec
     other.name += ", but another"
     return other
+  }
+}
+
+// Commands that change requests.
+extension Workload {
+  private mutating func retry(_ job: FirstSubmission, task: TaskSelector) {
+    let alsoCompleted = random.chance(0.15)
+    let command = OperatorCommand.retry(
+      alsoCancelled: random.chance(0.3) && !isEndless(job.spec),
+      alsoCompleted: alsoCompleted,
+      change: random.chance(0.3) ? smallRequest() : ResourceChange()
+    )
+    addChange(command, of: alsoCompleted ? task : TaskSelector(job: job.spec.id), job, within: .seconds(30))
+  }
+
+  private mutating func addChange(
+    _ command: OperatorCommand,
+    of tasks: TaskSelector,
+    _ job: FirstSubmission,
+    within span: TimeSpan
+  ) {
+    add(.order(command, [tasks]), to: job, within: span)
+    clients[job.client][clients[job.client].count - 1].mayBeUnknown = true
+  }
+
+  /// Draws a change that fits each node.
+  private mutating func smallRequest() -> ResourceChange {
+    ResourceChange(
+      cpuMillis: .to(random.pick([100, 250, 500])),
+      memory: random.chance(0.3) ? .to(32 << 20) : nil,
+      time: random.chance(0.3) ? .to(random.span(.seconds(1), .seconds(5)).microseconds) : nil
+    )
   }
 }

@@ -176,12 +176,14 @@ struct Workload: Sendable {
     spec.externalDependencies.append(
       ExternalDependency(
         entry: UInt32(random.below(spec.entryCount)),
-        job: JobID("j\(random.below(j))"),
+        job: reference(toJob: random.below(j)),
         task: random.chance(0.4) ? "t0" : "",
         DependencyKind(random.pick(DependencyKind.Condition.allCases))
       )
     )
   }
+
+  private func reference(toJob j: Int) -> JobID { JobID("u\(j % clients.count)@j\(j)") }
 
   /// Lets each task write a file, and read the files of its dependencies.
   mutating func addData(to spec: inout JobSpec) {
@@ -258,7 +260,7 @@ struct Workload: Sendable {
         )
       )
     }
-    arrayPairs.append((spec.id, spec.arrays[spec.arrays.count - 1].runs))
+    arrayPairs.append((spec.qualifiedID, spec.arrays[spec.arrays.count - 1].runs))
   }
 
   /// Fills a job with a random structure.

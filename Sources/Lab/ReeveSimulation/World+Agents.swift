@@ -127,6 +127,7 @@ extension World {
     case .synced(let record): agents[agentIndex].core?.handle(.synced(record), at: time, into: &effects)
     case .saved(let attempt):
       agents[agentIndex].core?.handle(.checkpointMade(attempt), at: time, into: &effects)
+    case .dataLost(let names): agents[agentIndex].core?.handle(.dataLost(names), at: time, into: &effects)
     case .stored(let data): agents[agentIndex].core?.handle(.stored(data), at: time, into: &effects)
     case .fetched(let item): agents[agentIndex].core?.handle(.fetched(item), at: time, into: &effects)
     case .fetchFailed(let item, let address):
@@ -137,7 +138,7 @@ extension World {
       )
     case .foundInStorage(let items):
       agents[agentIndex].core?.handle(.foundInStorage(items), at: time, into: &effects)
-    case .providerReplied, .filesSaved: break
+    case .providerReplied, .filesSaved, .archiveAnswered: break
     case .closed(let id): lost(id, agentIndex, time, &effects)
     case .heard(let id, let message):
       noteHeard(id, by: .agent(agentIndex))
@@ -196,6 +197,11 @@ extension World {
     }
     let isThere =
       agents[agentIndex].rack != nil && agents[agentIndex].location?.generation == location.generation
+    if let former = agents[agentIndex].location, former.rack == location.rack,
+      !reaches(former.address, from: agentIndex), former.alternatives.contains(location.address)
+    {
+      invariants.tally[.leftUnreachableScheduler] += 1
+    }
     agents[agentIndex].location = location
     agents[agentIndex].locatedAt = now
     agents[agentIndex].core?.handle(.placed(location.node), at: time, into: &effects)
@@ -268,11 +274,25 @@ extension World {
   private mutating func askDirectory(_ agentIndex: Int) {
     let id = dial(.directory, from: .agent(agentIndex), to: .master)
     agents[agentIndex].directory = id
+    if let location = agents[agentIndex].location, !reaches(location.address, from: agentIndex),
+      let reached = location.alternatives.first(where: { reaches($0, from: agentIndex) })
+    {
+      let name = agents[agentIndex].name
+      send(
+        .rackUnreachable(node: name, at: location.address, reached: reached),
+        on: id,
+        from: .agent(agentIndex)
+      )
+    }
     send(
       .locate(node: agents[agentIndex].name, rack: agents[agentIndex].label),
       on: id,
       from: .agent(agentIndex)
     )
+  }
+
+  private func reaches(_ address: String, from agentIndex: Int) -> Bool {
+    Int(address).map { !isPartitioned(.agent(agentIndex), .rack($0)) } ?? false
   }
 
   private mutating func tickAgent(_ agentIndex: Int, _ time: Now, _ effects: inout [AgentEffect]) {
@@ -311,7 +331,7 @@ extension World {
     case .spawn(let spawns): for spawn in planted(spawns) { self.spawn(spawn, on: agentIndex) }
     case .notify(let messages): for message in messages { notify(message, on: agentIndex) }
     case .save(let attempt): post(.saved(attempt), to: .agent(agentIndex))
-    case .resize(let attempt, let resources): resize(attempt, to: resources, on: agentIndex)
+    case .resize(let attempt, let resources, _): resize(attempt, to: resources, on: agentIndex)
     case .handOver: handOver(on: agentIndex)
     case .sync(let sync): beginSync(sync, on: agentIndex)
     case .warn, .answer, .driver: break

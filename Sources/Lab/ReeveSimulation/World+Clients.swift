@@ -129,7 +129,7 @@ extension World {
         "what was acknowledged is known",
         "\(clients[clientIndex].plannedRequests[tag].request.summary): \(refusal)"
       )
-    case .followed(_, let view, _):
+    case .followed(_, let view):
       if view.state.isTerminal { clients[clientIndex].plannedRequests[tag].isDone = true }
     default: break
     }

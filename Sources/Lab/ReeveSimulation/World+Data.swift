@@ -11,7 +11,7 @@ extension World {
     guard !spawn.template.outputs.isEmpty, let paths = try? spawn.outputPatterns() else { return }
     var storedData: [HeldData] = []
     for path in paths {
-      guard let name = try? DataName(set: spawn.job.text, path: path),
+      guard let name = try? DataName(set: spawn.fileID.text, path: path),
         let checksum = DataChecksum(bytes: (0..<32).map { _ in UInt8(random.below(256)) })
       else { continue }
       let size = Int64(random.pick([0, 1, 1 << 10, 20 << 10]))
@@ -20,6 +20,17 @@ extension World {
     }
     for data in storedData { agents[agentIndex].machine.data[data.item.name] = data }
     if agents[agentIndex].lifecycle.isUp { post(.stored(storedData), to: .agent(agentIndex)) }
+    if faults.losesOutputs, now < faults.healsAt, random.chance(0.3) { loseOutputs(of: spawn.fileID) }
+  }
+
+  /// Deletes about half of a job's files on each node.
+  private mutating func loseOutputs(of job: JobID) {
+    for i in agents.indices {
+      let names = agents[i].machine.data.keys.sorted().filter { $0.set == job.text && random.chance(0.5) }
+      guard !names.isEmpty else { continue }
+      for name in names { agents[i].machine.data[name] = nil }
+      if agents[i].lifecycle.isUp { post(.dataLost(names), to: .agent(i)) }
+    }
   }
 
   mutating func fetch(_ item: DataItem, from address: String, to agentIndex: Int) {

@@ -148,6 +148,8 @@ extension World {
       close(id, by: .master)
     case .provider(let call): callProvider(call)
     case .saveFiles(let request): saveFiles(request)
+    case .archive(let rows): store(rows)
+    case .lookUp(let number, let keys): lookUp(keys, number)
     case .welcomed(let session, let welcome): notify(session, .welcome(welcome))
     case .offered(let session, let offers): notify(session, .offers(offers))
     case .rescinded(let session, let offers, _): notify(session, .rescinded(offers))
@@ -166,7 +168,7 @@ extension World {
       .watchEnded(let request, _), .followRefused(let request, _), .accessAnswered(let request, _):
       guard let pendingRequest = master.requests.removeValue(forKey: request) else { return }
       send(.answer(pendingRequest.tag, effect), on: pendingRequest.connection, from: .master)
-    case .progress(let request, _), .followed(let request, _, _):
+    case .progress(let request, _), .followed(let request, _):
       guard let pendingRequest = master.requests[request] else { return }
       send(.answer(pendingRequest.tag, effect), on: pendingRequest.connection, from: .master)
     }
@@ -187,7 +189,9 @@ extension World {
     case .closed(let id): return masterClosed(id)
     case .providerReplied(let reply): return .providerReplied(reply)
     case .filesSaved(let request, let problem): return .filesSaved(request, problem: problem)
-    case .born, .ended, .saved, .synced, .stored, .fetched, .fetchFailed, .foundInStorage: return nil
+    case .archiveAnswered(let event): return event
+    case .born, .ended, .saved, .synced, .stored, .dataLost, .fetched, .fetchFailed, .foundInStorage:
+      return nil
     }
   }
 
@@ -204,6 +208,8 @@ extension World {
       return connections[id.index].server.session.map { .rackRegistered($0, planted(report)) }
     case .rackReport(let report):
       return connections[id.index].server.session.map { .rackReported($0, planted(report)) }
+    case .rackUnreachable(let node, let address, let reached):
+      return .rackUnreachable(node: node, at: address, reached: reached)
     case .locate(let node, let rack):
       // Real machines join with a certificate, which is revoked when they are gone.
       if case .agent(let i) = connections[id.index].client.process, !cloud.isOn(i) { return nil }

@@ -76,8 +76,9 @@ extension World {
       noteHeard(id, by: .rack(rackIndex))
       return rackEvent(fromNode: message, on: id, rackIndex)
     case .closed(let id): return rackClosed(id, rackIndex)
-    case .born, .ended, .saved, .synced, .stored, .fetched, .fetchFailed, .foundInStorage, .providerReplied,
-      .filesSaved:
+    case .born, .ended, .saved, .synced, .stored, .dataLost, .fetched, .fetchFailed, .foundInStorage,
+      .providerReplied,
+      .filesSaved, .archiveAnswered:
       return nil
     }
   }

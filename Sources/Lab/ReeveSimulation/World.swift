@@ -39,6 +39,7 @@ struct World {
     case transferred(agent: Int, life: Int, DataItem, from: String)
     case fault(Fault)
     case snapshot
+    indirect case archiveAnswered(MasterEvent, life: Int)
     case restart(ProcessID)
     case resumeProcess(ProcessID, life: Int)
     case death(ProcessID, life: Int)
@@ -65,6 +66,7 @@ struct World {
     agents = workload.nodes.map { AgentProcess($0) }
     if options.hasPools { cloud = workload.addPools() }
     workload.addContention(from: faults.settlesAt)
+    workload.addLimitedUser(until: faults.settlesAt)
     clients = workload.clients.map(Client.init)
     frameworks = workload.makeFrameworks()
     invariants = InvariantChecks(options)
@@ -148,6 +150,8 @@ struct World {
       if isAlive(.agent(agent), incarnation) { endSync(record, of: attempts, on: agent) }
     case .fault(let fault): strike(fault)
     case .snapshot: snapshotNowAndThen()
+    case .archiveAnswered(let event, let incarnation):
+      if isAlive(.master, incarnation) { post(.archiveAnswered(event), to: .master) }
     case .restart(let process): restart(process)
     case .death(let process, let incarnation):
       if !faults.isHealed, isAlive(process, incarnation) { die(process) }

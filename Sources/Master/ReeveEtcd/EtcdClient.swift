@@ -14,6 +14,10 @@ package final class EtcdClient: Sendable {
     var connection: OpenChannel?
     /// The authentication token of the user. `nil`: there is no user, or the token has expired.
     var token: String?
+    /// The start of the first call after the last answer of a quorum.
+    var unansweredSince: ContinuousClock.Instant?
+    /// When etcd last rejected a write for lack of space.
+    var fullAt: ContinuousClock.Instant?
   }
 
   let url: EtcdURL
@@ -23,12 +27,37 @@ package final class EtcdClient: Sendable {
 
   deinit { state.withLock { $0.connection?.close() } }
 
+  /// The fault that recent calls show. It names no addresses, because clients without a login get it too.
+  var fault: Refusal? {
+    let (unansweredSince, fullAt) = state.withLock { ($0.unansweredSince, $0.fullAt) }
+    // An election in etcd takes less, and masters repeat a rejected write sooner.
+    let threshold = ContinuousClock.now - min(url.lease, .seconds(5))
+    if let fullAt, fullAt > threshold {
+      return Refusal(
+        .unavailable,
+        field: "store",
+        "etcd is full, so the masters can't work; running tasks continue",
+        hint: Self.fullHint
+      )
+    }
+    guard let unansweredSince, unansweredSince < threshold else { return nil }
+    return Refusal(
+      .unavailable,
+      field: "store",
+      "etcd doesn't answer or has no quorum, so the masters can't work; running tasks continue",
+      hint: "check its members with `etcdctl endpoint health`, and read the master's log"
+    )
+  }
+
+  private static let fullHint =
+    "raise etcd's quota or free space with `etcdctl compact` and `etcdctl defrag`, then run `etcdctl alarm disarm`"
+
   /// Reads or changes keys in one transaction. If it fails, the changes may still have been made.
   /// - Throws: `JournalError`.
   func transact(_ request: Etcdserverpb_TxnRequest, within time: Duration) async throws
     -> Etcdserverpb_TxnResponse
   {
-    try await callAnyMember(within: time) { channel, metadata, options in
+    try await callQuorum(within: time) { channel, metadata, options in
       try await Etcdserverpb_KV.Client(wrapping: channel).txn(request, metadata: metadata, options: options)
     }
   }
@@ -49,7 +78,7 @@ package final class EtcdClient: Sendable {
   func compact(before revision: Int64, within time: Duration) async throws {
     var request = Etcdserverpb_CompactionRequest()
     request.revision = revision
-    try await callAnyMember(within: time) { [request] channel, metadata, options in
+    try await callQuorum(within: time) { [request] channel, metadata, options in
       _ = try await Etcdserverpb_KV.Client(wrapping: channel).compact(
         request,
         metadata: metadata,
@@ -63,7 +92,7 @@ package final class EtcdClient: Sendable {
   func grant(seconds: Int64, within time: Duration) async throws -> (id: Int64, seconds: Int64) {
     var request = Etcdserverpb_LeaseGrantRequest()
     request.ttl = seconds
-    let lease = try await callAnyMember(within: time) { [request] channel, metadata, options in
+    let lease = try await callQuorum(within: time) { [request] channel, metadata, options in
       try await Etcdserverpb_Lease.Client(wrapping: channel).leaseGrant(
         request,
         metadata: metadata,
@@ -78,14 +107,14 @@ package final class EtcdClient: Sendable {
   func keepAlive(_ id: Int64, within time: Duration) async throws -> Int64 {
     var request = Etcdserverpb_LeaseKeepAliveRequest()
     request.id = id
-    return try await callAnyMember(within: time) { [request] channel, metadata, options in
+    return try await callQuorum(within: time) { [request] channel, metadata, options in
       try await Etcdserverpb_Lease.Client(wrapping: channel).leaseKeepAlive(
         metadata: metadata,
         options: options,
         requestProducer: { try await $0.write(request) },
         onResponse: { response in
           for try await answer in response.messages { return answer.ttl }
-          return 0
+          throw RPCError(code: .unavailable, message: "the renewal got no answer")
         }
       )
     }
@@ -95,7 +124,7 @@ package final class EtcdClient: Sendable {
   func revoke(_ id: Int64, within time: Duration) async throws {
     var request = Etcdserverpb_LeaseRevokeRequest()
     request.id = id
-    try await callAnyMember(within: time) { [request] channel, metadata, options in
+    try await callQuorum(within: time) { [request] channel, metadata, options in
       do {
         _ = try await Etcdserverpb_Lease.Client(wrapping: channel).leaseRevoke(
           request,
@@ -107,6 +136,22 @@ package final class EtcdClient: Sendable {
   }
 
   // MARK: Calls
+
+  /// Makes a call that needs most members, and records its outcome for `fault`.
+  private func callQuorum<R: Sendable>(
+    within time: Duration,
+    _ body: @Sendable (Channel, Metadata, CallOptions) async throws -> R
+  ) async throws -> R {
+    state.withLock { $0.unansweredSince = $0.unansweredSince ?? .now }
+    do {
+      let result = try await callAnyMember(within: time, body)
+      state.withLock { $0.unansweredSince = nil }
+      return result
+    } catch let error as JournalError where error.code == .diskFull {
+      state.withLock { ($0.unansweredSince, $0.fullAt) = (nil, .now) }
+      throw error
+    }
+  }
 
   /// Calls each member until one answers. There is one more try, in case the user's token has expired.
   private func callAnyMember<R: Sendable>(
@@ -211,7 +256,7 @@ package final class EtcdClient: Sendable {
       return JournalError(
         .diskFull,
         "the etcd cluster at \(members) is full: \(error.message)",
-        hint: "raise its quota, or run `etcdctl defrag` and `etcdctl alarm disarm`"
+        hint: fullHint
       )
     case .unauthenticated, .permissionDenied,
       .invalidArgument where error.message.contains("authentication failed"):

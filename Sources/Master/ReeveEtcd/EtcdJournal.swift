@@ -84,15 +84,11 @@ package final class EtcdJournal: Journal, Sendable {
   ///   - snapshot: A snapshot of this master.
   ///   - snapshots: The store of this snapshot.
   ///   - needless: The last position that no master needs any more.
-  ///   - digest: Extracts the data to keep from some payloads. `nil`: there is none.
-  /// - Throws: `JournalError`, or the error of `digest`.
-  package func storeSnapshot(
-    _ snapshot: SnapshotManifest,
-    of snapshots: any Snapshots,
-    needless: UInt64,
-    digest: @escaping @Sendable (_ payloads: [[UInt8]]) throws -> [UInt8]?
-  ) throws {
-    try log.keepSnapshot(snapshot, needless: needless, digest: digest, under: lease) { add in
+  /// - Throws: `JournalError`.
+  package func storeSnapshot(_ snapshot: SnapshotManifest, of snapshots: any Snapshots, needless: UInt64)
+    throws
+  {
+    try log.keepSnapshot(snapshot, needless: needless, under: lease) { add in
       try snapshots.read(snapshot, add)
     }
   }

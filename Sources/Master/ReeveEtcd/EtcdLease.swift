@@ -9,8 +9,9 @@ import Synchronization
 ///
 /// The end of the lease is counted from the moment when its renewal was sent, on the boot clock. However late
 /// the answer arrives, etcd can't end the lease earlier. The master stops acting shortly before the end.
+/// It continues if a late renewal succeeds, because that proves that no other master has led meanwhile.
 package final class EtcdLease: Lease {
-  let store: EtcdStore
+  package let store: EtcdStore
   private let id: Int64
   private let state: Mutex<State>
   /// The end of the lease, in microseconds of the boot clock.
@@ -23,9 +24,11 @@ package final class EtcdLease: Lease {
     var reportedAt = Instant(microseconds: 0)
   }
 
-  private static let seconds: Int64 = 3
-  /// The time limit of a renewal for each member. Two of three members may then fail.
-  private static let renewalTimeout = Duration.milliseconds(500)
+  /// The time for which a leader tries to renew its lease after the end, in microseconds.
+  ///
+  /// etcd renews no lease during its own election, and extends all of them afterwards. The time is short,
+  /// because racks stay with a leader that is cut off from etcd until it exits.
+  private static let electionMicros: Int64 = 5_000_000
   /// The safety margin before the end of the lease, in microseconds. Clocks differ slightly, and messages
   /// take time.
   private static let safetyMarginMicros: Int64 = 500_000
@@ -52,7 +55,10 @@ package final class EtcdLease: Lease {
     note: (Int64) -> Void = { _ in }
   ) async throws -> EtcdLease {
     let sent = BootClock.boot().microseconds
-    let (id, seconds) = try await store.client.grant(seconds: Self.seconds, within: EtcdStore.timeout)
+    let (id, seconds) = try await store.client.grant(
+      seconds: store.lease.components.seconds,
+      within: store.timeout
+    )
     note(id)
     let lease = EtcdLease(
       store,
@@ -67,7 +73,7 @@ package final class EtcdLease: Lease {
   /// Ends a lease that is no longer in use, so that no master must wait until it expires.
   /// - Throws: `JournalError`. A lease that has already ended is no error.
   package static func end(_ id: Int64, in store: EtcdStore) async throws {
-    try await store.client.revoke(id, within: EtcdStore.timeout)
+    try await store.client.revoke(id, within: store.timeout)
   }
 
   /// Tries to become the leader.
@@ -100,6 +106,10 @@ package final class EtcdLease: Lease {
 
   package var isHeld: Bool { BootClock.boot().microseconds < expiryMicros.load(ordering: .relaxed) }
 
+  package var isLost: Bool {
+    BootClock.boot().microseconds >= expiryMicros.load(ordering: .relaxed) + Self.electionMicros
+  }
+
   /// Publishes the last position that this standby has, at most once a second.
   package func publishPosition(_ position: UInt64) async throws {
     let now = BootClock.boot()
@@ -113,9 +123,20 @@ package final class EtcdLease: Lease {
 
   package func keepAlive() async throws {
     let sent = BootClock.boot().microseconds
-    let seconds = try await store.client.keepAlive(id, within: Self.renewalTimeout)
-    guard seconds > 0 else { return expiryMicros.store(0, ordering: .relaxed) }
+    let seconds = try await store.client.keepAlive(id, within: store.timeout / 2)
+    guard seconds > 0 else { return expiryMicros.store(.min, ordering: .relaxed) }
     expiryMicros.store(sent + seconds * 1_000_000 - Self.safetyMarginMicros, ordering: .relaxed)
+  }
+
+  /// Stores a sample of the cluster's load, unless another master leads.
+  package func save(sample: String, inSlot slot: Int64) async throws {
+    _ = try await store.transact(if: [isLeading], [.put(store.key("usage/\(slot)"), Data(sample.utf8))])
+  }
+
+  /// The stored samples, in any order.
+  package func samples() async throws -> [String] {
+    let answer = try await store.transact([.range(store.key("usage/"), through: store.key("usage0"))])
+    return answer.responses.first?.responseRange.kvs.map(\.text) ?? []
   }
 
   private func publishRecord() async throws {
@@ -127,8 +148,13 @@ package final class EtcdLease: Lease {
 
   // MARK: For the leader. These functions block the calling thread.
 
-  /// Renews the lease. If etcd doesn't answer, the lease expires.
-  package func renew() { _ = try? wait { try await self.keepAlive() } }
+  /// Renews the lease. It tries until that succeeds or the lease is lost.
+  package func renew() {
+    while !isLost {
+      if (try? wait { try await self.keepAlive() }) != nil, isHeld { return }
+      Thread.sleep(forTimeInterval: 0.05)
+    }
+  }
 
   package func listens(at address: String, http: String) {
     let record = state.withLock { state in
@@ -153,8 +179,8 @@ package final class EtcdLease: Lease {
 
   /// Ends the lease, and deletes the master's keys.
   package func end() async {
-    expiryMicros.store(0, ordering: .relaxed)
-    try? await store.client.revoke(id, within: EtcdStore.timeout)
+    expiryMicros.store(.min, ordering: .relaxed)
+    try? await store.client.revoke(id, within: store.timeout)
   }
 
   package func masters() -> [MasterRecord] {

@@ -7,17 +7,16 @@ import Synchronization
 
 /// The journal of a cluster in etcd. The leader appends to it, and the other masters read it.
 package final class EtcdLog: Sendable {
-  private let store: EtcdStore
+  let store: EtcdStore
   private let codec: Mutex<FrameCodec>
-  /// A separate codec for snapshots and digests, so that they don't delay the journal.
-  private let slowCodec: Mutex<FrameCodec>
+  /// A separate codec for snapshots, so that they don't delay the journal.
+  let slowCodec: Mutex<FrameCodec>
   private let warn: @Sendable (String) -> Void
 
   /// The maximum size of a value in bytes. etcd accepts requests of up to 1.5 MiB.
   private static let pieceBytes = 1 << 20
   /// The maximum number of pieces per answer. With pieces of full size, more would exceed the message limit.
   private static let piecesRead: Int64 = 48
-  private static let readTimeout = Duration.seconds(10)
   /// The pause between two tries while etcd doesn't answer.
   private static let retryPause = Duration.milliseconds(50)
 
@@ -66,14 +65,12 @@ package final class EtcdLog: Sendable {
   /// - Parameters:
   ///   - snapshot: The manifest of the snapshot.
   ///   - needless: The last position that no recently active master needs.
-  ///   - digest: Extracts the data to keep from some payloads. `nil`: there is none.
   ///   - lease: The leader's lease.
   ///   - parts: Provides all parts in order.
   /// - Throws: `JournalError`, or the error of `parts`.
   func keepSnapshot(
     _ snapshot: SnapshotManifest,
     needless: UInt64,
-    digest: @escaping @Sendable ([[UInt8]]) throws -> [UInt8]?,
     under lease: EtcdLease,
     parts: (_ add: ([UInt8]) throws -> Void) throws -> Void
   ) throws {
@@ -82,8 +79,7 @@ package final class EtcdLog: Sendable {
     try wait { [self] in
       let usage = try await store.usage()
       if usage.isNearlyFull, let storedPosition = try await snapshotPosition() {
-        try await trimJournal(through: storedPosition, digest, under: lease)
-        try await dropDigests(through: storedPosition, usage, under: lease)
+        try await trimJournal(through: storedPosition, under: lease)
       }
       guard try await store.usage().hasRoom(for: bytes) else {
         throw JournalError(
@@ -97,37 +93,20 @@ package final class EtcdLog: Sendable {
     var count = 0
     try parts { part in
       count += 1
-      let number = count
-      let pieces = try Self.pieces(of: part, at: UInt64(number), slowCodec)
-      for (i, piece) in pieces.enumerated() {
-        let key = store.key(
-          "snapshots/\(Self.sortableKey(position))/\(Self.sortableKey(number))/\(Self.sortableKey(i))"
-        )
-        _ = try wait { try await self.write([.put(key, piece)], under: lease) }
+      for operation in try putPart(part, number: count, at: position) {
+        _ = try wait { try await self.write([operation], under: lease) }
       }
     }
-    let text = "\(position) \(count) \(snapshot.content)"
     try wait { [self] in
       let replaced = store.key("snapshots/\(Self.sortableKey(position))")
       try await write(
-        [.put(store.key("snapshot"), Data(text.utf8)), .delete(store.key("snapshots/"), through: replaced)],
+        [putManifest(snapshot), .delete(store.key("snapshots/"), through: replaced)],
         under: lease
       )
       let usage = try await store.usage()
       // Masters that lack the trimmed entries start with the snapshot.
-      try await trimJournal(through: usage.isNearlyFull ? position : needless, digest, under: lease)
-      try await dropDigests(through: position, usage, under: lease)
+      try await trimJournal(through: usage.isNearlyFull ? position : needless, under: lease)
     }
-  }
-
-  /// Deletes old digests if etcd runs out of space. It also frees the space of everything that was deleted
-  /// before.
-  private func dropDigests(through position: UInt64, _ usage: EtcdUsage, under lease: EtcdLease) async throws
-  {
-    let last = usage.trim(from: try await firstPosition(in: "digests") ?? 1, through: position)
-    let firstKeptKey = store.key("digests/\(Self.sortableKey(last + 1))")
-    let revision = try await write([.delete(store.key("digests/"), through: firstKeptKey)], under: lease)
-    try await store.client.compact(before: revision, within: .seconds(30))
   }
 
   private func snapshotPosition() async throws -> UInt64? {
@@ -136,39 +115,19 @@ package final class EtcdLog: Sendable {
     return words?.first.flatMap { UInt64($0) }
   }
 
-  /// Replaces the beginning of the journal by digests.
-  private func trimJournal(
-    through needless: UInt64,
-    _ digest: ([[UInt8]]) throws -> [UInt8]?,
-    under lease: EtcdLease
-  ) async throws {
-    var last = try await firstPosition() - 1
-    var (payloads, bytes) = ([[UInt8]](), 0)
-    while last < needless {
-      let hasMore = try await read(after: last) { position, payload in
-        guard position <= needless else { return }
-        payloads.append(payload)
-        (last, bytes) = (position, bytes + payload.count)
-      }
-      let isDue = bytes > Self.digestedBytes || payloads.count > Self.digestedMax
-      guard isDue || last == needless || !hasMore else { continue }
-      let pieces = try digest(payloads).map { try Self.pieces(of: $0, at: last, slowCodec) } ?? []
-      var operations = pieces.enumerated().map { i, piece in
-        Etcdserverpb_RequestOp.put(
-          store.key("digests/\(Self.sortableKey(last))/\(Self.sortableKey(i))"),
-          piece
-        )
-      }
-      while operations.count > 1 { try await write([operations.removeFirst()], under: lease) }
+  /// Deletes the beginning of the journal, and frees the space of everything that was deleted.
+  private func trimJournal(through needless: UInt64, under lease: EtcdLease) async throws {
+    var (last, revision) = (try await firstPosition() - 1, Int64(0))
+    repeat {
+      last = min(needless, last + Self.trimmedMax)
       let firstKeptKey = store.key("journal/\(Self.sortableKey(last + 1))")
-      try await write(operations + [.delete(store.key("journal/"), through: firstKeptKey)], under: lease)
-      (payloads, bytes) = ([], 0)
-    }
+      revision = try await write([.delete(store.key("journal/"), through: firstKeptKey)], under: lease)
+    } while last < needless
+    try await store.client.compact(before: revision, within: store.longTimeout)
   }
 
-  /// The maximum size of the journal per digest, in bytes and in positions. The number of positions is
-  /// limited because etcd renews no lease while it deletes keys.
-  private static let (digestedBytes, digestedMax) = (16 << 20, 10_000)
+  /// The positions per deletion are limited, because etcd renews no lease while it deletes keys.
+  private static let trimmedMax: UInt64 = 10_000
 
   /// The reason why etcd has no space for new jobs. `nil`: it has enough.
   /// - Throws: `JournalError`.
@@ -205,7 +164,8 @@ package final class EtcdLog: Sendable {
           return answer.header.revision
         }
         throw JournalError(.locked, "the leader lease expired, and another master is the leader")
-      } catch let error as JournalError where [.unreachable, .diskFull].contains(error.code) && lease.isHeld {
+      } catch let error as JournalError where [.unreachable, .diskFull].contains(error.code) && !lease.isLost
+      {
         if !wasNotified { warn("journal entries are waiting to be written: \(error)") }
         wasNotified = true
         try await Task.sleep(for: Self.retryPause)
@@ -221,40 +181,10 @@ package final class EtcdLog: Sendable {
     // The head is read first. A payload written between the two reads is then found in the journal.
     let answer = try await store.transact([.range(store.key("head"))])
     let head = answer.responses.first?.responseRange.kvs.first.flatMap { UInt64($0.text) } ?? 0
-    return try await firstPosition(in: "journal") ?? head + 1
-  }
-
-  private func firstPosition(in folder: String) async throws -> UInt64? {
-    let keyRange = (store.key("\(folder)/"), store.key("\(folder)0"))
-    let answer = try await store.transact([.range(keyRange.0, through: keyRange.1, limit: 1, keysOnly: true)])
-    return answer.responses.first?.responseRange.kvs.first.flatMap(Self.position)
-  }
-
-  /// Reads the digests of the trimmed journal.
-  /// - Throws: `JournalError`, or the error of `body`.
-  package func readDigests(_ body: (_ digest: [UInt8]) throws -> Void) async throws {
-    var next = store.key("digests/")
-    var pieces: [Etcdserverpb_KeyValue] = []
-    var hasMore = true
-    while hasMore {
-      let answer = try await store.transact(
-        [.range(next, through: store.key("digests0"), limit: Self.piecesRead)],
-        within: Self.readTimeout
-      )
-      guard let rangeResponse = answer.responses.first?.responseRange else { return }
-      pieces += rangeResponse.kvs
-      hasMore = rangeResponse.more
-      next = (rangeResponse.kvs.last?.key ?? next) + [0]
-      let frames = Self.frames(pieces, hasMore: hasMore)
-      // If a leader died while it wrote a digest, only a part of it exists. The next leader has written it
-      // again.
-      for frame in frames {
-        let digest = codec.withLock { $0.decode(frame.bytes, position: frame.position) }
-        if let digest { try body(digest) }
-      }
-      let lastPosition = frames.last?.position
-      pieces.removeAll { piece in lastPosition.map { Self.position(of: piece) ?? 0 <= $0 } ?? false }
-    }
+    let first = try await store.transact([
+      .range(store.key("journal/"), through: store.key("journal0"), limit: 1, keysOnly: true)
+    ])
+    return first.responses.first?.responseRange.kvs.first.flatMap(Self.position) ?? head + 1
   }
 
   /// Reads the payloads after a position in order, as many as fit into one answer.
@@ -272,7 +202,7 @@ package final class EtcdLog: Sendable {
     while true {
       let answer = try await store.transact(
         [.range(store.key("head")), .range(next, through: end, limit: Self.piecesRead)],
-        within: Self.readTimeout
+        within: store.timeout * 5
       )
       let rangeResponses = answer.responses.map(\.responseRange)
       guard rangeResponses.count == 2, let head = rangeResponses[0].kvs.first.flatMap({ UInt64($0.text) })
@@ -335,7 +265,7 @@ package final class EtcdLog: Sendable {
       let folder = "snapshots/\(Self.sortableKey(position))/\(Self.sortableKey(number))"
       let answer = try await store.transact(
         [.range(store.key("\(folder)/"), through: store.key("\(folder)0"))],
-        within: .seconds(30)
+        within: store.longTimeout
       )
       let storedPairs = answer.responses.first?.responseRange.kvs ?? []
       let bytes = storedPairs.reduce(into: [UInt8]()) { $0 += $1.value }
@@ -372,7 +302,7 @@ package final class EtcdLog: Sendable {
     return words.first.flatMap { UInt64($0, radix: 16) }
   }
 
-  private static func pieces(of payload: [UInt8], at position: UInt64, _ codec: borrowing Mutex<FrameCodec>)
+  static func pieces(of payload: [UInt8], at position: UInt64, _ codec: borrowing Mutex<FrameCodec>)
     throws -> [Data]
   {
     let frame = try codec.withLock { try $0.encode(payload, position: position) }
@@ -382,11 +312,11 @@ package final class EtcdLog: Sendable {
   }
 
   /// A key for a number. All have the same length, so that etcd sorts them by number.
-  private static func sortableKey(_ number: some FixedWidthInteger) -> String {
+  static func sortableKey(_ number: some FixedWidthInteger) -> String {
     number.padded(to: 16, radix: 16)
   }
 
-  private static func text(_ position: UInt64) -> Data { Data("\(position)".utf8) }
+  static func text(_ position: UInt64) -> Data { Data("\(position)".utf8) }
 
   private func missing(_ position: UInt64) -> JournalError {
     JournalError(

@@ -1,4 +1,5 @@
 import Foundation
+package import ReeveModel
 package import ReeveReplication
 import ReeveRuntime
 import ReeveWire
@@ -10,19 +11,25 @@ import ReeveWire
 /// | `cluster` | the cluster's ID in hexadecimal, the version of the keys, and a hash of the cluster's token |
 /// | `head` | the last position of the journal |
 /// | `journal/POSITION/PIECE` | a frame, in pieces that etcd accepts |
-/// | `digests/POSITION/PIECE` | the digest of the trimmed journal from the previous digest to this position |
 /// | `snapshot` | the position, the number of parts and the content version of the snapshot |
 /// | `snapshots/POSITION/PART/PIECE` | the parts of the snapshot, as frames |
 /// | `leader` | the leader, deleted with its lease |
 /// | `masters/ADDRESS` | a standby, deleted with its lease |
 /// | `successor` | the address of the chosen successor |
 /// | `term` | the highest term, if the journal was restored to an earlier state |
+/// | `usage/SLOT` | a sample of the cluster's load |
 package struct EtcdStore: Sendable {
   let client: EtcdClient
   private let prefix: String
 
   /// The time limit for one request. By then, a failed member is noticed.
-  static let timeout = Duration.seconds(2)
+  var timeout: Duration { lease * 2 / 3 }
+  /// The time limit for a read of many values, or for a large deletion.
+  var longTimeout: Duration { lease * 10 }
+  /// The silence after which another master replaces the leader.
+  package var lease: Duration { client.url.lease }
+  /// The reason why etcd can't be used, according to the recent calls of this store. `nil`: it works.
+  package var fault: Refusal? { client.fault }
 
   package init(_ url: EtcdURL) {
     client = EtcdClient(url)
@@ -31,15 +38,18 @@ package struct EtcdStore: Sendable {
 
   /// The size of etcd's database.
   ///
-  /// Newer versions of etcd report it only to the user `root`. For other users it returns an estimate, with
-  /// which old digests are deleted early.
+  /// Newer versions of etcd report it only to the user `root`. For other users it returns an estimate.
   func usage() async throws -> EtcdUsage {
     do {
-      return try await client.usage(within: Self.timeout)
+      return try await measuredUsage()
     } catch let error as JournalError where error.code == .unwritable {
       return EtcdUsage(bytes: client.url.quota / 8 * 3, fileBytes: 0, quota: client.url.quota)
     }
   }
+
+  /// The size of etcd's database, never an estimate.
+  /// - Throws: `JournalError`.
+  package func measuredUsage() async throws -> EtcdUsage { try await client.usage(within: timeout) }
 
   func key(_ name: String) -> Data { Data((prefix + name).utf8) }
 
@@ -50,14 +60,20 @@ package struct EtcdStore: Sendable {
     if comparisons: [Etcdserverpb_Compare] = [],
     _ operations: [Etcdserverpb_RequestOp],
     else failureOperations: [Etcdserverpb_RequestOp] = [],
-    within time: Duration = timeout
+    within time: Duration? = nil
   ) async throws -> Etcdserverpb_TxnResponse {
     var request = Etcdserverpb_TxnRequest()
     (request.compare, request.success, request.failure) = (comparisons, operations, failureOperations)
-    return try await client.transact(request, within: time)
+    // Values get time for a link of 1 Mbit/s.
+    let transferTime = Duration.microseconds(8 * operations.reduce(0) { $0 + $1.requestPut.value.count })
+    return try await client.transact(request, within: time ?? timeout + transferTime)
   }
 
-  private static let version = 4
+  private static let version = 5
+
+  func putCluster(_ id: UInt128, token: String) -> Etcdserverpb_RequestOp {
+    .put(key("cluster"), Data("\(String(id, radix: 16)) \(Self.version) \(token)".utf8))
+  }
 
   /// Reads the ID of the cluster, or stores a new one if there is none.
   /// - Parameters:
@@ -66,10 +82,9 @@ package struct EtcdStore: Sendable {
   /// - Returns: The ID of the cluster.
   /// - Throws: `JournalError`.
   package func cluster(orElse proposed: UInt128, token: String) async throws -> UInt128 {
-    let text = "\(String(proposed, radix: 16)) \(Self.version) \(token)"
     let answer = try await transact(
       if: [.isAbsent(key("cluster"))],
-      [.put(key("cluster"), Data(text.utf8)), .put(key("head"), Data("0".utf8))],
+      [putCluster(proposed, token: token), .put(key("head"), Data("0".utf8))],
       else: [.range(key("cluster"))]
     )
     if answer.succeeded { return proposed }
@@ -118,7 +133,7 @@ package struct EtcdStore: Sendable {
     return try await transact(
       if: [.isAbsent(key("leader"))],
       [.delete(Data(prefix.utf8), through: end)],
-      within: .seconds(30)
+      within: longTimeout
     ).succeeded
   }
 

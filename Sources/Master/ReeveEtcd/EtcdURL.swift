@@ -4,8 +4,8 @@ package import ReeveRuntime
 /// The URL of an etcd cluster, with the prefix of Reeve's keys.
 ///
 /// The format is
-/// `etcd://[USER:PASSWORD@]HOST:PORT[,HOST:PORT…][/PREFIX][?ca=FILE[&cert=FILE&key=FILE]][&quota=SIZE]`. With
-/// `ca`, the connection uses TLS.
+/// `etcd://[USER:PASSWORD@]HOST:PORT[,HOST:PORT…][/PREFIX][?ca=FILE[&cert=FILE&key=FILE]][&quota=SIZE][&lease=TIME]`.
+/// With `ca`, the connection uses TLS.
 package struct EtcdURL: Sendable {
   package struct User: Sendable {
     package let name: String
@@ -27,6 +27,8 @@ package struct EtcdURL: Sendable {
   /// The limit for etcd's database in bytes. It must match etcd's option `--quota-backend-bytes`, which
   /// clients can't read.
   package private(set) var quota: Int64 = 2 << 30
+  /// The silence after which another master replaces the leader. All time limits towards etcd follow from it.
+  package private(set) var lease = Duration.seconds(3)
 
   private static let scheme = "etcd://"
 
@@ -63,13 +65,19 @@ package struct EtcdURL: Sendable {
     var files: [Substring: String] = [:]
     for option in options.split(separator: "&") {
       let words = option.split(separator: "=", maxSplits: 1)
-      guard words.count == 2, ["ca", "cert", "key", "quota"].contains(words[0]) else {
+      guard words.count == 2, ["ca", "cert", "key", "quota", "lease"].contains(words[0]) else {
         throw Self.refusal(
-          "unknown option \(String(option).quoted) (known: ca=FILE, cert=FILE, key=FILE, quota=SIZE)"
+          "unknown option \(String(option).quoted) (known: ca=FILE, cert=FILE, key=FILE, quota=SIZE, lease=TIME)"
         )
       }
       if words[0] == "quota" {
         quota = try Quantity.bytes(String(words[1]), field: "store")
+      } else if words[0] == "lease" {
+        lease = .microseconds(try Quantity.duration(String(words[1]), field: "store").microseconds)
+        // etcd counts whole seconds, and grants no shorter lease.
+        guard (2...60).contains(lease.components.seconds), lease.components.attoseconds == 0 else {
+          throw Self.refusal("lease=\(words[1]) isn't a whole number of seconds from 2s to 60s")
+        }
       } else {
         files[words[0]] = String(words[1])
       }

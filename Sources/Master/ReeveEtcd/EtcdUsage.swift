@@ -3,9 +3,9 @@
 /// When the file reaches the quota, etcd rejects all writes until an administrator acts. Free space inside
 /// the file is reused.
 package struct EtcdUsage: Equatable, Sendable {
-  private let bytes: Int64
+  package let bytes: Int64
   private let fileBytes: Int64
-  private let quota: Int64
+  package let quota: Int64
 
   /// - Parameters:
   ///   - bytes: The used bytes of the file.
@@ -23,14 +23,4 @@ package struct EtcdUsage: Equatable, Sendable {
   /// Whether the database can grow by `extraBytes` bytes and still has space for results. Above its quota, etcd
   /// rejects all writes.
   package func hasRoom(for extraBytes: Int64) -> Bool { bytes + extraBytes <= quota / 20 * 19 }
-
-  /// Selects the digests to delete. They are kept as long as there is enough space.
-  /// - Parameters:
-  ///   - first: The position of the first digest.
-  ///   - last: The position of the last digest.
-  /// - Returns: The last position to delete. `first - 1`: none.
-  package func trim(from first: UInt64, through last: UInt64) -> UInt64 {
-    guard last >= first, bytes > quota / 4 else { return first - 1 }
-    return bytes > quota / 2 ? last : first + (last - first) / 2
-  }
 }

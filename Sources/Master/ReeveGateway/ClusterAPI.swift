@@ -9,16 +9,13 @@ package protocol ClusterAPI: Sendable {
   /// - Returns: copies of the matching jobs, up to the requested number.
   func copies(_ selection: JobCopy.Selection) async -> [JobCopy]
 
-  /// - Returns: the progress of those jobs that exist, in the given order.
-  func jobs(_ numbers: [JobNumber]) async -> [JobProgress]
-
   /// - Returns: the views of those tasks that exist, in the given order.
   func views(of tasks: [TaskNumber]) async -> [TaskView]
 
   func masters() async -> [MasterView]
 
-  /// - Returns: the owners of those jobs that exist.
-  func owners(of jobs: [JobID]) async -> [JobID: String]
+  /// - Returns: all users that have a job, for each of these plain IDs.
+  func owners(of jobs: [JobID]) async -> [JobID: [String]]
 
   /// - Returns: the number of affected tasks, or another count that depends on the command.
   /// - Throws: the reason if the command is rejected. Nothing has changed then.

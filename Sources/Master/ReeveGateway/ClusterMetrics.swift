@@ -1,22 +1,20 @@
-import Hummingbird
-import ReeveRuntime
 import ReeveModel
+package import ReeveRuntime
+import Synchronization
 
-/// Serves the leader's metrics to Prometheus: its own counters and the state of the cluster.
-struct ClusterMetrics: Sendable {
-  let gate: WebGate
+/// The metrics that only the leader has.
+package struct ClusterMetrics: Sendable {
+  let cluster: any ClusterAPI
+  let feed: EventHub
 
-  func add(to router: RouterGroup<WebContext>) {
-    router.get { request, context in
-      let cluster = try gate.admit(request, context, for: .view).cluster
-      var text = MetricsText()
-      if case .overview(let overview) = await cluster.answer(.overview) { Self.write(overview, to: &text) }
-      let masters = await cluster.masters().dropFirst()
-      text.add(.behind, by: "master", masters.map { ($0.address, Double($0.behind)) })
-      text.add(.listeners, Double(cluster.listenerCount))
-      MetricsRegistry.shared.write(to: &text)
-      return text.response
-    }
+  package func text() async -> MetricsText {
+    var text = MetricsText()
+    if case .overview(let overview) = await cluster.answer(.overview) { Self.write(overview, to: &text) }
+    if case .usage(let ledger) = await cluster.answer(.usage) { Self.write(ledger, to: &text) }
+    let standbys = await cluster.masters().dropFirst()
+    text.add(.behind, by: "master", standbys.map { ($0.address, Double($0.behind)) })
+    text.add(.listeners, Double(feed.listenerCount))
+    return text
   }
 
   private static func write(_ overview: ClusterOverview, to text: inout MetricsText) {
@@ -38,6 +36,7 @@ struct ClusterMetrics: Sendable {
     let tally = overview.tally
     text.add(.assigned, Double(tally.assigned))
     text.add(.started, Double(tally.started))
+    text.add(.waits, tally.waits)
     text.add(.ended, by: "reason", failureCountsByReason(tally.ended))
     text.add(.retried, by: "reason", failureCountsByReason(tally.retried).filter { $0.0 != "completed" })
     let counts = tally.locality
@@ -46,6 +45,30 @@ struct ClusterMetrics: Sendable {
     ]
     text.add(.inputStarts, by: "locality", starts.map { ($0.0, Double($0.1)) })
     text.add(.remoteBytes, Double(counts.remoteBytes))
+  }
+
+  /// A sum falls when a lost attempt returns. Prometheus would take that for a restart from 0.
+  private static let highestSums = Mutex<[[String]: Double]>([:])
+
+  private static func write(_ ledger: UsageLedger, to text: inout MetricsText) {
+    let rows = UsageReport(of: ledger, days: 0..<Int.max, by: .userAndRole).rows
+    let counters: [(Metric, String, KeyPath<UsageSum, Double>)] = [
+      (.cpuUsage, "requested", \.requested.cpu), (.cpuUsage, "used", \.usedCPU),
+      (.cpuUsage, "wasted", \.wasted.cpu),
+      (.memoryUsage, "requested", \.requested.memory), (.memoryUsage, "used", \.usedMemory),
+      (.memoryUsage, "wasted", \.wasted.memory), (.gpuUsage, "requested", \.requested.gpu),
+      (.gpuUsage, "wasted", \.wasted.gpu),
+    ]
+    for (metric, kind, path) in counters {
+      for (group, sum) in rows {
+        let (key, amount) = ([metric.rawValue, kind, group.user, group.role], sum[keyPath: path])
+        let highest: Double = highestSums.withLock { sums in
+          sums[key] = max(sums[key] ?? 0, amount)
+          return sums[key] ?? 0
+        }
+        text.add(metric, highest, labels: ["user": group.user, "role": group.role, "kind": kind])
+      }
+    }
   }
 
   /// Includes reasons without failures, so that rates begin at zero.

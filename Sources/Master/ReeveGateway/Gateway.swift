@@ -47,6 +47,8 @@ package struct Gateway: Sendable {
     authenticator = RequestAuthenticator(sessions, settings: settings)
   }
 
+  package var metrics: ClusterMetrics { ClusterMetrics(cluster: cluster, feed: feed) }
+
   /// Serves until the task is cancelled.
   /// - Parameters:
   ///   - address: the address to listen on. Port 0: any free port.
@@ -91,7 +93,10 @@ package struct Gateway: Sendable {
     router.add(middleware: PublicRoutes(handlers: publicAPI, gate: webGate))
     Login(authenticator: authenticator, gate: gate).add(to: router)
     Pages().add(to: router)
-    ClusterMetrics(gate: webGate).add(to: router.group("metrics"))
+    router.get("metrics") { request, context in
+      _ = try webGate.admit(request, context, for: .view)
+      return await metrics.text().response
+    }
     return router
   }
 }

@@ -4,38 +4,45 @@ package import ReeveRuntime
 
 /// The cluster as one caller may use it. The handlers of gRPC and HTTP get nothing else.
 ///
-/// Each function authorizes the caller, and removes the private data of other users from its result. Owners
-/// are looked up only for callers below the level `operator`, once per call.
+/// Each function authorizes the caller, and removes the private data of other users from its result. Job IDs
+/// in its arguments and results have the meaning that they have for the caller.
 package struct GuardedCluster: Sendable {
   package let permit: Permit
   /// The token that came with the request. `nil`: a browser has sent the cookie of its session.
   package let token: UserToken?
-  private let cluster: any ClusterAPI
+  let cluster: any ClusterAPI
   private let feed: EventHub
 
   package init(_ cluster: any ClusterAPI, feed: EventHub, permit: Permit, token: UserToken?) {
     (self.cluster, self.feed, self.permit, self.token) = (cluster, feed, permit, token)
   }
 
+  package typealias TopicNames = [EventHub.Topic: [EventHub.Topic]]
+
   package var caller: Caller { permit.caller }
 
   package func answer(_ query: Query) async -> Answer {
-    do throws(Refusal) { try permit.require(query.action, object: "query") } catch { return .refused(error) }
-    return await redact(await cluster.answer(query))
+    do throws(Refusal) {
+      try permit.require(query.action, object: "query")
+      return await redact(await cluster.answer(try await resolve(query)))
+    } catch { return .refused(error) }
   }
 
-  /// Removes the private data of other users from an answer.
-  package func redact(_ answer: Answer) async -> Answer {
-    guard !caller.ownsAllJobs else { return answer }
-    return answer.redacted(for: caller, owners: await owners(of: answer.jobsWithDetails))
+  /// Removes the private data of other users from an answer, and names its jobs for the caller.
+  private func redact(_ answer: Answer) async -> Answer {
+    await shown(caller.ownsAllJobs ? answer : answer.redacted(for: caller))
   }
 
   /// Copies of jobs, for their names, states and dependencies. Only `TextSearch` may read their commands.
-  package func copies(_ selection: JobCopy.Selection) async -> [JobCopy] { await cluster.copies(selection) }
+  package func copies(_ selection: JobCopy.Selection) async -> [JobCopy] {
+    guard case .job(let id, let skipped, let limit) = selection else {
+      return await cluster.copies(selection)
+    }
+    guard let resolved = try? await resolve([id]) else { return [] }
+    return await cluster.copies(.job(resolved[0], skipped: skipped, limit: limit))
+  }
 
-  package func jobs(_ numbers: [JobNumber]) async -> [JobProgress] { await cluster.jobs(numbers) }
   func masters() async -> [MasterView] { await cluster.masters() }
-  var listenerCount: Int { feed.listenerCount }
 
   package func views(of tasks: [TaskNumber]) async -> [TaskView] {
     guard case .tasks(let views, _) = await redact(.tasks(await cluster.views(of: tasks), next: 0)) else {
@@ -49,8 +56,11 @@ package struct GuardedCluster: Sendable {
     return try await permit.audited(verb, object: object) { () async throws(Refusal) in
       try caller.authorize(command.action)
       try command.validate(of: selectors)
+      var command = command
       if case .removeFramework(let id) = command {
-        _ = try await restrict([TaskSelector(job: id)], for: command.action)
+        command = .removeFramework(
+          JobID(try await restrict([TaskSelector(job: id)], for: command.action)[0].job)
+        )
       }
       return try await cluster.execute(
         command,
@@ -61,18 +71,26 @@ package struct GuardedCluster: Sendable {
   }
 
   /// Subscribes to topics until `leave`.
-  package func listen(to topics: Set<EventHub.Topic>) -> EventSubscriber { feed.listen(to: topics) }
+  /// - Returns: also the requested names of each topic, for `events`.
+  package func listen(to topics: Set<EventHub.Topic>) async throws(Refusal) -> (
+    EventSubscriber, names: TopicNames
+  ) {
+    var names: TopicNames = [:]
+    for topic in topics {
+      var resolved = topic
+      if case .job(let id) = topic { resolved = .job(try await resolve([id])[0]) }
+      if case .task(let task) = topic { resolved = .task(try await resolve([task])[0]) }
+      names[resolved, default: []].append(topic)
+    }
+    return (feed.listen(to: Set(names.keys)), names)
+  }
 
   package func leave(_ listener: EventSubscriber) { feed.leave(listener) }
 
   /// Waits for a subscriber's next events. The list can be empty if the task is cancelled.
-  package func events(for listener: EventSubscriber) async -> [EventHub.TopicEvent] {
-    let events = await listener.next()
-    guard !caller.ownsAllJobs else { return events }
-    let owners = await owners(of: Set(events.compactMap(\.task?.job)))
-    return events.map { event in
-      guard let task = event.task, !caller.may(.readJob, owner: owners[task.job] ?? "") else { return event }
-      return feed.redacted(event)
+  package func events(for listener: EventSubscriber, names: TopicNames) async -> [EventHub.TopicEvent] {
+    await listener.next().flatMap { event in
+      names[event.topic, default: []].map { feed.adapted(event, about: $0, for: caller) }
     }
   }
 
@@ -82,8 +100,7 @@ package struct GuardedCluster: Sendable {
   {
     do throws(Refusal) {
       try caller.authorize(action)
-      guard !caller.ownsAllJobs else { return task }
-      try task.validateNamed()
+      if !caller.ownsAllJobs { try task.validateNamed() }
       return try await restrict([task], for: action)[0]
     } catch {
       if error.code == .denied { permit.record(action.rawValue, object: task.description, refusal: error) }
@@ -96,15 +113,10 @@ package struct GuardedCluster: Sendable {
     _ selectors: [TaskSelector],
     for action: AccessAction
   ) async throws(Refusal) -> [TaskSelector] {
-    guard !caller.ownsAllJobs else { return selectors }
-    let owners = await owners(of: Set(selectors.lazy.flatMap(\.possibleJobs)))
+    guard !caller.ownsAllJobs else { return try await resolve(selectors) }
+    let owners = await owners(of: selectors)
     return try selectors.map { selector throws(Refusal) in
       try caller.restrict(selector, for: action, owners: owners)
     }
-  }
-
-  private func owners(of jobs: Set<JobID>) async -> [JobID: String] {
-    // A viewer may read no job, whichever owner it has.
-    jobs.isEmpty || !caller.may(.readJob, owner: caller.user) ? [:] : await cluster.owners(of: Array(jobs))
   }
 }

@@ -16,16 +16,12 @@ struct Pages: Sendable {
   ]
 
   func add(to router: Router<WebContext>) {
-    // If a browser couldn't load a module, it requests the module again under another path. See `load` in
-    // app.js. Debug builds of the router require the same name for the first part of both paths.
-    for path in ["web/{first}", "web/{first}/{second}"] as [RouterPath] {
-      router.get(path) { request, context in
-        let name = context.parameters.get("second") ?? context.parameters.get("first") ?? ""
-        guard let file = WebFiles.all[name] else {
-          throw Refusal(.notFound, field: "path", "file \(name.quoted) not found")
-        }
-        return Self.send(file, name, request, context)
+    router.get("web/{name}") { request, context in
+      let name = context.parameters.get("name") ?? ""
+      guard let file = WebFiles.all[name] else {
+        throw Refusal(.notFound, field: "path", "file \(name.quoted) not found")
       }
+      return Self.send(file, name, request, context)
     }
     for path in ["", "**"] {
       router.get(RouterPath(path)) { request, context in

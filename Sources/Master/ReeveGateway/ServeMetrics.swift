@@ -1,41 +1,55 @@
+import Glibc
 import HTTPTypes
-package import Hummingbird
+import Hummingbird
 import HummingbirdCore
-package import Logging
+import Logging
 import NIOCore
+import ReeveModel
 package import ReeveRuntime
 
-/// Serves the metrics of this process at `/metrics` until the task is cancelled.
+/// Serves `/metrics` until the process ends, and returns when it listens.
 ///
-/// For roles without any other HTTP service. Requests need no token, because these metrics contain no data of
-/// users. A token would also travel unencrypted.
-@concurrent package func serveMetrics(at address: Address, log: Logger) async throws {
+/// Requests need no token, because metrics contain no data of users. A token would also travel unencrypted.
+/// - Parameters:
+///   - address: The address to listen on. Port 0: any free port.
+///   - collect: Returns the metrics that aren't in the registry of the process.
+/// - Throws: `Refusal` if the address can't be used.
+@concurrent package func startMetricsServer(
+  at address: Address,
+  collect: @escaping @Sendable @concurrent () async -> MetricsText = { MetricsText() }
+) async throws {
+  let log = Logger(label: "reeve.metrics")
+  let opened = Promise<Result<Int, Refusal>>()
   let router = Router(context: BasicRequestContext.self)
-  router.get("metrics") { _, _ in
-    var text = MetricsText()
-    MetricsRegistry.shared.write(to: &text)
-    return text.response
-  }
-  try await Application(
+  router.get("metrics") { _, _ in await collect().response }
+  let application = Application(
     router: router,
     server: .http1(configuration: HTTP1Channel.Configuration(idleTimeout: .seconds(30))),
     configuration: ApplicationConfiguration(address: .hostname(address.host, port: address.port)),
-    onServerRunning: { channel in
-      log.info(
-        "listening",
-        metadata: ["http": "\(address.host):\(channel.localAddress?.port ?? address.port)"]
-      )
-    },
+    onServerRunning: { opened.fulfill(.success($0.localAddress?.port ?? address.port)) },
     logger: log
-  ).run()
+  )
+  Task {
+    do { try await application.run() } catch {
+      let reason = (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "unknown host name"
+      let message = "can't listen on \(address): \(reason)"
+      let hint = "use a free port at an address of this machine"
+      opened.fulfill(.failure(Refusal(.invalid, field: "--metrics", message, hint: hint)))
+    }
+  }
+  let port = try await opened.value.get()
+  log.info("serving metrics", metadata: ["http": "\(address.host):\(port)"])
 }
 
 extension MetricsText {
-  package var response: Response {
-    Response(
+  /// These metrics, followed by those in the registry of the process.
+  var response: Response {
+    var all = self
+    MetricsRegistry.shared.write(to: &all)
+    return Response(
       status: .ok,
       headers: [.contentType: "text/plain; version=0.0.4; charset=utf-8", .cacheControl: "no-store"],
-      body: ResponseBody(byteBuffer: ByteBuffer(string: text))
+      body: ResponseBody(byteBuffer: ByteBuffer(string: all.text))
     )
   }
 }

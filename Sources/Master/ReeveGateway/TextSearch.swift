@@ -21,8 +21,8 @@ package struct TextSearch: Sendable {
     self.selector = selector
   }
 
-  package func isIn(_ copy: JobCopy) -> Bool {
-    isIn(Array(copy.spec.id.text.utf8)) || isIn(Array(copy.spec.name.utf8))
+  package func isIn(_ job: JobProgress) -> Bool {
+    text.isEmpty || isIn(Array(job.id.text.utf8)) || isIn(Array(job.name.utf8))
   }
 
   /// Returns the matching tasks of a job.

@@ -14,6 +14,8 @@ package struct MasterOptions: Sendable {
   /// The address for HTTP, on loopback unless `web` has a certificate. `nil`: the port is ten above that of
   /// `address`, or any free one.
   package var http: Address?
+  /// The address for Prometheus. `nil`: there is none.
+  package var metrics: Address?
   package var web: WebSettings
   /// The etcd store that masters on several machines share. `nil`: the masters share the data directory.
   package var store: EtcdURL?
@@ -28,17 +30,24 @@ package struct MasterOptions: Sendable {
   package var nodeLosses: UInt8
   /// Agents keep files for this time after the end of their job.
   package var keepFinished: TimeSpan
+  /// The archive keeps jobs for this time after their end.
+  package var keepHistory: TimeSpan
+  /// The number of finished jobs that stay in memory. `nil`: the default of the core.
+  package var archiveAfter: Int?
   /// The S3 URL to which the machines of pools copy the files of tasks. `nil`: there is none.
   package var storage: String?
 
   /// The replay of this much takes less than a second.
   package static let defaultSnapshotBytes = 16 << 20
+  /// A year, and time for its report.
+  package static let defaultKeepHistory = TimeSpan.seconds(400 * 86_400)
 
   package init(
     address: Address,
     data: String,
     localAccess: AccessLevel? = .user,
     http: Address? = nil,
+    metrics: Address? = nil,
     web: WebSettings = WebSettings(),
     store: EtcdURL? = nil,
     snapshotBytes: Int = defaultSnapshotBytes,
@@ -46,12 +55,15 @@ package struct MasterOptions: Sendable {
     nodeTimeout: TimeSpan = Limits.defaultNodeTimeout,
     nodeLosses: UInt8 = Limits.defaultNodeLosses,
     keepFinished: TimeSpan = Limits.defaultFileRetention,
+    keepHistory: TimeSpan = defaultKeepHistory,
+    archiveAfter: Int? = nil,
     storage: String? = nil
   ) {
     self.address = address
     self.data = data
     self.localAccess = localAccess
     self.http = http
+    self.metrics = metrics
     self.web = web
     self.store = store
     self.snapshotBytes = snapshotBytes
@@ -59,6 +71,7 @@ package struct MasterOptions: Sendable {
     self.nodeTimeout = nodeTimeout
     self.nodeLosses = nodeLosses
     self.keepFinished = keepFinished
+    (self.keepHistory, self.archiveAfter) = (keepHistory, archiveAfter)
     self.storage = storage
   }
 

@@ -1,4 +1,5 @@
 import GRPCCore
+import ReeveCore
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
@@ -8,17 +9,34 @@ extension MasterRuntime {
   /// The maximum number of nodes that delete files at the same time.
   private static let deletionsMax = 100
   /// A node only moves the files. It deletes them later.
-  private static let deletionTimeout = Duration.seconds(10)
+  private static let deletionTimeout = Duration.seconds(60)
 
   /// Deletes output, files and data of ended jobs.
-  /// - Throws: `Refusal` if there was nothing to delete, or a node can't be reached.
-  @concurrent func deleteFiles(of jobs: [JobID]) async throws(Refusal) {
-    let addressesByNode = await nodeAddresses()
-    // Virtual nodes share an address.
-    let addresses = Dictionary(addressesByNode.filter { !$1.isEmpty }.map { ($1, $0) }, uniquingKeysWith: min)
+  /// - Throws: `Refusal` if a node can't be reached, or if no files were found while a node is lost.
+  @concurrent func deleteFiles(of ids: [JobID]) async throws(Refusal) {
+    var jobs: [JobCopy] = []
+    for id in ids { jobs += await queryCore(copies) { .copiesWanted($0, .job(id)) }.value.prefix(1) }
+    let found = try await deleteFiles(named: Set(jobs.flatMap(\.deletable)))
+    // The files of reused tasks are those of another job.
+    let missing = jobs.first {
+      $0.reusers.isEmpty && $0.spec.files.keptIDs.isEmpty && !found.contains($0.spec.fileID)
+    }
+    guard let missingJob = missing?.spec.id, case .nodes(let allNodes) = await answer(.nodes),
+      allNodes.contains(where: { $0.status.state == .lost })
+    else { return }
+    let searchedText = "on any node that is up\(storage == nil ? "" : " or in the object storage")"
+    throw Refusal(
+      .notFound,
+      "no files of job \"\(missingJob)\" found \(searchedText)",
+      hint: "a lost node may have some; run the command again when it is back"
+    )
+  }
+
+  /// - Returns: Those file IDs that had files.
+  @concurrent func deleteFiles(named jobs: Set<JobID>) async throws(Refusal) -> Set<JobID> {
+    let names = await livingNodes().keys
     var jobsWithFiles: Set<JobID> = []
-    // A new master doesn't know the address of a node before its rack has reported.
-    var silent = Set(addressesByNode.filter { $1.isEmpty }.keys)
+    var silent: Set<String> = []
     await withTaskGroup(of: (String, JobID, Bool?).self) { group in
       var running = 0
       func handleAnswer(_ answer: (node: String, job: JobID, found: Bool?)?) {
@@ -27,9 +45,9 @@ extension MasterRuntime {
         if answer.found == nil { silent.insert(answer.node) }
       }
       for job in jobs {
-        for (address, node) in addresses {
+        for node in names {
           if running < Self.deletionsMax { running += 1 } else { handleAnswer(await group.next()) }
-          group.addTask { (node, job, await self.deleteFiles(of: job, at: address)) }
+          group.addTask { (node, job, await self.deleteFiles(of: job, on: node)) }
         }
       }
       for await answer in group { handleAnswer(answer) }
@@ -43,17 +61,11 @@ extension MasterRuntime {
         hint: "run the command again when the nodes are back"
       )
     }
-    guard let missingJob = jobs.first(where: { !jobsWithFiles.contains($0) }) else { return }
-    let searchedText = "on any node that is up\(storage == nil ? "" : " or in the object storage")"
-    throw Refusal(
-      .notFound,
-      "no files of job \"\(missingJob)\" found \(searchedText)",
-      hint: "if `reeve nodes` shows a lost node, run the command again when it is back"
-    )
+    return jobsWithFiles
   }
 
   /// - Returns: The jobs that had files in the object storage.
-  @concurrent private func deleteStoredFiles(of jobs: [JobID]) async throws(Refusal) -> [JobID] {
+  @concurrent private func deleteStoredFiles(of jobs: Set<JobID>) async throws(Refusal) -> [JobID] {
     guard let storage else { return [] }
     var jobsWithFiles: [JobID] = []
     do {
@@ -69,12 +81,12 @@ extension MasterRuntime {
   }
 
   /// - Returns: Whether the node had files of the job. `nil`: it can't be reached.
-  @concurrent private func deleteFiles(of job: JobID, at address: String) async -> Bool? {
+  @concurrent private func deleteFiles(of job: JobID, on node: String) async -> Bool? {
     var options = callOptions
     options.timeout = Self.deletionTimeout
     var request = Reeve_V1_DeleteFilesRequest()
     request.job = job.text
-    return try? await nodes.call(address) { [request, options] in
+    return try? await nodes.call(node) { [request, options] in
       try await $0.deleteFiles(request, options: options).found
     }
   }

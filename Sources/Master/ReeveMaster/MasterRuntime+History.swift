@@ -20,6 +20,8 @@ extension MasterRuntime {
         .joined(separator: " ")
       explanation.task.details = nil
       return .explained(explanation)
+    case .fileNeeds(let needs):
+      do throws(Refusal) { return .fileNeeds(try archive.complete(needs)) } catch { return .refused(error) }
     case .pools(let view): return .pools(complete(view))
     default: return answer
     }
@@ -56,19 +58,7 @@ extension MasterRuntime {
     }
   }
 
-  /// The address at which the agent of a node serves its files. Empty: unknown.
-  func address(ofNode name: String) async -> String {
-    name.isEmpty ? "" : await nodeAddresses()[name] ?? ""
-  }
-
-  /// The owner of a job. Empty: the job doesn't exist.
-  func owner(ofJob job: JobID) async -> String {
-    let query = Query.jobs(Query.JobFilter(job: job))
-    guard case .jobs(let jobs, _) = await queryCore(answers, { .asked($0, query) }).value else { return "" }
-    return jobs.first?.user ?? ""
-  }
-
-  /// Whether a node is lost or was removed, so that it doesn't help to wait for its address.
+  /// Whether a node is lost or was removed, so that it doesn't help to wait for it.
   func isGone(node name: String) async -> Bool {
     guard !name.isEmpty, case .nodes(let nodes) = await queryCore(answers, { .asked($0, .nodes) }).value
     else {
@@ -77,11 +67,11 @@ extension MasterRuntime {
     return nodes.first { $0.status.name == name }.map { $0.status.state == .lost } ?? true
   }
 
-  /// The addresses of all agents that aren't lost, by the name of their node.
-  func nodeAddresses() async -> [String: String] {
+  /// The nodes that aren't lost, by name.
+  func livingNodes() async -> [String: NodeStatus] {
     guard case .nodes(let nodes) = await queryCore(answers, { .asked($0, .nodes) }).value else { return [:] }
     return Dictionary(
-      nodes.filter { $0.status.state != .lost }.map { ($0.status.name, $0.status.address) },
+      nodes.filter { $0.status.state != .lost }.map { ($0.status.name, $0.status) },
       uniquingKeysWith: { first, _ in first }
     )
   }

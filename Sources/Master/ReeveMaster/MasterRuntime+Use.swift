@@ -1,4 +1,5 @@
 import GRPCCore
+import GRPCNIOTransportHTTP2
 import ReeveCore
 import ReeveModel
 import ReeveRuntime
@@ -8,8 +9,8 @@ import ReeveWire
 extension MasterRuntime {
   /// The maximum number of running tasks whose current usage is requested.
   private static let examinedMax = 100
-  /// The maximum time that an answer waits for a node.
-  private static let nodeReplyTimeout = Duration.seconds(1)
+  /// The maximum time that an answer waits for the usage. A call with a new tunnel takes four round trips.
+  private static let usageTimeout = TimeSpan.seconds(4)
 
   /// Answers a query with data from the core, the history and the nodes.
   @concurrent func answer(_ query: Query) async -> Answer {
@@ -22,14 +23,12 @@ extension MasterRuntime {
     guard case .tasks(var views, let next) = answer else { return answer }
     let running = views.indices.filter { views[$0].state == .running && views[$0].details != nil }
     guard !running.isEmpty, running.count <= Self.examinedMax else { return answer }
-    let addresses = await nodeAddresses()
     let attempts = Dictionary(grouping: running, by: { views[$0].node }).mapValues {
       $0.map { views[$0].attempt }
     }
     let usageByAttempt = await withTaskGroup(of: [AttemptUse].self) { group in
       for (node, attempts) in attempts {
-        guard let address = addresses[node] else { continue }
-        group.addTask { await self.readUse(of: attempts, at: address) }
+        group.addTask { await self.readUse(of: attempts, on: node) }
       }
       return await group.reduce(into: [AttemptID: AttemptUse]()) { usages, nodeUsages in
         for usage in nodeUsages { usages[usage.attempt] = usage }
@@ -50,11 +49,11 @@ extension MasterRuntime {
 
   /// Asks the node of an attempt to change its resources. The node knows best what is free.
   @concurrent func resize(_ request: Reeve_V1_ResizeRequest) async throws(Refusal) -> Reeve_V1_ResizeReply {
-    let address = await awaitAddress(ofNode: request.node)
-    var options = callOptions
-    options.timeout = Self.nodeReplyTimeout * 5
     do {
-      return try await nodes.call(address) { [options] in try await $0.resize(request, options: options) }
+      // `call` could repeat a relative change.
+      return try await nodes.withChannel(to: request.node, awaitsRestart: true) {
+        try await Reeve_V1_NodeFiles.Client(wrapping: $0).resize(request, options: callOptions)
+      }
     } catch {
       throw Refusal(
         .unavailable,
@@ -64,29 +63,16 @@ extension MasterRuntime {
     }
   }
 
-  /// Waits for the node's address. After the start of a master, nodes take a second or two to register.
-  private func awaitAddress(ofNode name: String) async -> String {
-    let end = ContinuousClock.now + .seconds(5)
-    var nodeAddress = await address(ofNode: name)
-    while nodeAddress.isEmpty, .now < end, (try? await Task.sleep(for: .milliseconds(50))) != nil {
-      nodeAddress = await address(ofNode: name)
-    }
-    return nodeAddress
-  }
-
   /// Reads the usage of attempts from a node. Empty: the node can't be reached.
-  @concurrent private func readUse(of attempts: [AttemptID], at address: String) async -> [AttemptUse] {
-    var options = callOptions
-    options.timeout = Self.nodeReplyTimeout
+  @concurrent private func readUse(of attempts: [AttemptID], on node: String) async -> [AttemptUse] {
     var request = Reeve_V1_ReadUseRequest()
     request.attempts = attempts.map(\.rawValue)
-    do {
-      let reply = try await nodes.call(address) { [request, options] in
-        try await $0.readUse(request, options: options)
+    let reply = LatestValue<Reeve_V1_ReadUseReply>()
+    try? await openStream(answeredWithin: Self.usageTimeout) { [request, nodes] _ in
+      reply.value = try await nodes.call(node, awaitsRestart: false) {
+        try await $0.readUse(request, options: callOptions)
       }
-      return try reply.uses.map { try AttemptUse(wire: $0) }
-    } catch {
-      return []
     }
+    return reply.value?.uses.compactMap { try? AttemptUse(wire: $0) } ?? []
   }
 }

@@ -32,15 +32,20 @@ final class MasterRuntime: Sendable {
   let frameworks = LockedDictionary<SessionNumber, Outbox<FrameworkMessage>>()
   let subscribers = LockedDictionary<SessionNumber, PendingSubscription>()
   private let frameworkRequests = LockedDictionary<RequestNumber, PendingRequest>()
-  let nodes: NodeChannels
+  let nodes = NodeTunnels()
   /// `nil`: the cluster has no object storage.
   let storage: ClusterStorage?
   let history: FileHistory
+  let archive: JobArchive
+  let keepFinished: TimeSpan
+  let lookUps = DispatchQueue(label: "archive look-ups")
   let commitTimes = CommitTimes()
   let recentCommands = RecentCommands()
   let awsCache = AWSCache()
   /// The address of this master, and all masters. `nil`: it doesn't listen yet.
   let listeningGroup = LatestValue<(own: Address, group: MasterGroup)>()
+  /// The addresses of the current masters, comma-separated, for clients, racks and nodes.
+  let masterList = LatestValue<String>()
   private let offers = Metric.offers.counter
   private let refusalCounter = Metric.refused.counter
   private let room: JournalCapacity
@@ -51,6 +56,7 @@ final class MasterRuntime: Sendable {
   enum RackMessage: Sendable {
     case assignment(RackAssignment)
     case orders(RackCommands)
+    case tunnels([UInt32: UInt64])
     case heartbeat
     case refused(String)
   }
@@ -61,7 +67,7 @@ final class MasterRuntime: Sendable {
   }
 
   enum FollowMessage: Sendable {
-    case changed(TaskView, nodeAddress: String)
+    case changed(TaskView)
     case refused(Refusal)
   }
 
@@ -118,6 +124,8 @@ final class MasterRuntime: Sendable {
     logins: LoginIssuer,
     room: JournalCapacity,
     history: FileHistory,
+    archive: JobArchive,
+    keepFinished: TimeSpan,
     storage: ClusterStorage?,
     clock: BootClock,
     log: Logger
@@ -127,11 +135,11 @@ final class MasterRuntime: Sendable {
     self.token = token
     self.room = room
     self.history = history
+    (self.archive, self.keepFinished) = (archive, keepFinished)
     self.storage = storage
     self.clock = clock
     self.logins = logins
     certificate = ProcessCertificate(.master, issuedBy: logins.authority)
-    nodes = NodeChannels(certificate)
     loop = CoreLoop(clock: clock)
   }
 
@@ -146,15 +154,27 @@ final class MasterRuntime: Sendable {
     var core = MasterCore(settings: settings, restoring: files.takeState())
     clock.advance(after: files.restored.wall)
     try files.replay { position, entries, wall, bytes in
-      for entry in entries { core.replay(entry) }
+      for entry in entries {
+        files.repairArchive(entry, on: core.state)
+        core.replay(entry)
+      }
       clock.advance(after: wall)
       compactor.appended(bytes: bytes, at: position)
+    }
+    changeArchive { try archive.reconcile(with: core.state) }
+    if !archive.isComplete {
+      log.error(
+        "archive incomplete, old jobs and results may be missing",
+        metadata: ["path": "\(archive.file.path)"]
+      )
     }
     if let warning = clockWarning(clock) {
       log.warning("clock behind journal", metadata: ["reason": "\(warning)"])
     }
     activeCredentials.replace(with: Set(core.state.credentials.records.keys))
     let term = try files.nextTerm(after: core.state.term, knownTerm)
+    Metric.term.meter.set(term.rawValue)
+    Metric.storeFull.meter.set(0)
     let writer = JournalWriter(
       under: lease,
       clock: clock,
@@ -176,7 +196,10 @@ final class MasterRuntime: Sendable {
       ]
     )
     post(.leading(term))
-    loop.start("master core", core: core) { writer.submit($0) }
+    loop.start("master core", core: core) { [self] effects in
+      startLookUps(in: effects)
+      writer.submit(effects)
+    }
     return writer
   }
 
@@ -186,6 +209,7 @@ final class MasterRuntime: Sendable {
     } else {
       log.info("disk space recovered")
     }
+    Metric.storeFull.meter.set(shortage == nil ? 0 : 1)
     post(.diskChanged(isLow: shortage != nil))
   }
 
@@ -196,6 +220,7 @@ final class MasterRuntime: Sendable {
 
   /// Validates a job that the permit has admitted, and passes it to the core. The result is recorded.
   func submit(_ spec: JobSpec, by permit: Permit) -> Promise<Result<Submission, Refusal>> {
+    StageTrace.shared?.end(.request)
     var submission = PendingSubmission(id: spec.id, permit: permit)
     let bytes: Int
     do throws(Refusal) {
@@ -211,7 +236,10 @@ final class MasterRuntime: Sendable {
     let hasRoom = room.promise(bytes)
     submission.room = hasRoom ? bytes : 0
     submissions.insert(submission, for: number)
-    post(MasterEvent.submitted(number, spec, hasRoom: hasRoom).limited(to: permit.caller))
+    post([
+      .callerSeen(permit.caller),
+      MasterEvent.submitted(number, spec, hasRoom: hasRoom).limited(to: permit.caller),
+    ])
     return submission.reply
   }
 
@@ -312,7 +340,11 @@ final class MasterRuntime: Sendable {
     // The entries of a turn are performed before its answers, so a new credential works at once.
     case .record(.accessChanged(.recorded(let record))): activeCredentials.insert(record.id)
     case .record(.accessChanged(.dropped(let ids))): activeCredentials.remove(ids)
-    case .record(let entry): commitTimes.recordEntry(entry)
+    case .record(let entry):
+      commitTimes.recordEntry(entry)
+      applyToArchive(entry)
+    case .archive(let rows): store(rows)
+    case .lookUp: break
     case .assign(let session, let assignment):
       log.notice(
         "rack assigned to scheduler",
@@ -352,8 +384,7 @@ final class MasterRuntime: Sendable {
       subscribers.remove(session)?.record(refusal)
       frameworks[session]?.post(.refused(refusal))
     case .watchEnded(let request, let refusal): watches[request]?.post(.ended(refusal))
-    case .followed(let request, let task, let address):
-      follows[request]?.post(.changed(task, nodeAddress: address))
+    case .followed(let request, let task): follows[request]?.post(.changed(task))
     case .followRefused(let request, let refusal): follows[request]?.post(.refused(refusal))
     }
   }

@@ -25,11 +25,14 @@ import ReeveWire
     withIntermediateDirectories: true,
     attributes: [.posixPermissions: 0o700]
   )
+  try StoreLayout(options.data).check(usesEtcd: options.store != nil)
   let token = try Token.readOrCreate(options.data + "/token")
   let logins = try LoginIssuer(token)
   LocalLogins(issuer: logins, data: options.data, access: options.localAccess).serve(log: log)
+  let metrics = MasterMetrics()
+  try await metrics.start(options)
   guard let succession = try await waitForLeadership(options, token, ending, log) else { return }
-  try await lead(succession, options, token, logins, ending, log)
+  try await lead(succession, options, token, logins, metrics, ending, log)
 }
 
 /// Whether the process must end, both for code that polls and for code that waits.
@@ -86,6 +89,7 @@ private struct MasterEnding {
   _ options: MasterOptions,
   _ token: Token,
   _ logins: LoginIssuer,
+  _ metrics: MasterMetrics,
   _ ending: MasterEnding,
   _ log: Logger
 ) async throws {
@@ -96,23 +100,23 @@ private struct MasterEnding {
     after: succession.followed.take(),
     replica: succession.replica,
     isCopy: succession.replica != nil
-  ) {
-    log.warning("journal problem", metadata: ["reason": "\($0)"])
-  }
+  ) { log.warning("journal problem", metadata: ["reason": "\($0)"]) }
+  files.importBackup(of: StoreLayout(options.data), log: log)
   let runtime = MasterRuntime(
     cluster: files.cluster,
     token: token,
     logins: logins,
     room: files.journal.room,
     history: files.history,
+    archive: files.archive,
+    keepFinished: options.keepFinished,
     storage: try options.storage.map { try ClusterStorage($0, of: files.cluster) },
     clock: BootClock(),
     log: log
   )
   let compactor = Compactor(files.compaction, after: files.restored, minimum: options.snapshotBytes, log: log)
   let writer = try runtime.start(files, compactor, options.core, under: lease, after: succession.term)
-  runtime.compareStorage(in: options.data)
-  runtime.maintainStorage(keptFor: options.keepFinished)
+  startMaintenance(of: runtime, options)
   let replica = succession.replica
   keeper.follow { replica?.isAppending ?? writer.isWriting ? nil : runtime.countTurns() }
   // The standby's proxies release the ports here.
@@ -124,8 +128,10 @@ private struct MasterEnding {
   try await withThrowingTaskGroup(of: Void.self) { group in
     let port = try await start(listener, in: &group)
     group.addTask { for await _ in ending.endSignal {} }
-    group.addTask { await entrances.history.run(runtime) }
+    group.addTask { await runtime.nodes.run(runtime) }
+    group.addTask { await entrances.history.run(runtime, etcd: lease as? EtcdLease, data: options.data) }
     let ownAddress = Address(host: address.host, port: port)
+    metrics.becomeLeader(of: entrances.gateway.metrics)
     let http = try await entrances.gateway.open(
       at: (succession.proxies.map { [$0.http] } ?? []) + options.httpAddresses(beside: ownAddress),
       in: &group,
@@ -133,7 +139,7 @@ private struct MasterEnding {
     )
     // If HTTP listens on all interfaces, others can reach it at the host name of `ownAddress`.
     let page = http.isAnywhere ? Address(host: ownAddress.host, port: http.port) : http
-    keeper.listens(at: ownAddress, http: page)
+    keeper.listens(at: ownAddress, http: page, announcingIn: runtime.masterList)
     cluster.masterGroup.listens(at: "\(ownAddress)", http: "\(page)")
     runtime.listeningGroup.value = (ownAddress, cluster.masterGroup)
     log.info("listening", metadata: ["address": "\(ownAddress)", "http": "\(http)"])
@@ -147,6 +153,12 @@ private struct MasterEnding {
     // without calling finish()").
     await leave(after: .milliseconds(10))
   }
+}
+
+private func startMaintenance(of runtime: MasterRuntime, _ options: MasterOptions) {
+  runtime.compareStorage(in: options.data)
+  runtime.maintainStorage(keptFor: options.keepFinished)
+  runtime.maintainArchive(keptFor: options.keepHistory)
 }
 
 /// Closes the journal and gives up the lease. It blocks the calling thread.
@@ -165,6 +177,7 @@ extension MasterOptions {
     settings.nodeTimeout = nodeTimeout
     settings.lossesMax = nodeLosses
     settings.keepFinished = keepFinished
+    if let archiveAfter { settings.finishedMax.jobs = archiveAfter }
     settings.hasStorage = storage != nil
     return settings
   }

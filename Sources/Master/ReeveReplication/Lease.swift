@@ -6,6 +6,9 @@ package protocol Lease: Sendable {
   /// Whether this master may act now. Effects leave only while it is `true`.
   var isHeld: Bool { get }
 
+  /// Whether the lease isn't held, and no renewal will change that.
+  var isLost: Bool { get }
+
   /// Publishes the leader's addresses for gRPC and for HTTP.
   func listens(at address: String, http: String)
 
@@ -18,4 +21,8 @@ package protocol Lease: Sendable {
 
   /// The leader, followed by the standbys.
   func masters() -> [MasterRecord]
+}
+
+extension Lease {
+  package var isLost: Bool { !isHeld }
 }

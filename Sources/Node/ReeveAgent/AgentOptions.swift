@@ -1,3 +1,4 @@
+import Logging
 import ReeveCloud
 package import ReeveCore
 package import ReeveModel
@@ -16,6 +17,9 @@ package struct AgentMembership: Sendable {
   package var attributes: [TaskTemplate.Variable]
   /// Custom resources, sorted by name, without duplicates.
   package var units: [CustomResourceAmount]
+  let dialer: AgentDialer
+  /// The address for other agents. `nil`: the agent doesn't listen yet.
+  let address = LatestValue<NodeAddress>()
 
   package init(
     node: String,
@@ -33,6 +37,7 @@ package struct AgentMembership: Sendable {
     self.resources = resources
     self.attributes = attributes
     self.units = units
+    dialer = AgentDialer(masters, as: certificate, log: Logger(label: "reeve.agent.\(node)"))
   }
 }
 
@@ -57,10 +62,13 @@ extension AgentMembership {
 package struct AgentReach: Sendable {
   /// The address to listen on. Port 0: any free port.
   package var address: Address
-  /// The address for the master and other agents. `nil`: the one that the process listens on.
+  /// The address for other agents. `nil`: the one that the process listens on.
   package var advertised: Address?
+  /// Whether the agent announces the IP address from which it reaches the masters, also after a change.
+  let followsRoute: Bool
 
-  package init(address: Address, advertised: Address? = nil) {
+  package init(address: Address, advertised: Address? = nil, followsRoute: Bool = false) {
+    self.followsRoute = followsRoute || address.isAnywhere && advertised == nil
     self.address = address
     self.advertised = advertised
   }

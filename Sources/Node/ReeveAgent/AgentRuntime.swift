@@ -9,11 +9,13 @@ import ReeveModel
 final class AgentRuntime<Tasks: Executor>: Sendable {
   let membership: AgentMembership
   let fence: FencingRecord
+  let tunnel: MasterTunnel
   let sessions = SequenceGenerator()
   let racks = LockedDictionary<SessionNumber, Outbox<NodeUpMessage>>()
   let node = LatestValue<NodeNumber>()
   /// Posts an event to the core.
   let post: @Sendable (AgentEvent) -> Void
+  private let acceptor: ConnectionAcceptor
   private let tasks: Tasks
   /// `nil`: the node has no files to lose.
   private let writeSyncer: WriteSyncer?
@@ -29,6 +31,7 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     _ membership: AgentMembership,
     tasks: Tasks,
     fence: FencingRecord,
+    acceptor: ConnectionAcceptor,
     writes: WriteSyncer? = nil,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
@@ -36,9 +39,25 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     self.membership = membership
     self.tasks = tasks
     self.fence = fence
+    self.acceptor = acceptor
+    tunnel = MasterTunnel(membership.dialer, servedBy: acceptor, log: log)
     self.writeSyncer = writes
     self.log = log
     self.post = post
+  }
+
+  /// Takes the IP address from which the machine reaches the masters now, for the next registration.
+  func followRoute() async {
+    let master = membership.masters.current
+    guard let old = membership.address.value?.direct, let host = await onThread({ master.localHost() }) else {
+      return
+    }
+    let new = Address(host: host, port: old.port)
+    guard new != old, !new.isLoopback else { return }
+    // This fails if the agent listens there already. After another failure, the master relays.
+    try? await acceptor.listen(at: new)
+    membership.address.value = NodeAddress(membership.node, at: new)
+    log.info("address changed", metadata: ["address": "\(new)"])
   }
 
   /// Performs an effect on the core's thread.
@@ -55,13 +74,20 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
     case .state(let session, let registration): racks[session]?.post(.statement(registration))
     case .report(let session, let report):
       if let usage = report.usage { measure(usage) }
+      if let trace = StageTrace.shared, let end = report.ends.first {
+        trace.end(.supervisor, at: end.started)
+        trace.end(.process, at: end.ended)
+        trace.end(.agentBack)
+      }
       racks[session]?.post(.report(report))
     case .spawn(let spawns):
       launches.increment(by: spawns.count)
+      StageTrace.shared?.end(.agent)
       tasks.spawn(spawns, on: node.value ?? NodeNumber(0))
     case .notify(let messages): tasks.notify(messages)
     case .save(let attempt): tasks.save(attempt)
-    case .resize(let attempt, let resources): tasks.resize(attempt, to: resources)
+    case .resize(let attempt, let resources, let limit):
+      tasks.resize(attempt, to: resources, timeLimit: limit)
     case .answer(let ticket, let result): tasks.answer(ticket, result)
     case .warn(let attempt, let signal): tasks.signal(attempt, signal)
     case .kill(let attempt, let reason, let grace): tasks.kill(attempt, reason, grace: grace)

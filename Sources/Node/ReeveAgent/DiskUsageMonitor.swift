@@ -10,7 +10,7 @@ struct DiskUsageMonitor: Sendable {
   let cleaner: FileCleaner
   let post: @Sendable (AgentEvent) -> Void
 
-  private static let interval = Duration.milliseconds(500)
+  private static let interval = TimeSpan.milliseconds(500)
   /// The pause after a measurement, as a multiple of its duration. Measuring therefore takes at most a
   /// twentieth of a CPU.
   private static let pauseFactor = 20
@@ -22,16 +22,22 @@ struct DiskUsageMonitor: Sendable {
 
   /// Measures until cancelled.
   @concurrent func runUntilCancelled() async {
-    await withTaskExecutorPreference(FileThreads.shared) { await watch() }
+    // One thread waits and measures. A sleeping task would wake three threads each time.
+    let cancellation = MonotonicSemaphore()
+    await withTaskCancellationHandler {
+      await withTaskExecutorPreference(FileThreads.shared) { await watch(until: cancellation) }
+    } onCancel: {
+      cancellation.signal()
+    }
   }
 
-  @concurrent private func watch() async {
+  @concurrent private func watch(until cancellation: MonotonicSemaphore) async {
     let (clock, shortPath) = (ContinuousClock(), processes.environment.shortPath)
     // The slots of another node may be on a file system that doesn't answer.
     Thread.detachNewThread { shortPath.removeStaleLinks() }
     var (attemptsDue, renewalDue) = (clock.now, clock.now)
     var wasLow = false
-    while !Task.isCancelled {
+    repeat {
       if renewalDue <= clock.now, !processes.live.running.isEmpty {
         shortPath.renew()
         renewalDue = clock.now + Self.shortPathRenewalInterval
@@ -51,7 +57,6 @@ struct DiskUsageMonitor: Sendable {
         if isLow || !sample.isLow { post(.diskMeasured(sample)) }
         processes.disk.noteLargestConsumer(in: sample)
       }
-      do { try await Task.sleep(for: Self.interval) } catch { return }
-    }
+    } while !cancellation.wait(for: Self.interval)
   }
 }

@@ -11,7 +11,7 @@ protocol Executor: Sendable {
   /// Sends a signal that informs an attempt, and doesn't stop it.
   func signal(_ attempt: AttemptID, _ number: Int32)
   /// Changes the resources of an attempt.
-  func resize(_ attempt: AttemptID, to resources: Resources)
+  func resize(_ attempt: AttemptID, to resources: Resources, timeLimit: TimeSpan?)
   /// Answers the request with this ticket. The result contains the attempt's current resources, or the reason
   /// for the refusal.
   func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>)

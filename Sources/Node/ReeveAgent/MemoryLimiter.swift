@@ -71,7 +71,7 @@ struct MemoryLimiter: Sendable {
       let kills = isByKernel ? [] : MemoryWatch(offered: limit).excess(of: tasks)
       if !kills.isEmpty { supervisor.kill(kills) }
       let pause = max(Self.measurementInterval, (ContinuousClock.now - start) * Self.pausePart)
-      do { try await Task.sleep(for: pause) } catch { return }
+      await MonotonicTimer.shared.sleep(for: pause)
     }
   }
 

@@ -157,11 +157,11 @@ struct NodeDisk: Sendable {
   private static func explain(_ usedText: String, of tag: AttemptMetadata, mustGo: Bool) -> String {
     let requested = tag.resources.disk > 0 ? Quantity.text(bytes: tag.resources.disk) : "none"
     guard mustGo else {
-      return "The task used \(usedText) of disk space, but requested \(requested). Request more with --disk."
+      return "The task used \(usedText) of disk space, but requested \(requested)."
     }
     return
       "The node's disk was nearly full, and \(tag.name) was the largest consumer. It used \(usedText), and "
-      + "requested \(requested). Its files were removed. Request the space with --disk."
+      + "requested \(requested). Its files were removed."
   }
 }
 

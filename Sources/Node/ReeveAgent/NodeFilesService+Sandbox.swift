@@ -2,11 +2,11 @@ import Foundation
 import GRPCCore
 import ReeveModel
 import ReeveNode
+import ReeveRuntime
 import ReeveWire
 
 // Serves the files that tasks leave in their sandboxes.
 extension NodeFilesService {
-  private static let partBytes: Int64 = 256 << 10
   /// Entries of a list per message.
   private static let pageMax = 500
 
@@ -58,7 +58,7 @@ extension NodeFilesService {
       var offset: Int64 = 0
       var reply = Reeve_V1_FilesReply()
       repeat {
-        let bytes = try file.read(from: offset, atMost: Int(min(Self.partBytes, file.size - offset)))
+        let bytes = try file.read(from: offset, atMost: min(chunkBytesMax, Int(file.size - offset)))
         offset += Int64(bytes.count)
         reply.data = Data(bytes)
         reply.ends = bytes.isEmpty || offset >= file.size

@@ -19,7 +19,6 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
 
   var store: DataStore { fetcher.store }
 
-  private static let chunk = 256 << 10
   /// The interval at which the output of a running task is checked.
   private static let outputPollInterval = Duration.milliseconds(50)
 
@@ -116,7 +115,7 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     to response: RPCWriter<Reeve_V1_LogChunk>,
     from offset: inout UInt64
   ) async throws {
-    let count = request.limit == 0 ? Self.chunk : min(Self.chunk, Int(request.limit))
+    let count = request.limit == 0 ? chunkBytesMax : min(chunkBytesMax, Int(request.limit))
     while true {
       let (piece, size) = try await sandboxes.access(source) { [offset] in
         let piece = try sandboxes.read(source, from: offset, count: count)

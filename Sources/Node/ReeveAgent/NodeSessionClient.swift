@@ -11,10 +11,14 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
   let log: Logger
   /// Limits how many nodes of this process connect at the same time. `nil`: no limit.
   var connecting: AsyncSemaphore?
+  /// See `AgentReach`.
+  var followsRoute = false
   var onWelcome: @Sendable () -> Void = {}
 
   /// The silence after which the rack scheduler counts as disconnected.
   private static var heartbeatTimeout: TimeSpan { .seconds(3) }
+
+  private var masters: MasterEndpoints { runtime.membership.masters }
 
   @concurrent func runUntilCancelled() async {
     await keepOpen("rack scheduler", log: log, timeout: Self.heartbeatTimeout) { timeout in
@@ -26,12 +30,21 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       try runtime.fence.bind(to: cluster)
       runtime.node.value = NodeNumber(location.node)
       runtime.post(.placed(NodeNumber(location.node)))
-      let address = try rackAddress(in: location)
+      if followsRoute { await runtime.followRoute() }
       let orphaned = Outbox<Void>()
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
-          try await withChannel(to: address, .rack, credentials: runtime.membership.credentials) { channel in
-            try await open(on: channel, within: timeout, pass, location: location, orphaned: orphaned)
+          // The rack scheduler may hang. The timeout grows, so the node could be lost before it finds the new one.
+          let inquiry = Task {
+            await MonotonicTimer.shared.sleep(for: Self.heartbeatTimeout + masters.allowance)
+            if !Task.isCancelled { orphaned.post(()) }
+          }
+          defer { inquiry.cancel() }
+          let connection = try await connect(to: location, within: timeout)
+          defer { connection.opened.close() }
+          try await open(on: connection, within: timeout, location: location, orphaned: orphaned) {
+            inquiry.cancel()
+            pass?.release()
           }
         }
         group.addTask { try await awaitSuccessor(of: location, orphaned) }
@@ -42,10 +55,38 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
   }
 
   /// A rack scheduler that listens on all interfaces is expected on the master's machine.
-  private func rackAddress(in location: Reeve_V1_LocateReply) throws -> Address {
-    let address = try Address(parsing: location.address)
-    return address.isAnywhere
-      ? Address(host: runtime.membership.masters.current.host, port: address.port) : address
+  private func rackAddress(_ text: String) throws -> Address {
+    let address = try Address(parsing: text)
+    return address.isAnywhere ? Address(host: masters.current.host, port: address.port) : address
+  }
+
+  /// Connects to the node's rack scheduler. If only another one answers, the master is notified.
+  @concurrent private func connect(to location: Reeve_V1_LocateReply, within timeout: TimeSpan) async throws
+    -> PeerConnection
+  {
+    let dialer = Dialer(.rack, credentials: runtime.membership.credentials)
+    let assigned: Dialer.Group = ([try rackAddress(location.address)], .seconds(1) + masters.allowance)
+    let limit = timeout + masters.allowance
+    do { return try await dialer.connect(to: [assigned], within: limit) } catch {
+      // A busy rack scheduler gets a second try with more time.
+      let deservesTime = (error as? PeerTimeout)?.mayBeBusy == true && timeout == Self.heartbeatTimeout
+      let alternatives = try location.alternatives.map(rackAddress)
+      // The assigned one takes part, because the whole network may have been down until now.
+      guard !deservesTime, !alternatives.isEmpty,
+        let reached = try? await dialer.connect(
+          to: [assigned, (alternatives, .zero)],
+          within: limit + masters.allowance
+        )
+      else { throw error }
+      guard !assigned.addresses.contains(reached.address),
+        let index = alternatives.firstIndex(of: reached.address)
+      else { return reached }
+      reached.opened.close()
+      var complaint = Reeve_V1_LocateRequest()
+      (complaint.unreachable, complaint.reached) = (location.address, location.alternatives[index])
+      _ = try await locate(complaint, within: timeout)
+      throw error
+    }
   }
 
   /// Returns when a master names a newer rack scheduler for this node. It asks only while the current one has
@@ -67,32 +108,34 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
     }
   }
 
-  @concurrent private func locate(within timeout: TimeSpan) async throws -> Reeve_V1_LocateReply {
-    try await runtime.membership.masters.withChannel(credentials: runtime.membership.credentials) {
-      try await locate(on: $0, within: timeout)
-    }
-  }
-
   @concurrent private func locate(
-    on channel: Channel,
+    _ complaint: Reeve_V1_LocateRequest = Reeve_V1_LocateRequest(),
     within timeout: TimeSpan
   ) async throws -> Reeve_V1_LocateReply {
-    var request = Reeve_V1_LocateRequest()
+    var request = complaint
     request.node = runtime.membership.node
     request.rack = runtime.membership.rack ?? ""
     request.cluster = .init(runtime.fence.cluster?.bytes ?? [])
-    var options = callOptions
-    // The master answers some seconds later if the node's rack has no rack scheduler yet.
-    options.timeout = .microseconds(timeout.microseconds) + .seconds(2)
-    return try await Reeve_V1_Directory.Client(wrapping: channel).locate(request, options: options)
+    return try await masters.withChannel(credentials: runtime.membership.credentials, within: timeout) {
+      [request] channel in
+      // The master answers some seconds later if the node's rack has no rack scheduler yet.
+      let limit = timeout + masters.allowance + .seconds(2)
+      var options = callOptions
+      options.timeout = .microseconds(limit.microseconds)
+      do {
+        return try await Reeve_V1_Directory.Client(wrapping: channel).locate(request, options: options)
+      } catch let error as RPCError where error.code == .deadlineExceeded {
+        throw PeerTimeout(span: limit, mayBeBusy: true)
+      }
+    }
   }
 
   @concurrent private func open(
-    on channel: Channel,
+    on connection: PeerConnection,
     within timeout: TimeSpan,
-    _ pass: AsyncSemaphore.Pass?,
     location: Reeve_V1_LocateReply,
-    orphaned: Outbox<Void>
+    orphaned: Outbox<Void>,
+    onAnswer: @escaping @Sendable () -> Void
   ) async throws {
     let session = SessionNumber(runtime.sessions.next())
     let outbox = Outbox<NodeUpMessage>()
@@ -102,26 +145,23 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       runtime.post(.rackDisconnected(session))
     }
     runtime.post(.rackConnected(session))
-    try await openStream(answeredWithin: timeout) { answered in
-      // The rack scheduler may hang. The timeout grows, so the node could be lost before it finds the new one.
-      let inquiry = Task {
-        await MonotonicTimer.shared.sleep(for: Self.heartbeatTimeout)
-        if !Task.isCancelled, answered.value != true { orphaned.post(()) }
-      }
-      defer { inquiry.cancel() }
-      try await Reeve_V1_NodeSession.Client(wrapping: channel).open(
+    let stream = LatestValue<DirectStream>()
+    try await openStream(answeredWithin: timeout + connection.allowance) { answered in
+      try await Reeve_V1_NodeSession.Client(wrapping: connection.opened.channel).open(
         options: callOptions,
         requestProducer: { writer in
-          try await pump(outbox) { try await writer.write($0) { $0.wire(at: location) } }
+          try await writer.write(outbox, on: stream) { $0.wire(at: location, of: runtime.membership) }
         },
         onResponse: { response in
           answered.value = true
-          pass?.release()
+          stream.value = DirectStream(response.metadata)
+          onAnswer()
           try await converse(
             outbox: outbox,
             heartbeat: .heartbeat,
-            heartbeatTimeout: Self.heartbeatTimeout,
+            heartbeatTimeout: Self.heartbeatTimeout + connection.allowance,
             inbound: response.messages,
+            on: stream.value,
             handle: { try handle($0, on: session, orphaned) }
           )
         }
@@ -138,8 +178,11 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
     case .welcome(let wire):
       runtime.post(.rackWelcomed(session, try Generation(wire: wire.generation)))
       onWelcome()
+    case .tunnel(let request): runtime.tunnel.open(for: request)
     case .orders(let wire): runtime.post(.rackOrdered(session, try NodeCommands(wire: wire)))
-    case .heartbeat(let heartbeat): if heartbeat.withoutMaster { orphaned.post(()) }
+    case .heartbeat(let heartbeat):
+      masters.learn(heartbeat.masters)
+      if heartbeat.withoutMaster { orphaned.post(()) }
     case nil:
       throw RPCError(code: .invalidArgument, message: "the rack scheduler sent an empty message")
     }
@@ -147,12 +190,13 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
 }
 
 extension NodeUpMessage {
-  fileprivate func wire(at location: Reeve_V1_LocateReply) -> Reeve_V1_NodeUp {
+  fileprivate func wire(at location: Reeve_V1_LocateReply, of node: AgentMembership) -> Reeve_V1_NodeUp {
     var upMessage = Reeve_V1_NodeUp()
     switch self {
     case .statement(let registration):
       upMessage.statement = Reeve_V1_NodeStatement(registration)
       upMessage.statement.`protocol` = protocolVersion
+      if let address = node.address.value { upMessage.statement.address = address.description }
       upMessage.statement.cluster = location.cluster
       upMessage.statement.rack = location.rack
       upMessage.statement.ticket = location.ticket

@@ -75,11 +75,13 @@ extension ProcessExecutor {
     verdict?.explain(&end)
     if end.reason == .driverFailed, let verdict { drivers.monitor.checkSoon(verdict.imageUse.driver) }
     let mustFreeDisk = disk.review(&end, of: process, tag)
+    var outputs = data.outputs[attempt] ?? TaskOutputs()
     if tag.hasData {
       let problem = data.collect(
         attempt,
         in: sandboxes.workDirectory(of: attempt, name: tag.name),
-        publishing: end.reason == .none
+        publishing: end.reason == .none,
+        report: { outputs.files = $0 }
       )
       if let problem { (end.reason, end.detail) = (.dataMissing, TaskEnd.Detail(message: problem)) }
       if problem != nil, let reason = data.stopReason(of: attempt) {
@@ -95,7 +97,7 @@ extension ProcessExecutor {
       let tails = hasOutput ? sandboxes.tails(of: attempt, tag) : ([], [])
       let message = end.detail?.message ?? ""
       end.detail = TaskEnd.Detail(message: message, stdoutTail: tails.0, stderrTail: tails.1)
-    } else if let outputs = data.outputs[attempt] {
+    } else if !outputs.isEmpty {
       end.detail = TaskEnd.Detail(outputs: outputs)
     }
     if tag.hasData { UploadMark.removeUploads(from: sandboxes.workDirectory(of: attempt, name: tag.name)) }
@@ -112,8 +114,12 @@ extension ProcessExecutor {
     sandboxes.giveBack(attempt, mustFreeDisk ? .all : changes, name: tag.name, hasFailed: end.reason != .none)
     // The core learns the free space before it gives the attempt's request to another one.
     if tag.resources.disk > 0 || mustFreeDisk, let sample = disk.sample() { post([.diskMeasured(sample)]) }
-    if end.reason == .none, tag.hasData, data.hasOutputs(attempt) {
-      sandboxes.syncOutput(of: &end, name: tag.name)
+    if end.reason == .none, tag.hasData, let manifest = data.manifest(of: attempt) {
+      if manifest.inputDigest != 0 {
+        end.detail = end.detail ?? TaskEnd.Detail()
+        end.detail?.inputDigest = manifest.inputDigest
+      }
+      if !manifest.outputs.isEmpty { sandboxes.syncOutput(of: &end, name: tag.name) }
     }
     return end
   }

@@ -7,21 +7,24 @@ import Synchronization
 
 // Puts large files into sandboxes before the start of their attempts.
 extension ProcessExecutor {
-  /// Checks that inputs in shared directories are unchanged, and then starts the attempt.
-  /// - Returns: `false` if it has no such inputs, and nothing was done.
-  func checkSharedInputs(of spawn: AgentEffect.Spawn, on node: NodeNumber) -> Bool {
-    let names = spawn.inputs.filter { data.store.sharedPath(of: $0) != nil }
-    guard let path = names.first.flatMap(data.store.sharedPath) else { return false }
+  /// Fetches secrets, checks that inputs in shared directories are unchanged, and then starts the attempt.
+  /// - Returns: `false` if it has neither, and nothing was done.
+  func prepareInBackground(_ spawn: AgentEffect.Spawn, on node: NodeNumber) -> Bool {
+    let names = options.shares.isEmpty ? [] : spawn.inputs.filter { data.store.sharedPath(of: $0) != nil }
+    guard !names.isEmpty || !spawn.template.secrets.isEmpty else { return false }
     restoring.withLock { $0[spawn.attempt] = FailureReason.none }
-    shareChecks.withLock { checks in
-      checks[spawn.attempt] = Task(executorPreference: FileThreads.shared) { [self] in
+    preparations.withLock { tasks in
+      tasks[spawn.attempt] = Task(executorPreference: FileThreads.shared) { [self] in
         do {
-          defer { shareChecks.withLock { $0[spawn.attempt] = nil } }
-          let lostNames = try await PathThreads.shared.run(on: path, of: "") { [data] in
-            data.store.dropChanged(names)
+          defer { preparations.withLock { $0[spawn.attempt] = nil } }
+          let secrets = try await options.membership.secrets(of: spawn)
+          if let path = names.first.flatMap(data.store.sharedPath) {
+            let lostNames = try await PathThreads.shared.run(on: path, of: "") { [data] in
+              data.store.dropChanged(names)
+            }
+            if !lostNames.isEmpty { post([.dataLost(lostNames)]) }
           }
-          if !lostNames.isEmpty { post([.dataLost(lostNames)]) }
-          if let request = try prepare(spawn, on: node) {
+          if let request = try prepare(spawn, on: node, secrets: secrets) {
             return fillSandbox(of: spawn, on: node, for: request)
           }
           restoring.withLock { $0[spawn.attempt] = nil }
@@ -155,7 +158,8 @@ extension TaskData {
     with archive: CheckpointArchive
   ) throws {
     let uploads = spawn.inputs.filter(\.isUpload)
-    for name in uploads { try archive.unpack(upload: "\(sandbox)/\(name.path)", into: sandbox) }
+    // Existing files stay, and later archives take precedence.
+    for name in uploads.reversed() { try archive.unpack(upload: "\(sandbox)/\(name.path)", into: sandbox) }
     store.noteUse(ofUploads: uploads)
     unlinkUploads(of: spawn.attempt, from: sandbox)
     try UploadMark.set(on: sandbox)
@@ -164,7 +168,7 @@ extension TaskData {
 
 extension AgentEffect.Spawn {
   /// The name `JOB/TASK`, under which the attempt's files are kept.
-  var keptAs: String { "\(job)/\(name)" }
+  var keptAs: String { "\(fileID)/\(name)" }
 
   /// Whether files must be unpacked before the start.
   var needsFiles: Bool { template.checkpoint != nil || inputs.contains(where: \.isUpload) }

@@ -9,7 +9,7 @@ import Synchronization
 
 /// Runs tasks as processes under the supervisor, each in its own slot.
 final class ProcessExecutor: Executor {
-  private let options: AgentOptions
+  let options: AgentOptions
   let supervisor: Supervisor
   let sandboxes: Sandboxes
   let data: TaskData
@@ -18,19 +18,21 @@ final class ProcessExecutor: Executor {
   let disk: NodeDisk
   let environment: TaskEnvironment
   private let hasBash = access("/bin/bash", X_OK) == 0
-  /// Attempts that wait for uploaded files or a checkpoint. If one is killed meanwhile, the value is the reason.
+  /// Attempts that wait for secrets, uploads or a checkpoint. If one is killed meanwhile, the value is the reason.
   let restoring = Mutex<[AttemptID: FailureReason]>([:])
-  /// The tasks that check inputs in shared directories.
-  let shareChecks = Mutex<[AttemptID: Task<Void, Never>]>([:])
+  /// The tasks that fetch secrets and check inputs in shared directories.
+  let preparations = Mutex<[AttemptID: Task<Void, Never>]>([:])
   let post: @Sendable ([AgentEvent]) -> Void
   private let log: Logger
 
-  /// The extra time after which the supervisor enforces a time limit. It acts only if there is no agent,
+  /// The time after which the supervisor enforces a time limit. It acts only if there is no agent,
   /// which otherwise does so earlier.
-  private static func graceTime(forAgentOf template: TaskTemplate) -> Duration {
-    guard let rule = template.checkpoint else { return .seconds(1) }
-    let last = (rule.warning?.before ?? .zero) + CheckpointSchedule.lastSaveMax
-    return .seconds(1) + .microseconds(last.microseconds)
+  private static func supervisorLimit(_ limit: TimeSpan, checkpoint: CheckpointRule?) -> (
+    after: Duration, reason: UInt8
+  ) {
+    let lastSave: TimeSpan =
+      checkpoint.map { ($0.warning?.before ?? .zero) + CheckpointSchedule.lastSaveMax } ?? .zero
+    return (.microseconds((limit + lastSave).microseconds) + .seconds(1), FailureReason.timedOut.rawValue)
   }
 
   init(
@@ -77,7 +79,7 @@ final class ProcessExecutor: Executor {
   func spawn(_ spawns: [AgentEffect.Spawn], on node: NodeNumber) {
     supervisor.spawn(
       spawns.compactMap { spawn in
-        if !options.shares.isEmpty, checkSharedInputs(of: spawn, on: node) { return nil }
+        if prepareInBackground(spawn, on: node) { return nil }
         do {
           guard let request = try prepare(spawn, on: node) else { return nil }
           guard spawn.needsFiles else { return request }
@@ -90,10 +92,12 @@ final class ProcessExecutor: Executor {
     )
   }
 
-  /// Prepares the sandbox of an attempt.
+  /// Prepares the sandbox of an attempt. `secrets` are variables, as `NAME=value`.
   /// - Returns: `nil` if inputs are missing. The core then prepares the attempt again.
   /// - Throws: The reason why the attempt can't be started.
-  func prepare(_ spawn: AgentEffect.Spawn, on node: NodeNumber) throws -> SpawnRequest? {
+  func prepare(_ spawn: AgentEffect.Spawn, on node: NodeNumber, secrets: [String] = []) throws
+    -> SpawnRequest?
+  {
     let account = try sandboxes.accounts.account(of: spawn.shared.user)
     let hasFiles = TaskData.concerns(spawn.template) || spawn.template.checkpoint != nil
     let slot = try sandboxes.acquireSlot(for: spawn.attempt, of: account, isOwn: hasFiles && account != nil)
@@ -105,6 +109,7 @@ final class ProcessExecutor: Executor {
     }
     if hasFiles { try account?.takeOwnership(work) }
     var request = request(for: spawn, on: node, in: slot, as: account)
+    request.environment = request.environment.overridden(by: secrets)
     if let imageUse = spawn.image, let container = spawn.template.container {
       try ContainerLaunch(
         spawn: spawn,
@@ -129,7 +134,7 @@ final class ProcessExecutor: Executor {
       return true
     }
     guard !isRestoring else {
-      shareChecks.withLock { $0[attempt] }?.cancel()
+      preparations.withLock { $0[attempt] }?.cancel()
       return live.checkpoints.abandon(attempt)
     }
     data.stop(attempt, reason, grace: grace)
@@ -143,9 +148,12 @@ final class ProcessExecutor: Executor {
     ])
   }
 
-  func resize(_ attempt: AttemptID, to resources: Resources) {
-    guard let new = live.resize(attempt, to: resources, limits: options.limits) else { return }
-    supervisor.change(attempt.rawValue, new.limits, tag: new.metadata.bytes)
+  func resize(_ attempt: AttemptID, to resources: Resources, timeLimit: TimeSpan?) {
+    guard let new = live.resize(attempt, to: resources, timeLimit: timeLimit, limits: options.limits) else {
+      return
+    }
+    let limit = timeLimit.map { Self.supervisorLimit($0, checkpoint: new.metadata.checkpoint) }
+    supervisor.change(attempt.rawValue, new.limits, timeLimit: limit, tag: new.metadata.bytes)
   }
 
   func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) { live.resizing.answer(ticket, result) }
@@ -265,12 +273,7 @@ final class ProcessExecutor: Executor {
       environment: environment.variables(of: spawn, placeholders, in: slot, as: account),
       tag: tag.bytes,
       limits: options.limits.limits(of: template, output: UInt64(clamping: options.keptOutput)),
-      timeLimit: template.timeLimit.map { limit in
-        (
-          .microseconds(limit.microseconds) + Self.graceTime(forAgentOf: template),
-          FailureReason.timedOut.rawValue
-        )
-      }
+      timeLimit: template.timeLimit.map { Self.supervisorLimit($0, checkpoint: template.checkpoint) }
     )
     request.grace = .microseconds(template.grace.microseconds)
     request.limits.processors = tag.processors

@@ -37,12 +37,13 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
     options.membership,
     tasks: processes,
     fence: opened.fence,
+    acceptor: opened.acceptor,
     writes: opened.writes,
     log: log,
     post: post
   )
   let cleaner = FileCleaner(sandboxes, store, options, node: runtime.node, log: log, post: post)
-  let listener = options.listener(for: live, sandboxes, opened.data.fetcher, cleaner, log: log, post: post)
+  let listener = options.listener(for: opened, cleaner, log: log, post: post)
   let watch = HealthMonitor(
     options.health,
     node: node,
@@ -59,7 +60,7 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
     until: { await live.interruptions.awaitEnd(of: live.running) },
     finally: { await opened.writes.close() }
   ) { ownAddress in
-    live.copies?.address.value = ownAddress
+    options.membership.address.value = NodeAddress(node, at: ownAddress)
     let core = options.makeCore(at: ownAddress, of: opened, clock.now())
     loop.start("agent core", core: core) { for effect in $0 { runtime.perform(effect) } }
     live.interruptions.recover()
@@ -77,9 +78,7 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
       group.addTask { await cleaner.runUntilCancelled() }
       group.addTask { await sandboxes.saver?.runUntilCancelled(from: sandboxes, store) }
       group.addTask { await live.runUntilCancelled(in: socketDirectories, log: log) }
-      group.addTask {
-        await NodeSessionClient(runtime: runtime, log: log, onWelcome: options.onReady).runUntilCancelled()
-      }
+      group.addTask { await options.sessionClient(of: runtime, log: log).runUntilCancelled() }
     }
   }
   watch.stop()
@@ -98,6 +97,7 @@ private struct OpenedNode {
   let live: RunningTasks
   let drivers: NodeDrivers
   let writes: WriteSyncer
+  let acceptor = ConnectionAcceptor()
 
   init(
     _ options: AgentOptions,
@@ -193,17 +193,15 @@ private func monitorNode(
 extension AgentOptions {
   /// Creates the listener of the agent's services.
   fileprivate func listener(
-    for runningTasks: RunningTasks,
-    _ sandboxes: Sandboxes,
-    _ fetcher: DataFetcher,
+    for node: OpenedNode,
     _ cleaner: FileCleaner,
     log: Logger,
     post: @escaping @Sendable (AgentEvent) -> Void
   ) -> Listener {
     let files = NodeFilesService(
-      sandboxes: sandboxes,
-      fetcher: fetcher,
-      live: runningTasks,
+      sandboxes: node.sandboxes,
+      fetcher: node.data.fetcher,
+      live: node.live,
       cleaner: cleaner,
       post: post
     )
@@ -211,9 +209,16 @@ extension AgentOptions {
       at: reach.address,
       as: membership.certificate,
       services: [files]
-        + (runningTasks.copies.map { [CheckpointService(copies: $0)] } ?? []),
-      check: PeerCheck(agentVariables: log)
+        + (node.live.copies.map { [CheckpointService(copies: $0)] } ?? []),
+      check: PeerCheck(agentVariables: log),
+      acceptor: node.acceptor
     )
+  }
+
+  fileprivate func sessionClient(of runtime: AgentRuntime<ProcessExecutor>, log: Logger) -> NodeSessionClient<
+    ProcessExecutor
+  > {
+    NodeSessionClient(runtime: runtime, log: log, followsRoute: reach.followsRoute, onWelcome: onReady)
   }
 
   /// The resources that the node can't limit. If there are any, it logs a warning.
@@ -244,7 +249,7 @@ extension AgentOptions {
     }
     var core = AgentCore(
       name: membership.node,
-      address: ownAddress.description,
+      address: NodeAddress(membership.node, at: ownAddress).description,
       incarnation: node.life.incarnation,
       start: node.life.start,
       total: membership.resources,

@@ -59,7 +59,7 @@ final class SupervisorWatch: Sendable {
         restartProgram()
       }
       sendPing()
-      do { try await Task.sleep(for: Self.interval) } catch { return }
+      await MonotonicTimer.shared.sleep(for: Self.interval)
     }
   }
 

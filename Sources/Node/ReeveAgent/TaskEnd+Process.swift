@@ -43,7 +43,6 @@ extension TaskEnd {
         process: process.killed,
         used: usage.memoryPeak,
         requested: tag.resources.memory,
-        mayGrow: tag.memoryMax != nil,
         hasLimit: tag.hasMemoryLimit,
         isNodeFull: process.reason == ProcessEnd.machineFull
       )

@@ -83,32 +83,33 @@ struct TaskEnvironment {
     in slot: Slot,
     as account: Account?
   ) -> [String] {
+    let template = spawn.template
     let sandbox = "\(directory)/\(slot.path)/work"
     // A container doesn't have the link.
-    let isOnNode = spawn.template.container == nil
+    let isOnNode = template.container == nil
     let temporary = isOnNode ? shortPath.temporary(of: slot) : "\(directory)/\(slot.temporary)"
-    let cores = max(1, spawn.template.resources.cpuMillis / 1_000)
-    let inherited = shared(inheriting: spawn.template.inheritedEnvironment, as: account)
+    let cores = max(1, template.resources.cpuMillis / 1_000)
+    let inherited = shared(inheriting: template.inheritedEnvironment, as: account)
     var variables = inherited.variables
     variables += [
       "REEVE_JOB_ID=\(spawn.job)", "REEVE_TASK_ID=\(spawn.name)", "REEVE_ATTEMPT=\(spawn.attempt)",
       "REEVE_SANDBOX=\(sandbox)", "REEVE_MESSAGES=\(directory)/\(slot.messages)", "REEVE_CPUS=\(cores)",
-      "PWD=\(spawn.template.directory.map(placeholders.expand) ?? sandbox)",
+      "PWD=\(template.directory.map(placeholders.expand) ?? sandbox)",
       "TMPDIR=\(temporary)",
     ]
     // A task with a node for itself may use all of its CPUs.
-    if !inherited.hasThreads, !spawn.template.placement.isExclusive {
+    if !inherited.hasThreads, !template.placement.isExclusive {
       variables.append("\(Self.threadCountVariable)=\(cores)")
     }
     if let index = spawn.index { variables.append("REEVE_ARRAY_INDEX=\(index)") }
     if let value = spawn.value { variables.append("REEVE_ARRAY_VALUE=\(value)") }
-    if let rule = spawn.template.checkpoint {
+    if let rule = template.checkpoint {
       variables.append("REEVE_CHECKPOINT=\(sandbox)/\(rule.directory)")
     }
-    let taskVariables = placeholders.expand(variables: spawn.template.environment).map {
+    let taskVariables = placeholders.expand(variables: template.environment).map {
       "\($0.name)=\($0.value)"
     }
-    let isForSlurm = spawn.template.environment.contains { $0.name == SlurmCommands.mark }
+    let isForSlurm = template.environment.contains { $0.name == SlurmCommands.mark }
     // Scripts bring their own `SLURM_SUBMIT_DIR`, unless they work on uploaded files.
     if isForSlurm { variables = variables.overridden(by: slurm.variables + ["SLURM_SUBMIT_DIR=\(sandbox)"]) }
     let mergedVariables = variables.overridden(by: customResourceVariables(of: spawn)).overridden(
@@ -151,7 +152,7 @@ struct TaskEnvironment {
 
 extension [String] {
   /// Adds variables, which replace those with the same name.
-  fileprivate func overridden(by overrides: [String]) -> [String] {
+  func overridden(by overrides: [String]) -> [String] {
     guard !overrides.isEmpty else { return self }
     let names = Set(overrides.map(\.variableName))
     return filter { !names.contains($0.variableName) } + overrides

@@ -35,9 +35,10 @@ final class UsageSampler: Sendable {
   /// Measures until cancelled. If no tasks are running, it measures only the machine.
   @concurrent func runUntilCancelled(whether runs: @escaping @Sendable () -> Bool) async {
     for tick in 0... {
+      guard !Task.isCancelled else { return }
       if tick % Self.samplesPerMachineSample == 0 { measureMachine() }
       if runs() { request(nil) }
-      do { try await Task.sleep(for: .microseconds(UsageHistory.interval.microseconds)) } catch { return }
+      await MonotonicTimer.shared.sleep(for: UsageHistory.interval)
     }
   }
 

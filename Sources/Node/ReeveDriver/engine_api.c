@@ -81,6 +81,8 @@ void engine_pause(int milliseconds) {
 
 // MARK: Connection
 
+static const char *user_socket_path(void) { return formatted("/run/user/%u/%s", geteuid(), engine->user_socket); }
+
 static const char *socket_path(void) {
   const char *host = getenv(engine->host_variable);
   if (host != NULL && *host != 0) {
@@ -88,7 +90,7 @@ static const char *socket_path(void) {
     fail(REASON_DRIVER, "invalid %s \"%s\": use the socket of an engine on this node, such as unix://%s",
          engine->host_variable, host, engine->system_socket);
   }
-  char *own = formatted("/run/user/%u/%s", geteuid(), engine->user_socket);
+  const char *own = user_socket_path();
   return geteuid() != 0 && access(own, F_OK) == 0 ? own : engine->system_socket;
 }
 
@@ -122,7 +124,9 @@ const char *engine_missing_socket(void) {
   const char *host = getenv(engine->host_variable);
   // `check` explains an invalid value.
   if (host != NULL && *host != 0) return NULL;
-  return access(socket_path(), F_OK) != 0 && errno == ENOENT ? socket_path() : NULL;
+  if (access(socket_path(), F_OK) == 0 || errno != ENOENT) return NULL;
+  // The agent waits for one of these paths.
+  return geteuid() == 0 ? engine->system_socket : formatted("%s or %s", engine->system_socket, user_socket_path());
 }
 
 bool engine_is_rootless(void) { return engine_user != 0; }

@@ -235,7 +235,7 @@ int engine_run(const char *image, char **given_command) {
   int status = await_command(first.connection, &all);
   if (setting_number("DISK") > 0) engine_report_final_size(attempt);
   if (!is_memory_watched && setting_number("MEMORY") > 0 && engine_ran_out_of_memory(first.pid)) {
-    failure_note(REASON_MEMORY, "the container exceeded its memory limit: raise --memory");
+    failure_note(REASON_MEMORY, "the container exceeded its memory limit");
     if (WIFEXITED(status)) return WEXITSTATUS(status);
   }
   command_end_like(status);

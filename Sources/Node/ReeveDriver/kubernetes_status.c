@@ -94,14 +94,14 @@ int kubernetes_exit_code(const json_t *pod, bool is_stopped, bool is_gone) {
   const char *cause = is_stopped ? NULL : disruption(pod, is_gone);
   // The kubelet has other words for a machine that runs low.
   if (cause != NULL && (strstr(cause, "ephemeral local storage usage") != NULL || strstr(cause, "local ephemeral storage limit") != NULL)) {
-    fail(REASON_DISK, "the pod exceeded its disk space (%s): raise --disk", cause);
+    fail(REASON_DISK, "the pod exceeded its disk space (%s)", cause);
   }
   if (cause != NULL) {
     fail(REASON_LOST, "Kubernetes ended the pod %s (%s): retry the task", kubernetes_text(pod, "metadata.name"), cause);
   }
   int code = (int)json_integer_value(json_object_get(end, "exitCode"));
   if (is(end, "reason", "OOMKilled")) {
-    failure_note(REASON_MEMORY, "the pod exceeded its memory limit (OOMKilled): raise --memory");
+    failure_note(REASON_MEMORY, "the pod exceeded its memory limit (OOMKilled)");
     return code == 0 ? 128 + SIGKILL : code;
   }
   const char *message = kubernetes_text(end, "message");

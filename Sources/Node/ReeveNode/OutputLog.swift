@@ -27,7 +27,7 @@ package struct OutputLog: Sendable {
     }
   }
 
-  package static let tailBytes = 4096
+  package static let tailBytes = Limits.storedTail
 
   private let directory: String
   private let archive: AttemptArchive

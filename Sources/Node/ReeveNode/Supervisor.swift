@@ -149,12 +149,17 @@ package final class Supervisor: Sendable {
   }
 
   /// Changes an attempt's tag and those of its limits that aren't 0.
-  package func change(_ attempt: UInt64, _ limits: ProcessLimits, tag: [UInt8]) {
+  package func change(
+    _ attempt: UInt64,
+    _ limits: ProcessLimits,
+    timeLimit: (after: Duration, reason: UInt8)? = nil,
+    tag: [UInt8]
+  ) {
     var writer = SupervisorFrameWriter()
     writer.frame(.change) { frame in
       frame.put(attempt)
       frame.put(tag)
-      frame.put(limits.keyed)
+      frame.put(limits.keyed + keyed(timeLimit: timeLimit))
     }
     connection.send(writer.bytes)
   }
@@ -250,12 +255,18 @@ extension ProcessRights {
   }
 }
 
+private func keyed(timeLimit: (after: Duration, reason: UInt8)?) -> [(key: LimitKey, value: UInt64)] {
+  guard let timeLimit else { return [] }
+  return [
+    (.time, UInt64(max(0, timeLimit.after / .milliseconds(1)))), (.timeReason, UInt64(timeLimit.reason)),
+  ]
+}
+
 extension SpawnRequest {
   fileprivate var allLimits: [(key: LimitKey, value: UInt64)] {
     let mask: UInt64 = umask.map { UInt64($0) + 1 } ?? 0
-    return limits.keyed + [
-      (.time, timeLimit.map { UInt64(max(0, $0.after / .milliseconds(1))) } ?? 0),
-      (.timeReason, UInt64(timeLimit?.reason ?? 0)), (.grace, UInt64(grace.wholeMilliseconds)),
+    return limits.keyed + keyed(timeLimit: timeLimit) + [
+      (.grace, UInt64(grace.wholeMilliseconds)),
       (.input, UInt64(input.rawValue)), (.umask, mask),
     ] + rights.keyed
   }

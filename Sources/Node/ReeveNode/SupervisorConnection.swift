@@ -156,6 +156,9 @@ extension SupervisorConnection {
           }
         }
         if !events.isEmpty { onEvents(events) }
+        // A blocked `read` would also wake up whenever the supervisor takes a request from the socket.
+        var readable = pollfd(fd: file, events: Int16(POLLIN), revents: 0)
+        poll(&readable, 1, -1)
       } while try inbox.fill(from: file)
     } catch {
       // Invalid frames end the connection. The supervisor reports its full state to the next one.

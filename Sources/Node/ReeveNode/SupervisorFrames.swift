@@ -27,6 +27,9 @@ let longestFrame = 4 << 20
 struct SupervisorFrameWriter {
   private(set) var bytes: [UInt8] = []
 
+  /// Reserves room for a usual frame. glibc allocates up to 1 KiB fastest.
+  init() { bytes.reserveCapacity(960) }
+
   mutating func frame(_ kind: FrameKind, _ body: (inout SupervisorFrameWriter) -> Void) {
     let begin = bytes.count
     put(UInt32(0))
@@ -42,7 +45,8 @@ struct SupervisorFrameWriter {
 
   mutating func put(_ string: String) {
     put(UInt32(string.utf8.count))
-    bytes.append(contentsOf: string.utf8)
+    var string = string
+    string.withUTF8 { bytes.append(contentsOf: $0) }
   }
 
   mutating func put(_ string: [UInt8]) {

@@ -22,7 +22,8 @@
 #define UNSENT_MAX (64u << 20)
 // Limits the starts per turn, so that results and starts are reported to the agent in between.
 #define SPAWNS_A_TURN 16
-#define STARTS_HELD_MS 3
+// On a busy node, even an empty task takes several milliseconds.
+#define STARTS_HELD_MS 10
 
 struct buffer agent_out;
 

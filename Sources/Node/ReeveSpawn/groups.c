@@ -29,6 +29,7 @@ struct group {
   struct limits limits;
   bool is_closed;      // no new process may start in it
   bool is_adopted;     // an earlier supervisor created it, and may have closed it
+  bool is_leaf;        // `group_kill` has found no subgroups since `group_take`
   struct group_files files;
   struct oom_alarm alarm;
   uint64_t least_memory;  // the lowest limit since its task began, in bytes
@@ -148,7 +149,7 @@ static struct memory_events memory_events(struct group *group) {
 
 static enum killing killing_in_version_1(const struct hierarchy *memory, struct group *group, bool has_killed) {
   bool has_rung = oom_alarm_has_rung(&group->alarm);
-  struct kills_below below = oom_kills_below(memory, group->name);
+  struct kills_below below = group->is_leaf ? (struct kills_below){0} : oom_kills_below(memory, group->name);
   if (!has_killed && !has_rung && below.count == 0) return KILLED_NONE;
   bool was_full = group->limits.memory > 0 && oom_was_near_limit(memory, group->name, group->least_memory);
   // The alarm alone proves nothing, because a parent group's notification can arrive between two reads.
@@ -254,6 +255,7 @@ struct group *group_take(const struct limits *limits) {
       return NULL;
     }
   }
+  group->is_leaf = false;
   begin_to_count(group);
   return group;
 }
@@ -272,7 +274,7 @@ bool group_change(struct group *group, const struct limits *limits) {
 
 bool group_kill(struct group *group) {
   const struct hierarchy *processes = hierarchy_of(CONTROL_PROCESSES);
-  if (!members_kill(group->name)) return false;
+  if (!members_kill(group->name, &group->is_leaf)) return false;
   // Block new processes. Otherwise the task might fork faster than its processes are killed.
   if (!group->is_closed && processes != NULL) hierarchy_write(processes, group->name, "pids.max", "0");
   group->is_closed = true;
@@ -281,12 +283,7 @@ bool group_kill(struct group *group) {
 
 /// Whether the group can be reused: it has no subgroups and little file cache.
 static bool is_clean(struct group *group) {
-  for (int i = 0; i < hierarchy_count; i++) {
-    struct stat found;
-    // A directory has two links, plus one for each subgroup.
-    if (fstatat(hierarchies[i].place, group->name, &found, 0) != 0 || found.st_nlink > 2) return false;
-  }
-  return group_files_number(&group->files, FILE_MEMORY_USAGE, "") <= LEFT_MAX;
+  return group->is_leaf && group_files_number(&group->files, FILE_MEMORY_USAGE, "") <= LEFT_MAX;
 }
 
 void group_give_back(struct group *group) {

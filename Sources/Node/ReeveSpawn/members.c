@@ -64,19 +64,30 @@ void members_each_in(const struct hierarchy *hierarchy, const char *group, void 
   members_each_group(hierarchy, group, visit_processes, &visitor);
 }
 
-void members_each(const char *group, void (*visit)(pid_t pid, void *context), void *context) {
+/// Whether a group exists in all hierarchies, and has no subgroups.
+static bool is_leaf_group(const char *group) {
+  for (int i = 0; i < hierarchy_count; i++) {
+    struct stat found;
+    if (fstatat(hierarchies[i].place, group, &found, 0) != 0 || found.st_nlink > 2) return false;
+  }
+  return true;
+}
+
+bool members_each(const char *group, void (*visit)(pid_t pid, void *context), void *context) {
   struct process_visitor visitor = {visit, context};
   visit_processes(&hierarchies[0], group, &visitor);
+  if (is_leaf_group(group)) return true;
   for (int i = 0; i < hierarchy_count; i++) members_each_group(&hierarchies[i], group, visit_processes, &visitor);
+  return false;
 }
 
 static void kill_member(pid_t pid, void *any) {
   if (kill(pid, SIGKILL) == 0) *(bool *)any = true;
 }
 
-bool members_kill(const char *group) {
+bool members_kill(const char *group, bool *is_leaf) {
   bool any = false;
-  members_each(group, kill_member, &any);
+  *is_leaf = members_each(group, kill_member, &any);
   return any;
 }
 

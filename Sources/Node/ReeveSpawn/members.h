@@ -14,13 +14,14 @@ void members_each_group(const struct hierarchy *hierarchy, const char *group, gr
 /// Visits the processes of a group and its subgroups, up to a few thousand per group.
 ///
 /// In version 1, a process may be in a subgroup in only one hierarchy. Such a process can be visited more than once.
-void members_each(const char *group, void (*visit)(pid_t pid, void *context), void *context);
+/// Returns whether the group is a leaf: it exists in all hierarchies, and has no subgroups.
+bool members_each(const char *group, void (*visit)(pid_t pid, void *context), void *context);
 
 /// Like `members_each`, but in one hierarchy, so that each process is visited once.
 void members_each_in(const struct hierarchy *hierarchy, const char *group, void (*visit)(pid_t pid, void *context), void *context);
 
-/// Kills the processes of `members_each`. Returns whether there were any.
-bool members_kill(const char *group);
+/// Kills the processes of `members_each`. Returns whether there were any. `*is_leaf` gets the result of that call.
+bool members_kill(const char *group, bool *is_leaf);
 
 /// Removes a group with all its subgroups and processes. False: a killed process hasn't exited yet.
 bool members_remove(const struct hierarchy *hierarchy, const char *group);

@@ -15,13 +15,16 @@
 #include "threads.h"
 
 // Most tasks of a busy node have ended by then, and need neither the poll set nor a thread.
-#define WATCH_AFTER_MS 3
+#define WATCH_AFTER_MS 10
+// A task with a full pipe waits meanwhile. So the delay is shorter for a while after a task has needed a thread.
+#define WATCH_EARLY_AFTER_MS 3
+#define WATCH_EARLY_FOR_MS 1000
 // A thread exits after this time without output. It retries a failed write at the same interval.
 #define IDLE_MS 100
 
 static int poll_set;
 static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
-static uint64_t next_ms = UINT64_MAX;
+static uint64_t next_ms = UINT64_MAX, early_until_ms;
 
 int outputs_prepare(void) { return poll_set = epoll_create1(EPOLL_CLOEXEC); }
 uint64_t outputs_next_tick(void) { return next_ms; }
@@ -42,7 +45,7 @@ static void attach(struct output *output, uint64_t attempt, const struct slot *s
   for (int i = 0; i < 2; i++) {
     struct copy copy = {.attempt = attempt, .descriptor = i + 1, .pipe = pipes[i], .file = i == 0 ? slot->output : slot->error};
     output->streams[i] = (struct stream){.copy = copy};
-    watch_after(&output->streams[i], WATCH_AFTER_MS);
+    watch_after(&output->streams[i], boot_ms() < early_until_ms ? WATCH_EARLY_AFTER_MS : WATCH_AFTER_MS);
   }
   output->is_open = true;
 }
@@ -114,6 +117,7 @@ static bool has_thread(const struct stream *stream) {
 }
 
 static bool start_thread(struct stream *stream) {
+  early_until_ms = boot_ms() + WATCH_EARLY_FOR_MS;
   pthread_mutex_lock(&lock);
   bool is_started = stream->has_thread = thread_start(copy_until_idle, stream, NULL);
   pthread_mutex_unlock(&lock);

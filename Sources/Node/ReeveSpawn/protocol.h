@@ -25,7 +25,7 @@
 //   MEASURE   Requests USAGE.
 //   PING      Requests PONG.
 //   CHANGE    u64 attempt, string tag, list of limits as in SPAWN. Replaces the tag of a running attempt.
-//             Also applies the listed limits of memory, cores, processes and pins.
+//             Also applies the listed limits of memory, cores, processes, pins and time.
 //             A limit stays unchanged if the kernel refuses the new value, such as less memory than is in use.
 //   END_INPUT u64 attempt. Closes the pipe that is the attempt's standard input.
 //   BORROW    u64 ticket, list of limits as in SPAWN. Requests LENT. A shutdown waits until the group is returned.

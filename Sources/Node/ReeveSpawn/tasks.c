@@ -104,6 +104,18 @@ static void set_tag(struct task *task, const struct command *command) {
   memcpy(task->tag, command->tag.bytes, command->tag.length);
 }
 
+static void set_time_limit(struct task *task, const struct command *command) {
+  if (command->time_ms == 0 || command->time_ms >= UINT64_MAX - task->started_ms) return;
+  task->over_at_ms = task->started_ms + command->time_ms;
+  task->over_reason = command->reason;
+}
+
+/// Schedules the task's time limit and the trimming of its output.
+static void watch(const struct task *task) {
+  if (task->over_at_ms > 0 && task->over_at_ms < next_kill_ms) next_kill_ms = task->over_at_ms;
+  if (task->output_most > 0 && next_trim_ms == UINT64_MAX) next_trim_ms = boot_ms() + TRIM_EVERY_MS;
+}
+
 void tasks_change(const struct command *command) {
   struct task *task = table_find(command->attempt);
   if (task == NULL || task->state != TASK_RUNNING) return;
@@ -113,13 +125,9 @@ void tasks_change(const struct command *command) {
   }
   if (command->limits.memory > 0) oom_scores_reset(task);
   if (command->pins.any) pins_change(&command->pins, task->group, task->pid);
+  set_time_limit(task, command);
+  watch(task);
   ledger_begin(task);
-}
-
-/// Schedules the task's time limit and the trimming of its output.
-static void watch(const struct task *task) {
-  if (task->over_at_ms > 0 && task->over_at_ms < next_kill_ms) next_kill_ms = task->over_at_ms;
-  if (task->output_most > 0 && next_trim_ms == UINT64_MAX) next_trim_ms = boot_ms() + TRIM_EVERY_MS;
 }
 
 static void end_unstarted(struct task *task, uint8_t reason, struct buffer *out) {
@@ -153,10 +161,7 @@ void tasks_spawn(const struct command *command, const uint8_t *kill_reason, stru
     end_unstarted(task, *kill_reason, out);
     return;
   }
-  if (command->time_ms > 0 && command->time_ms < UINT64_MAX - task->started_ms) {
-    task->over_at_ms = task->started_ms + command->time_ms;
-    task->over_reason = command->reason;
-  }
+  set_time_limit(task, command);
   task->own_grace_ms = command->grace_ms;
   task->output_most = command->output;
   struct launch_result result = start(task, command);

@@ -14,7 +14,7 @@
 /// With a `kill_reason`, the attempt was killed while it waited. It then ends without a process.
 void tasks_spawn(const struct command *command, const uint8_t *kill_reason, struct buffer *out);
 
-/// Replaces the tag of a running task, and applies the group limits and pins that `command` contains.
+/// Replaces the tag of a running task, and applies the limits and pins that `command` contains.
 void tasks_change(const struct command *command);
 
 /// Sends a signal as SIGNAL in protocol.h describes. This is not a kill command, so a resulting exit has no reason.

@@ -10,6 +10,7 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
   let process: RackProcess
   /// Verifies the tickets of nodes.
   let token: Token
+  let masters: MasterEndpoints
 
   /// The silence after which a stream is closed that the core doesn't end before, because no node has
   /// registered on it.
@@ -32,15 +33,17 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
         runtime.post(.nodeDisconnected(session, number))
       }
     }
+    let stream = context.directStream()
     do {
       try await converse(
         outbox: outbox,
         heartbeat: .heartbeat,
         heartbeatTimeout: Self.heartbeatTimeout,
         inbound: request,
+        on: stream,
         write: {
           let isWithoutMaster = node.value?.1.isOrphaned ?? false
-          try await response.write($0) { try $0.wire(isWithoutMaster: isWithoutMaster) }
+          try await stream.write($0) { try $0.wire(isWithoutMaster: isWithoutMaster, masters: masters) }
         },
         handle: { message in
           if let (number, runtime) = node.value {
@@ -125,12 +128,15 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
 }
 
 extension RackRuntime.NodeMessage {
-  fileprivate func wire(isWithoutMaster: Bool) throws -> Reeve_V1_NodeDown {
+  fileprivate func wire(isWithoutMaster: Bool, masters: MasterEndpoints) throws -> Reeve_V1_NodeDown {
     var downMessage = Reeve_V1_NodeDown()
     switch self {
     case .welcome(let generation): downMessage.welcome.generation = Reeve_V1_Generation(generation)
+    case .tunnel(let request): downMessage.tunnel = request
     case .orders(let commands): downMessage.orders = Reeve_V1_NodeOrders(commands)
-    case .heartbeat: downMessage.heartbeat.withoutMaster = isWithoutMaster
+    case .heartbeat:
+      downMessage.heartbeat.withoutMaster = isWithoutMaster
+      downMessage.heartbeat.masters = masters.announced
     case .refused(let reason): throw RPCError(code: .aborted, message: reason)
     }
     return downMessage

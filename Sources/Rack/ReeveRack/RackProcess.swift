@@ -13,7 +13,7 @@ import ReeveRuntime
   let listener = makeListener(
     at: options.address,
     as: options.certificate,
-    services: [NodeSessionService(process: process, token: options.token)],
+    services: [NodeSessionService(process: process, token: options.token, masters: options.masters)],
     check: PeerCheck(log: log) { _ in [.process(.node)] }
   )
   try await withThrowingTaskGroup(of: Void.self) { group in

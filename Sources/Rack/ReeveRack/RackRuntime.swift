@@ -13,6 +13,8 @@ final class RackRuntime: Sendable {
   private let refusalCounter = Metric.refused.counter
   let master = LockedDictionary<SessionNumber, Outbox<MasterMessage>>()
   let nodes = LockedDictionary<SessionNumber, Outbox<NodeMessage>>()
+  /// The last session that the core has accepted for each node.
+  private let nodeSessions = LockedDictionary<NodeNumber, SessionNumber>()
   /// The time at which the rack lost its master. `nil`: it has one.
   let orphanedSince = LatestValue<Instant>()
 
@@ -34,6 +36,7 @@ final class RackRuntime: Sendable {
   enum NodeMessage: Sendable {
     case welcome(Generation)
     case orders(NodeCommands)
+    case tunnel(request: UInt64)
     case heartbeat
     case refused(String)
   }
@@ -47,6 +50,13 @@ final class RackRuntime: Sendable {
   func start() {
     loop.start("rack core", core: RackCore(settings)) { [self] effects in
       for effect in effects { perform(effect) }
+    }
+  }
+
+  /// Passes the master's requests for tunnels on to the nodes of this rack.
+  func requestTunnels(_ idsByNode: [UInt32: UInt64]) {
+    for (node, id) in idsByNode {
+      if let session = nodeSessions[NodeNumber(node)] { nodes[session]?.post(.tunnel(request: id)) }
     }
   }
 
@@ -65,10 +75,16 @@ final class RackRuntime: Sendable {
       for node in report.nodes where node.state == .lost {
         log.warning("node lost", metadata: ["name": "\(node.name)", "reason": "\(node.trialReason)"])
       }
+      if !report.ends.isEmpty { StageTrace.shared?.end(.rackBack) }
       master[session]?.post(.report(report))
-    case .welcome(let session, _, let generation): nodes[session]?.post(.welcome(generation))
+    case .welcome(let session, let node, let generation):
+      nodeSessions.insert(session, for: node)
+      nodes[session]?.post(.welcome(generation))
     case .order(let session, _, let commands):
-      if !commands.launches.isEmpty { launches.increment(by: commands.launches.count) }
+      if !commands.launches.isEmpty {
+        launches.increment(by: commands.launches.count)
+        StageTrace.shared?.end(.rack)
+      }
       nodes[session]?.post(.orders(commands))
     case .refuse(let session, let node, let reason):
       refusalCounter.increment()

@@ -51,8 +51,9 @@ struct RackSessionClient: Sendable {
     runtime.start()
     await keepOpen(peerDescription, log: log, timeout: Self.heartbeatTimeout) { timeout in
       do {
-        try await options.masters.withChannel(credentials: Credentials(options.certificate)) { channel in
-          try await open(on: channel, within: timeout)
+        try await options.masters.withChannel(credentials: Credentials(options.certificate), within: timeout)
+        { channel in
+          try await open(on: channel, within: timeout + options.masters.allowance)
         }
       } catch let error as RPCError where error.code == .aborted {
         guard case .standby = tenure, assignedRack.value != nil else { throw error }
@@ -72,20 +73,23 @@ struct RackSessionClient: Sendable {
       if runtime.orphanedSince.value == nil { runtime.orphanedSince.value = BootClock.boot() }
       runtime.post(.masterDisconnected(session))
     }
+    let stream = LatestValue<DirectStream>()
     try await openStream(answeredWithin: timeout) { answered in
       try await Reeve_V1_RackSession.Client(wrapping: channel).open(
         options: callOptions,
         requestProducer: { writer in
           try await writer.write(hello)
-          try await pump(outbox) { try await writer.write($0) { $0.wire() } }
+          try await writer.write(outbox, on: stream) { $0.wire() }
         },
         onResponse: { response in
           answered.value = true
+          stream.value = DirectStream(response.metadata)
           try await converse(
             outbox: outbox,
             heartbeat: .heartbeat,
-            heartbeatTimeout: Self.heartbeatTimeout,
+            heartbeatTimeout: Self.heartbeatTimeout + options.masters.allowance,
             inbound: response.messages,
+            on: stream.value,
             handle: { try handle($0, on: session) }
           )
         }
@@ -103,6 +107,7 @@ struct RackSessionClient: Sendable {
     upMessage.hello = Reeve_V1_RackHello(
       RackHello(rack: name, claim: claim, address: address.description, incarnation: incarnation)
     )
+    upMessage.hello.allowanceMicros = UInt32(clamping: options.masters.allowance.microseconds)
     upMessage.hello.`protocol` = protocolVersion
     upMessage.hello.cluster = .init(process.cluster.value?.bytes ?? [])
     return upMessage
@@ -121,8 +126,9 @@ struct RackSessionClient: Sendable {
       runtime.orphanedSince.value = nil
       process.racks.begin(runtime, assignment)
       runtime.post(.masterConnected(session, assignment))
+    case .tunnels(let wire): runtime.requestTunnels(wire.ids)
     case .orders(let wire): runtime.post(.masterOrdered(session, try RackCommands(wire: wire)))
-    case .heartbeat: break
+    case .heartbeat(let heartbeat): options.masters.learn(heartbeat.masters)
     case nil: throw RPCError(code: .invalidArgument, message: "the master sent an empty message")
     }
   }

@@ -7,7 +7,7 @@ package enum JournalEntry: Hashable, Sendable {
   /// Attempts that a rack returned before they started.
   case returned([TaskAttempt])
   /// Attempts on lost nodes.
-  case lost([TaskAttempt])
+  case lost([TaskAttempt], at: WallTime)
   /// Attempts on lost nodes, whose tasks wait for the node to return.
   case nodeAwaited([LostAttempt])
   /// The awaited nodes are back, and the attempts still exist.
@@ -27,8 +27,12 @@ package enum JournalEntry: Hashable, Sendable {
   case held([TaskRange])
   case released([TaskRange])
   case prioritySet([TaskRange], Int32)
-  /// A user retries these tasks after they failed, were cancelled, or were hit by a power cut.
+  /// Later attempts of the tasks request other resources.
+  indirect case resized([TaskRange], ResourceChange)
+  /// Ended tasks run again, because a user retries them or because their outputs were lost.
   case roundBegan([TaskRange])
+  /// The reason for the round that has just begun.
+  case outputsLost([NumberedTask<LostOutput>])
   case policySet(PolicySetting)
   /// A new framework, or new settings of a known one.
   indirect case frameworkSubscribed(SubscribedFramework)
@@ -39,8 +43,17 @@ package enum JournalEntry: Hashable, Sendable {
   case roleSet(Role)
   /// The role returns to its default settings.
   case roleForgotten(String)
+  indirect case limitChanged(LimitChange)
   /// The job accepts no more tasks. A reason other than `.none` means that all its tasks were stopped.
   case jobClosed(JobNumber, FailureReason, at: WallTime)
+  /// A user has deleted the files of the job.
+  case filesDeleted(JobNumber)
+  /// Finished jobs leave the state. The leader's archive already has them.
+  case jobsArchived([JobNumber])
+  /// An archived job returns, because a request changes it or depends on it.
+  indirect case jobUnarchived(ArchivedJob)
+  /// A user has removed finished jobs from the state and from the archive.
+  case jobsForgotten([JobNumber])
   case rackGranted(RackOwnership)
   case nodePlaced(RegisteredNode, RackNumber)
   case nodeMarked(NodeNumber, lost: Bool)
@@ -62,7 +75,7 @@ extension JournalEntry {
   /// Whether the entry can change the frameworks or roles, and therefore the shares.
   package var changesSharing: Bool {
     switch self {
-    case .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten: true
+    case .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten, .limitChanged(.user): true
     default: false
     }
   }
@@ -108,12 +121,14 @@ package struct SubmittedJob: Hashable, Sendable {
 
   /// The templates used to launch the tasks.
   package var templates: [TaskTemplate] {
-    guard !constraints.isEmpty || needsTimeLeft else { return spec.templates.withMemorySteps }
+    let hasGroups = spec.templates.contains { !$0.placement.antiAffinity.isEmpty }
+    guard !constraints.isEmpty || needsTimeLeft || hasGroups else { return spec.templates }
     return spec.templates.map { template in
       var template = template
+      template.placement = template.placement.owned(by: spec.user)
       template.constraints = (template.constraints + constraints).normalised
       return needsTimeLeft ? template.needingTimeLeft : template
-    }.withMemorySteps
+    }
   }
 }
 
@@ -183,7 +198,7 @@ package struct RackOwnership: Hashable, Sendable {
   package var name: String
   package var incarnation: UInt64
   package var generation: Generation
-  /// Whether an operator chose this process. The rack then stays there as long as the process lives.
+  /// Whether an operator or the rack's nodes chose this process. Balancing then leaves the rack there.
   package var isSetByOperator: Bool
 
   package init(

@@ -47,7 +47,7 @@ package struct SnapshotHead: Hashable, Sendable {
   /// Racks in the order of their numbers.
   package var racks: [RackOwnership]
   package var nodes: [SnapshotNode]
-  /// Frameworks in the order of their numbers, from 1 on.
+  /// Frameworks in the order of their numbers.
   package var frameworks: [SnapshotFramework]
   /// Roles, sorted by name.
   package var roles: [Role]
@@ -62,6 +62,21 @@ package struct SnapshotHead: Hashable, Sendable {
   package var credentials: [CredentialRecord] = []
   /// Names of removed nodes, sorted.
   package var blockedNames: [String] = []
+  /// The changes that restore the limits of users.
+  package var limits: [LimitChange] = []
+  /// In the order of their numbers.
+  package var resizedTemplates: [ResizedTemplate] = []
+  /// In the order of the tasks' numbers.
+  package var lostOutputs: [NumberedTask<LostOutput>] = []
+  /// The next numbers. The tables lack some lower ones.
+  package var nextJob = JobNumber(1)
+  package var nextTask = TaskNumber(1)
+  package var nextTemplate = TemplateNumber(0)
+  package var nextFramework = FrameworkNumber(1)
+  package var removed = RemovedJobs()
+  /// Tasks that ended without success.
+  package var unsuccessful: [FailureReason: Int] = [:]
+  package var ledger = UsageLedger()
 
   package init(
     term: Term,
@@ -154,12 +169,14 @@ package struct SnapshotJob: Hashable, Sendable {
   /// Priorities that differ from those of the templates.
   package var priorities: [RunLengthMap<Int32>.ValueRun]
   package var unstartedEnds: [RunLengthMap<UnstartedEnd>.ValueRun]
-  /// Memory steps of tasks that ran out of memory.
-  package var memorySteps: [RunLengthMap<UInt8>.ValueRun]
+  /// Templates of tasks with other resources than submitted.
+  package var resized: [RunLengthMap<TemplateNumber>.ValueRun]
   /// Whether ended tasks of the job were retried.
   package var hasRetriedEndedTasks: Bool
   package var lastEnd: LastEnd
+  package var reasons: FailureReasons
   package var locality: LocalityCounts
+  package var usage: UsageSum
 
   package init(
     job: SubmittedJob,
@@ -169,9 +186,11 @@ package struct SnapshotJob: Hashable, Sendable {
     states: TaskStates,
     priorities: [RunLengthMap<Int32>.ValueRun] = [],
     unstartedEnds: [RunLengthMap<UnstartedEnd>.ValueRun] = [],
-    memorySteps: [RunLengthMap<UInt8>.ValueRun] = [],
+    resized: [RunLengthMap<TemplateNumber>.ValueRun] = [],
     hasRetriedEndedTasks: Bool = false,
     lastEnd: LastEnd = LastEnd(),
+    reasons: FailureReasons = [],
+    usage: UsageSum = UsageSum(),
     locality: LocalityCounts = LocalityCounts()
   ) {
     self.job = job
@@ -181,10 +200,12 @@ package struct SnapshotJob: Hashable, Sendable {
     self.states = states
     self.priorities = priorities
     self.unstartedEnds = unstartedEnds
-    self.memorySteps = memorySteps
+    self.resized = resized
     self.hasRetriedEndedTasks = hasRetriedEndedTasks
     self.lastEnd = lastEnd
+    self.reasons = reasons
     self.locality = locality
+    self.usage = usage
   }
 }
 

@@ -62,7 +62,7 @@ package enum BeginTime {
   }
 
   /// Reads a day, a time or both. Without a day, it is the next time that the clock shows this.
-  private static func dated(_ text: String, after now: WallTime) -> WallTime? {
+  static func dated(_ text: String, after now: WallTime) -> WallTime? {
     var words = text.split(separator: " ")
     var time = LocalTime(now)
     if let first = words.first, first.dropFirst(10).first == "t" {

@@ -12,6 +12,8 @@ package struct Document: Sendable {
     package var kind: ValueKind
     /// Whether the text is in `decoded` instead of the source, for example because it has escapes.
     package var isDecoded = false
+    /// Whether the value comes from a parameter of a job file.
+    package var isParameter = false
     /// The position in the source, in bytes.
     package var offset: UInt32
     /// The start of a scalar's text, or the number of elements or members in a container.

@@ -51,7 +51,16 @@ package enum TailText {
   private static let charactersMax = 200
 
   /// The last line that isn't blank, without escape sequences. Empty: there is none.
-  package static func lastLine(of tail: [UInt8]) -> String { lastLines(1, of: tail).first ?? "" }
+  package static func lastLine(of tail: [UInt8]) -> String {
+    // Only the end is decoded, because the master compares the lines of many tasks.
+    var rest = tail[...]
+    while !rest.isEmpty {
+      let start = rest.dropLast().lastIndex { $0 == 0x0a || $0 == 0x0d }.map { $0 + 1 } ?? 0
+      if let line = lastLines(1, of: Array(rest[start...])).first { return line }
+      rest = rest[..<start]
+    }
+    return ""
+  }
 
   /// The last lines that aren't blank, without escape sequences.
   static func lastLines(_ count: Int, of tail: [UInt8]) -> [String] {
@@ -78,5 +87,26 @@ package enum TailText {
       }
     }
     return text.last == " " ? String(text.dropLast()) : text
+  }
+}
+
+extension Reeve_Api_V1_JobFailures {
+  /// Each group with its cause and an example, for people.
+  var text: String {
+    let lines = groups.flatMap { group -> [String] in
+      let (task, tasks) = (group.example, Amounts.count(Int(group.taskCount), "task"))
+      let nodes = group.nodeCount > 1 ? "\(group.nodeCount) nodes" : task.node
+      let cause = task.failureWords + (nodes.isEmpty ? "" : " on \(nodes)")
+      let head =
+        group.taskCount == 1
+        ? "\(task.fullName): \(cause)" : "\(tasks) of \(group.step): \(cause), such as \(task.fullName)"
+      let details = [
+        group.lastLine, group.mixed ? "(the other tasks may have other lines)" : "", task.details.failureHint,
+      ]
+      return [head] + details.filter { !$0.isEmpty }.map { "  \($0)" }
+    }
+    let rest =
+      omittedTaskCount > 0 ? ["\(Amounts.count(Int(omittedTaskCount), "task")) with other causes"] : []
+    return (lines + rest).joined(separator: "\n")
   }
 }

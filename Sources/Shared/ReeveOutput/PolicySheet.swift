@@ -11,6 +11,7 @@ package struct PolicySheet: Sendable {
     [
       Field("policy", .text(policy.order.shown)), Field("backfill", .flag(policy.backfill)),
       Field("reservations", policy.hasMaxReservations ? .integer(policy.maxReservations) : .null),
+      Field("halfLife", policy.hasHalfLife ? .thousandths(policy.halfLife.span.milliseconds) : .null),
       Field("preempt", .flag(policy.preempt)),
       Field("placement", .text(policy.placement.shown)),
       Field("terms", .list(policy.terms.map { .object(Self.fields(of: $0)) })),
@@ -49,6 +50,7 @@ package struct PolicySheet: Sendable {
       policy.order.shown + (features.isEmpty ? "" : " with \(features.joined(separator: " and "))")
     ]
     if policy.hasMaxReservations { lines.append("  reservations  \(policy.maxReservations)") }
+    if policy.hasHalfLife { lines.append("  half-life  \(Quantity.text(policy.halfLife.span))") }
     if policy.placement != .pack { lines.append("  placement  \(policy.placement.shown)") }
     if policy.order == .priority, !hasPlainTerms {
       lines += policy.terms.map {

@@ -31,7 +31,8 @@ package enum RunNotice {
     if !message.isEmpty { parts.append(message) }
     let text = parts.joined(separator: ": ")
     guard let program = failedProgram(of: task), let file, let advice = hint(program, file) else {
-      return text
+      let advice = task.reason == .couldNotStart ? "" : task.details.failureHint
+      return advice.isEmpty ? text : "\(text)\nhint: \(advice)"
     }
     return "\(text)\nhint: \(advice)"
   }

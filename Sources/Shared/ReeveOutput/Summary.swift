@@ -12,12 +12,13 @@ package struct Summary: Sendable {
   package var text: String { Sheet.text(fields) }
 
   /// Summarises a job with any number of tasks.
-  package init(_ job: Reeve_Api_V1_Job) {
+  package init(_ job: Reeve_Api_V1_Job, failures: Reeve_Api_V1_JobFailures = .init()) {
     add("job", job.jobID)
     add("name", job.name)
     add("state", job.state.shown + (job.open ? " (open for more tasks)" : ""))
     addCancellers(job.cancellingUsers)
     add("tasks", job.taskCounts.total == 0 ? "none" : Progress.states(of: [job]).joined(separator: ", "))
+    add("failures", failures.text)
     if job.hasProgress {
       add("progress", "\(job.progress.text), \(job.progress.running) running, \(job.progress.failed) failed")
     }
@@ -40,7 +41,9 @@ package struct Summary: Sendable {
     add("task", task.fullName)
     add("state", Self.state(of: task, phase: row.phase, at: now))
     add("message", details.message)
+    add("reused", task.reusedFrom.isEmpty ? "" : "from \(task.reusedFrom)")
     add("warning", details.powerCutMessage)
+    add("note", details.rerunMessage)
     let retry = task.powerCut && task.state == .completed
     add("hint", retry ? "Repeat it with `reeve retry \(task.fullName.shellWord)`." : details.failureHint)
     addCancellers([details.cancellingUser].filter { !$0.isEmpty })

@@ -27,6 +27,10 @@ package struct Address: Hashable, Sendable, CustomStringConvertible {
   }
 
   package var isIPv6: Bool { host.contains(":") }
+  /// Whether the host is an IP address, and not a name.
+  var isNumeric: Bool {
+    isIPv6 || host.utf8.allSatisfy { $0 == UInt8(ascii: ".") || (0x30...0x39).contains($0) }
+  }
   /// Whether a server at this address listens on all interfaces. Clients can't connect to such an address.
   package var isAnywhere: Bool { host == "0.0.0.0" || host == "::" }
   /// Whether only processes of this machine can connect to it.

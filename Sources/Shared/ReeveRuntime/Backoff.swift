@@ -1,4 +1,3 @@
-import GRPCCore
 package import Logging
 package import ReeveModel
 
@@ -30,8 +29,8 @@ package struct SessionRevoked: Error {
 
 /// The time that a peer may take to answer a new stream.
 ///
-/// It doubles with each stream that fails, because a busy peer answers late. If a thousand nodes gave up
-/// after three seconds each time, none of them would ever connect.
+/// It doubles each time that a busy peer answers too late. If a thousand nodes gave up after three seconds
+/// each time, none of them would ever connect. A broken stream or an unreachable peer resets it.
 struct AnswerTimeout: Sendable {
   private let first: TimeSpan
   private(set) var span: TimeSpan
@@ -90,7 +89,7 @@ struct AnswerTimeout: Sendable {
         log.error("access denied", metadata: ["reason": "\(denial.text)"])
       }
       lastDenial = denial
-      wasTooSlow = error is PeerTimeout || (error as? RPCError)?.code == .deadlineExceeded
+      wasTooSlow = (error as? PeerTimeout)?.mayBeBusy ?? false
     }
     let hasLasted = BootClock.boot() - started > .seconds(1)
     if hasLasted { backoff.reset() }

@@ -111,7 +111,7 @@ extension Refusal.Code {
   }
 }
 
-/// Gives each failed call a status that programs can evaluate.
+/// Gives each failed call a status that programs can evaluate, and paces the calls that send files.
 struct StatusDetails: ServerInterceptor {
   @concurrent func intercept<Input: Sendable, Output: Sendable>(
     request: StreamingServerRequest<Input>,
@@ -126,7 +126,8 @@ struct StatusDetails: ServerInterceptor {
       response.accepted = response.accepted.map { contents in
         var contents = contents
         let produce = contents.producer
-        contents.producer = { writer in
+        contents.producer = { [headers = request.metadata] in
+          let writer = $0.paced(for: method, headers: headers)
           do { return try await produce(writer) } catch { throw Self.status(for: error, of: method) }
         }
         return contents

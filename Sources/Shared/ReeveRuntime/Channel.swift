@@ -11,31 +11,70 @@ package struct OpenChannel: Sendable {
   package let channel: Channel
   private let transport: HTTP2ClientTransport.Posix
   private let connections: Task<Void, Never>
+  private let socket: SocketState
+  /// The time at which the server's certificate arrived.
+  fileprivate var certifiedAt = LatestValue<Instant>()
 
-  fileprivate init(_ transport: HTTP2ClientTransport.Posix, interceptors: [any ClientInterceptor]) {
+  fileprivate init(
+    _ transport: HTTP2ClientTransport.Posix,
+    _ socket: SocketState,
+    interceptors: [any ClientInterceptor]
+  ) {
     let channel = GRPCClient(transport: transport, interceptors: interceptors)
-    (self.channel, self.transport) = (channel, transport)
+    (self.channel, self.transport, self.socket) = (channel, transport, socket)
     // Errors of a connection also appear in the calls on it.
     connections = Task { @concurrent in try? await channel.runConnections() }
+  }
+
+  /// Whether the TCP connection is established.
+  package var isConnected: Bool { socket.channel.value?.isActive ?? false }
+
+  /// Closes the connection if no bytes arrive for this long. Calls must have `SilenceDetector.header`.
+  func close(afterSilenceOf limit: TimeSpan) {
+    guard let channel = socket.channel.value else { return }
+    SilenceDetector.start(on: channel, limit: .microseconds(limit.microseconds))
+  }
+
+  /// Waits until the server is ready. No call may be made before.
+  /// - Returns: The round trip, from the server's certificate to its HTTP/2 settings. It includes all proxies.
+  func awaitHandshake() async throws -> TimeSpan {
+    // The transport shows its state only by creating a stream. This one never reaches the network.
+    socket.isProbing.value = true
+    defer { socket.isProbing.value = false }
+    let method = MethodDescriptor(fullyQualifiedService: "", method: "")
+    try await transport.withStream(descriptor: method, options: callOptions) { _, _ in }
+    return certifiedAt.value.map { BootClock.boot() - $0 } ?? .zero
   }
 
   /// Closes the connection at once. All calls throw an error.
   package func close() {
     // After a mere cancellation, calls that wait for the connection would wait forever
     // (grpc-swift-nio-transport 2.9).
-    closeAfterCalls()
-    connections.cancel()
-  }
-
-  /// Closes the connection when the calls on it have ended. Calls that still wait for it throw an error.
-  package func closeAfterCalls() {
     // The method of `Channel` wouldn't reach the transport if the task hasn't started yet.
     transport.beginGracefulShutdown()
+    connections.cancel()
+  }
+}
+
+/// The values that a channel shares with the callbacks of its transport.
+private struct SocketState: Sendable {
+  let channel = LatestValue<any NIOCore.Channel>()
+  let isProbing = LatestValue<Bool>()
+}
+
+/// Drops all frames of a stream.
+private final class FrameDiscarder: ChannelOutboundHandler {
+  typealias OutboundIn = NIOAny
+  func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+    promise?.succeed()
   }
 }
 
 /// The maximum size of a message. The registration of a rack with 100,000 attempts fits.
 package let messageBytesMax = 64 << 20
+
+/// The bytes of a file in one message. With the other fields, they fit into four frames and a buffer of 256 KiB.
+package let chunkBytesMax = 252 << 10
 
 /// The options for all calls between processes of Reeve.
 package var callOptions: CallOptions {
@@ -52,16 +91,12 @@ package var callOptions: CallOptions {
 /// NIO sets TCP_NODELAY on both ends. The transport's own coalescing of flushes is off, because it delays
 /// each single message. Reeve batches messages before they get here.
 ///
-/// With `noticesSilence`, the connection ends if the server doesn't answer pings while calls are under way.
-/// Use it if the caller could connect to another server.
-///
 /// If the server's certificate isn't a valid one of this `kind`, calls fail as if it couldn't be reached.
 /// `distrust` then has the reason.
 package func openChannel(
   to address: Address,
   _ kind: ProcessName.Kind,
   credentials: Credentials,
-  noticesSilence: Bool = false,
   distrust: LatestValue<UntrustedServer> = LatestValue(),
   interceptors: [any ClientInterceptor] = []
 ) throws -> OpenChannel {
@@ -71,19 +106,21 @@ package func openChannel(
     serverCertificateVerification: .noHostnameVerification,
     trustRoots: .certificates([])
   )
+  let certifiedAt = LatestValue<Instant>()
   tls.customVerificationCallback = { [authority = credentials.authority] chain, promise in
     let problem = UntrustedServer(at: address, kind, (try? chain.first?.toDERBytes()) ?? [], authority)
     distrust.value = problem
+    certifiedAt.value = BootClock.boot()
     promise.succeed(problem == nil ? .certificateVerified(VerificationMetadata(nil)) : .failed)
   }
-  return try openChannel(
+  var opened = try openChannel(
     to: address,
     security: .tls(tls),
     authority: kind.host,
-    keepalive: noticesSilence
-      ? .init(time: .seconds(2), timeout: .seconds(5), allowWithoutCalls: false) : nil,
     interceptors: (credentials.bearer.map { [$0] } ?? []) + interceptors
   )
+  opened.certifiedAt = certifiedAt
+  return opened
 }
 
 /// A server didn't prove that it is the expected process. The client has sent it nothing.
@@ -118,8 +155,7 @@ extension Address {
   /// The target for the transport. A host name is resolved, and a server's certificate must match it.
   fileprivate var target: any ResolvableTarget {
     if isIPv6 { return .ipv6(address: host, port: port) }
-    let isIPv4 = host.utf8.allSatisfy { $0 == UInt8(ascii: ".") || (0x30...0x39).contains($0) }
-    return isIPv4 ? .ipv4(address: host, port: port) : .dns(host: host, port: port)
+    return isNumeric ? .ipv4(address: host, port: port) : .dns(host: host, port: port)
   }
 }
 
@@ -128,9 +164,9 @@ package func openChannel(
   to address: Address,
   security: HTTP2ClientTransport.Posix.TransportSecurity,
   authority: String? = nil,
-  keepalive: HTTP2ClientTransport.Config.Keepalive? = nil,
   interceptors: [any ClientInterceptor] = []
 ) throws -> OpenChannel {
+  let socket = SocketState()
   let transport = try HTTP2ClientTransport.Posix(
     target: address.target,
     transportSecurity: security,
@@ -138,14 +174,23 @@ package func openChannel(
       config.connection.flushCoalescing = nil
       config.connection.maxIdleTime = nil
       config.http2.authority = authority
-      config.connection.keepalive = keepalive
       config.backoff = .init(initial: .milliseconds(50), max: .seconds(2), multiplier: 1.6, jitter: 0.2)
       config.http2.targetWindowSize = 8 << 20
-      config.http2.maxFrameSize = 1 << 20
-      config.channelDebuggingCallbacks.onCreateTCPConnection = { PlaintextCopier.add(toClient: $0) }
+      config.http2.maxFrameSize = FrameAligner.payloadBytesMax
+      config.channelDebuggingCallbacks.onCreateTCPConnection = { channel in
+        socket.channel.value = channel
+        return FrameAligner.add(toClient: channel)
+      }
+      config.channelDebuggingCallbacks.onCreateHTTP2Stream = { stream in
+        stream.eventLoop.makeCompletedFuture {
+          let handler: any ChannelHandler = socket.isProbing.value == true ? FrameDiscarder() : StreamTap()
+          try stream.pipeline.syncOperations.addHandler(handler, position: .first)
+          try PauseDetector.add(to: stream)
+        }
+      }
     }
   )
-  return OpenChannel(transport, interceptors: interceptors)
+  return OpenChannel(transport, socket, interceptors: interceptors)
 }
 
 /// Runs `body` with a channel, and closes the channel afterwards.

@@ -1,11 +1,14 @@
 package import GRPCCore
 package import ReeveModel
+package import SwiftProtobuf
 import Synchronization
 
 /// The peer has been silent for longer than allowed.
 package struct PeerTimeout: Error, CustomStringConvertible {
   package let span: TimeSpan
-  package init(span: TimeSpan) { self.span = span }
+  /// Whether the peer has accepted a new connection, but not answered on it. More time could help then.
+  package let mayBeBusy: Bool
+  package init(span: TimeSpan, mayBeBusy: Bool = false) { (self.span, self.mayBeBusy) = (span, mayBeBusy) }
   package var description: String { "silent for \(span)" }
 }
 
@@ -27,28 +30,33 @@ package func rpcError(for error: any Error) -> any Error {
 ///   - heartbeatTimeout: The silence after which the other end counts as lost. Its messages are at most 1.5
 ///     seconds apart.
 ///   - inbound: The messages of the other end.
+///   - stream: Runs `write` and `handle` on its event loop. `nil`: they may take too long for that.
 ///   - write: Writes a batch of messages in order. `nil`: another task writes them, such as that of a
 ///     client's request.
 ///   - handle: Handles one message, and throws to end the stream.
 /// - Throws: The reason why the stream ended, unless its other end closed it.
-@concurrent package func converse<Inbound: AsyncSequence & Sendable, Down: Sendable>(
+@concurrent package func converse<Inbound: Message, Down: Sendable>(
   outbox: Outbox<Down>,
   heartbeat: Down,
-  heartbeatTimeout: TimeSpan,
-  inbound: Inbound,
+  heartbeatTimeout: @autoclosure @escaping @Sendable () -> TimeSpan,
+  inbound: RPCAsyncSequence<Inbound, any Error>,
+  on stream: DirectStream? = nil,
   write: (@concurrent @Sendable ([Down]) async throws -> Void)? = nil,
-  handle: @escaping @Sendable (Inbound.Element) throws -> Void
-) async throws where Inbound.Element: Sendable {
+  handle: @escaping @Sendable (Inbound) throws -> Void
+) async throws {
   let lastHeard = LastHeard()
   defer { if write != nil { outbox.close() } }
+  let receive: @Sendable (Inbound) throws -> Void = { message in
+    lastHeard.isAnswered.store(true, ordering: .relaxed)
+    lastHeard.mark()
+    try handle(message)
+  }
   try await withThrowingTaskGroup(of: Void.self) { group in
     group.addTask {
-      for try await message in inbound {
-        lastHeard.mark()
-        try handle(message)
-      }
+      if let stream { return try await stream.read(inbound, handle: receive) }
+      for try await message in inbound { try receive(message) }
     }
-    if let write { group.addTask { try await pump(outbox, write) } }
+    if let write { group.addTask(executorPreference: stream) { try await pump(outbox, write) } }
     group.addTask {
       var lastBeat = BootClock.boot()
       let heartbeatState = Beat()
@@ -72,8 +80,10 @@ package func rpcError(for error: any Error) -> any Error {
         )
         let silence = now - lastHeard.time
         let toleratedSilence =
-          heartbeatTimeout + TimeSpan(microseconds: latenessFactor * lateness.microseconds)
-        if silence > toleratedSilence { throw PeerTimeout(span: silence) }
+          heartbeatTimeout() + TimeSpan(microseconds: latenessFactor * lateness.microseconds)
+        if silence > toleratedSilence {
+          throw PeerTimeout(span: silence, mayBeBusy: !lastHeard.isAnswered.load(ordering: .relaxed))
+        }
       }
     }
     defer { group.cancelAll() }
@@ -120,7 +130,7 @@ private struct Beat {
     group.addTask {
       await MonotonicTimer.shared.sleep(for: span)
       try Task.checkCancellation()
-      guard answered.value == true else { throw PeerTimeout(span: span) }
+      guard answered.value == true else { throw PeerTimeout(span: span, mayBeBusy: true) }
       return false
     }
     defer { group.cancelAll() }
@@ -130,6 +140,7 @@ private struct Beat {
 
 /// The time of the last message from the other end.
 private final class LastHeard: Sendable {
+  let isAnswered = Atomic<Bool>(false)
   private let microseconds = Atomic<Int64>(BootClock.boot().microseconds)
   var time: Instant { Instant(microseconds: microseconds.load(ordering: .relaxed)) }
   func mark() { microseconds.store(BootClock.boot().microseconds, ordering: .relaxed) }

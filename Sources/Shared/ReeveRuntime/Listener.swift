@@ -4,28 +4,44 @@ import Glibc
 package import NIOCore
 import NIOPosix
 import NIOSSL
+import NIOTLS
 import ReeveModel
 
 package typealias Listener = GRPCServer<HTTP2ServerTransport.Custom<TLSListenerFactory>>
 
 /// Creates a server that speaks only TLS, and authenticates every call.
+///
+/// `onTunnel` gets the tunnels that agents open, with the names in their certificates.
 package func makeListener(
   at address: Address,
   as certificate: ProcessCertificate,
   services: [any RegistrableRPCService],
-  check: PeerCheck
+  check: PeerCheck,
+  acceptor: ConnectionAcceptor = ConnectionAcceptor(),
+  onTunnel: (@Sendable (NodeConnection, String) -> Void)? = nil
 ) -> Listener {
   var config = HTTP2ServerTransport.Custom<TLSListenerFactory>.Config.defaults
   config.connection.flushCoalescing = nil
   config.http2.targetWindowSize = 8 << 20
-  config.http2.maxFrameSize = 1 << 20
+  config.http2.maxFrameSize = FrameAligner.payloadBytesMax
+  // Without this setting, NIO's client keeps all calls waiting while a hundred others follow output.
+  if certificate.name.kind == .node { config.http2.maxConcurrentStreams = ConnectionTable.callsMax }
   config.rpc.maxRequestPayloadSize = messageBytesMax
   // Otherwise the server closes connections of clients that send keepalive pings.
   config.connection.keepalive.clientBehavior.minPingIntervalWithoutCalls = .seconds(1)
   config.channelDebuggingCallbacks.onAcceptHTTP2Stream = { [connections = check.connections] stream in
-    stream.eventLoop.makeCompletedFuture { try connections.mark(stream) }
+    stream.eventLoop.makeCompletedFuture {
+      try connections.mark(stream)
+      try PauseDetector.add(to: stream)
+    }
   }
-  let factory = TLSListenerFactory(address: address, certificate: certificate, connections: check.connections)
+  let factory = TLSListenerFactory(
+    address: address,
+    certificate: certificate,
+    check: check,
+    acceptor: acceptor,
+    onTunnel: onTunnel
+  )
   return GRPCServer(
     transport: HTTP2ServerTransport.Custom(listenerFactory: factory, config: config),
     services: services,
@@ -57,7 +73,11 @@ package func start(_ listener: Listener, in group: inout ThrowingTaskGroup<Void,
 package struct TLSListenerFactory: HTTP2ServerTransport.ListenerFactory {
   let address: Address
   let certificate: ProcessCertificate
-  let connections: ConnectionTable
+  let check: PeerCheck
+  let acceptor: ConnectionAcceptor
+  let onTunnel: (@Sendable (NodeConnection, String) -> Void)?
+
+  private var connections: ConnectionTable { check.connections }
 
   /// The length of the kernel's queue. All nodes of a cluster can connect at the same moment.
   private static let backlog: Int32 = 4_096
@@ -69,16 +89,20 @@ package struct TLSListenerFactory: HTTP2ServerTransport.ListenerFactory {
     connectionConfigurator: HTTP2ServerTransport.ConnectionConfigurator
   ) async throws -> NIOAsyncChannel<HTTP2ServerTransport.ConnectionConfigurator.ConnectionChannel, Never> {
     let context = try NIOSSLContext(configuration: configuration())
+    let initializer: @Sendable (SocketChannel) -> EventLoopFuture<Void> = { socket in
+      socket.eventLoop.makeCompletedFuture { try secure(socket, context) }
+    }
     do {
-      return try await ServerBootstrap(group: eventLoopGroup)
+      _ = try await ServerBootstrap(group: eventLoopGroup)
         .serverChannelOption(.socketOption(.so_reuseaddr), value: 1)
         .serverChannelOption(.backlog, value: Self.backlog)
-        .serverChannelInitializer { listenerConfigurator.configure(channel: $0) }
-        .bind(host: address.host, port: address.port) { channel in
-          channel.eventLoop.makeCompletedFuture { try secure(channel, context) }.flatMap {
-            connectionConfigurator.configure(channel: channel, tls: .configured(requireALPN: false))
+        .serverChannelInitializer { listener in
+          listenerConfigurator.configure(channel: listener).flatMapThrowing {
+            try acceptor.attach(to: listener, connectionConfigurator, connections, secure: initializer)
           }
         }
+        .childChannelInitializer(initializer)
+        .bind(host: address.host, port: address.port).get()
     } catch {
       let reason = (error as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "unknown host name"
       throw Refusal(
@@ -88,6 +112,8 @@ package struct TLSListenerFactory: HTTP2ServerTransport.ListenerFactory {
         hint: "use an address of this machine with a free port"
       )
     }
+    guard let server = acceptor.server.value else { throw CancellationError() }
+    return server.queue
   }
 
   private func configuration() throws -> TLSConfiguration {
@@ -97,7 +123,10 @@ package struct TLSListenerFactory: HTTP2ServerTransport.ListenerFactory {
     let key = NIOSSLPrivateKeySource.privateKey(try NIOSSLPrivateKey(bytes: certificate.key, format: .der))
     var tls = TLSConfiguration.makeServerConfiguration(certificateChain: try chain(), privateKey: key)
     tls.minimumTLSVersion = .tlsv13
-    tls.applicationProtocols = ["h2"]
+    // A standby that only reports a fault offers neither protocol, so that agents try the next master.
+    let agentProtocols: [AgentProtocol] =
+      onTunnel != nil ? [.transfer, .tunnel] : certificate.name.kind == .node ? [.transfer] : []
+    tls.applicationProtocols = ["h2"] + agentProtocols.map(\.rawValue)
     tls.certificateVerification = .optionalVerification
     tls.trustRoots = .certificates([])
     // Each handshake uses the latest certificate.
@@ -124,7 +153,25 @@ package struct TLSListenerFactory: HTTP2ServerTransport.ListenerFactory {
         promise.succeed(.certificateVerified)
       }
     )
-    try channel.pipeline.syncOperations.addHandler(handler, name: ConnectionTable.tlsHandlerName)
-    try channel.pipeline.syncOperations.addHandler(PlaintextCopier())
+    try channel.pipeline.syncOperations.addHandler(handler)
+    let negotiation = ApplicationProtocolNegotiationHandler { (result: ALPNResult) in
+      begin(result, on: channel, number).recover { _ in ConnectionTable.abort(channel) }
+    }
+    try channel.pipeline.syncOperations.addHandlers(FrameAligner(), negotiation)
+  }
+
+  /// Starts the protocol that the client has named in the handshake.
+  private func begin(_ result: ALPNResult, on socket: SocketChannel, _ number: UInt64) -> EventLoopFuture<
+    Void
+  > {
+    guard case .negotiated(let name) = result, let purpose = AgentProtocol(rawValue: name) else {
+      return acceptor.serve(socket)
+    }
+    try? socket.pipeline.syncOperations.addHandler(SilenceDetector(), position: .first)
+    guard purpose == .tunnel, let onTunnel else { return acceptor.serve(socket) }
+    return socket.eventLoop.makeFutureWithTask {
+      let node = try check.identifyNode(on: number)
+      onTunnel(try await NodeConnection.open(on: socket, to: node), node)
+    }
   }
 }

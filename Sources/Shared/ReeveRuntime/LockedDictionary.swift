@@ -11,7 +11,7 @@ public import Synchronization
     entries.withLock { $0.removeValue(forKey: key) }
   }
   /// Changes a value. `nil`: there is none.
-  package func change(_ key: Key, _ body: (inout Value) -> Void) -> Value? {
+  @inlinable package func change(_ key: Key, _ body: (inout Value) -> Void) -> Value? {
     entries.withLock { entries in
       guard var value = entries[key] else { return nil }
       body(&value)

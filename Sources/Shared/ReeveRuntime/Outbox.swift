@@ -13,6 +13,7 @@ public import Synchronization
     @usableFromInline var isClosed = false
     /// The time at which messages were last taken out to be written.
     var lastSentAt = Instant(microseconds: 0)
+    var skippedHeartbeats = 0
   }
 
   @usableFromInline let state = Mutex(State())
@@ -29,8 +30,15 @@ public import Synchronization
   }
 
   /// Posts a heartbeat, unless another message was sent within the last 0.5 s.
+  ///
+  /// Every third one is sent in any case, because heartbeats carry the list of masters.
   package func postHeartbeat(_ heartbeat: Message) {
-    let isBusy = state.withLock { BootClock.boot() - $0.lastSentAt < Self.heartbeatSkipWindow }
+    let isBusy = state.withLock { state in
+      let skips =
+        state.skippedHeartbeats < 2 && BootClock.boot() - state.lastSentAt < Self.heartbeatSkipWindow
+      state.skippedHeartbeats = skips ? state.skippedHeartbeats + 1 : 0
+      return skips
+    }
     if !isBusy { post(heartbeat) }
   }
 

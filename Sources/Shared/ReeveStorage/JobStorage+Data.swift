@@ -9,28 +9,32 @@ package struct StoredData: Hashable, Sendable {
   package var isExecutable: Bool
   /// When it was stored. `.none`: unknown.
   package var stored = WallTime.none
+  /// The job that has the content. `nil`: that of the name.
+  fileprivate var keeper: JobID?
 
   package init(_ item: DataItem, isExecutable: Bool) { (self.item, self.isExecutable) = (item, isExecutable) }
 
   /// Parses the last part of a key. `nil`: another program has written the object.
   fileprivate init?(_ object: S3Object, of name: DataName) {
-    let words = object.name.split(separator: "-")
+    let parts = object.name.split(separator: "=")
+    let words = (parts.first ?? "").split(separator: "-")
     guard words.count >= 2, let origin = UInt64(words[0], radix: 16),
       let checksum = DataChecksum(hexadecimal: words[1])
     else { return nil }
     item = DataItem(name: name, size: object.size, checksum: checksum, origin: AttemptID(origin))
     (isExecutable, stored) = (words.count > 2, object.stored)
+    if parts.count == 3, let size = Int64(parts[1]) { (item.size, keeper) = (size, JobID(String(parts[2]))) }
   }
 
   /// The key, relative to the job.
   package var key: String {
     let origin = String(item.origin.rawValue, radix: 16)
-    return "\(Self.directory(of: item.name))/\(origin)-\(item.checksum)\(isExecutable ? "-x" : "")"
+    return "\(Self.directory(of: item.name.path))/\(origin)-\(item.checksum)\(isExecutable ? "-x" : "")"
   }
 
   /// A path may be longer than a key.
-  fileprivate static func directory(of name: DataName) -> String {
-    "data/\(DataChecksum(bytes: Array(SHA256.hash(data: Array(name.path.utf8)))) ?? .zero)"
+  package static func directory(of path: String) -> String {
+    "data/\(DataChecksum(bytes: Array(SHA256.hash(data: Array(path.utf8)))) ?? .zero)"
   }
 }
 
@@ -43,7 +47,7 @@ extension JobStorage {
   private static let searchesMax = 16
 
   private func location(of data: StoredData) -> S3Location {
-    directory(of: JobID(data.item.name.set)).appending(data.key)
+    directory(of: data.keeper ?? JobID(data.item.name.set)).appending(data.key)
   }
 
   /// Stores the file at a path of this machine.
@@ -51,9 +55,44 @@ extension JobStorage {
     try await s3.upload(file: path, to: location(of: data))
   }
 
+  /// Adds a part to an uploaded archive. The parts are objects, so that another leader can continue.
+  /// - Returns: the number of bytes that the storage has. `nil`: they didn't match the checksum, and were deleted.
+  package func write(_ part: [UInt8], at offset: Int64, of archive: UploadedArchive) async throws -> Int64? {
+    let data = StoredData(archive.item, isExecutable: false)
+    if try await s3.head(location(of: data)) != nil { return archive.size }
+    let incoming = directory(of: JobID(data.item.name.set)).appending(
+      "incoming/\(archive.checksum)-\(archive.size)"
+    )
+    var sizes: [Int64: Int64] = [:]
+    for object in try await objects(under: incoming) { sizes[Int64(object.name) ?? -1] = object.size }
+    var (starts, received) = ([Int64](), Int64(0))
+    while let size = sizes[received], size > 0 {
+      starts.append(received)
+      received += size
+    }
+    let newBytes = offset <= received ? Array(part.dropFirst(Int(received - offset))) : []
+    let end = received + Int64(newBytes.count)
+    guard end >= archive.size else {
+      if !newBytes.isEmpty { try await s3.put(newBytes, to: incoming.appending("\(received)")) }
+      return end
+    }
+    var bytes: [UInt8] = []
+    do {
+      for start in starts { bytes += try await s3.get(incoming.appending("\(start)")) }
+    } catch let error as CloudError where error.cause == .notFound {
+      // Another call has just completed the same archive.
+      return 0
+    }
+    bytes += newBytes
+    let isIntact = Array(SHA256.hash(data: bytes)) == archive.checksum.bytes
+    if isIntact { try await s3.put(bytes, to: location(of: data)) }
+    if !starts.isEmpty { try await s3.deleteAll(under: incoming) }
+    return isIntact ? archive.size : nil
+  }
+
   /// All versions of a file. That of the latest attempt is last.
   package func versions(of name: DataName) async throws -> [StoredData] {
-    try await objects(under: directory(of: JobID(name.set)).appending(StoredData.directory(of: name)))
+    try await objects(under: directory(of: JobID(name.set)).appending(StoredData.directory(of: name.path)))
       .compactMap { StoredData($0, of: name) }.sorted { $0.item.origin < $1.item.origin }
   }
 
@@ -88,6 +127,41 @@ extension JobStorage {
         try await s3.get(location, range: $0..<min(end, $0 + Self.rangeBytes))
       }
       for (start, bytes) in zip(starts, ranges) { try await body(bytes, start, data.isExecutable) }
+    }
+  }
+}
+
+/// A published file in the listing of a job, which doesn't show its path.
+package struct ListedData: Sendable {
+  /// See `StoredData.directory`.
+  package let directory: String
+  package let origin: AttemptID
+  /// The job that has the content.
+  package let keeper: JobID
+  /// The last part of the key of a reference to the file.
+  fileprivate let reference: String
+}
+
+// References from a job to the files that it reuses. Copies of large files would take minutes.
+extension JobStorage {
+  /// All versions of all published files of a job.
+  package func listData(of job: JobID) async throws -> [ListedData] {
+    try await objects(under: directory(of: job).appending("data")).compactMap { object in
+      guard let origin = UInt64(object.name.prefix { $0 != "-" }, radix: 16) else { return nil }
+      let parts = object.name.split(separator: "=")
+      return ListedData(
+        directory: object.key.split(separator: "/").dropLast().suffix(2).joined(separator: "/"),
+        origin: AttemptID(origin),
+        keeper: parts.count == 3 ? JobID(String(parts[2])) : job,
+        reference: parts.count == 3 ? String(object.name) : "\(object.name)=\(object.size)=\(job)"
+      )
+    }
+  }
+
+  /// Adds files to the data set of a job. Their keepers must stay as long as that job.
+  package func link(_ files: [ListedData], into job: JobID) async throws {
+    try await files.concurrentMap(atMost: Self.searchesMax) {
+      try await s3.put([], to: directory(of: job).appending("\($0.directory)/\($0.reference)"))
     }
   }
 }

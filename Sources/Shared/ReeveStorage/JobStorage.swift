@@ -9,6 +9,8 @@ package import ReeveModel
 /// - `index/NODE/FIRST-LAST-BATCH`: a `StoredBatch` with attempts from `FIRST` to `LAST`. It is written last.
 /// - `parts/BATCH/N`: the bytes of their output and their files.
 /// - `data/PATH_CHECKSUM/ATTEMPT-CHECKSUM`: a published file.
+/// - `data/PATH_CHECKSUM/ATTEMPT-CHECKSUM=SIZE=JOB`: an empty object that refers to the same file of another job.
+/// - `incoming/`: the parts of an upload that no node could take.
 /// - `checkpoints/`: the checkpoints of its tasks, which agents manage while the job runs.
 ///
 /// All methods throw `CloudError`.

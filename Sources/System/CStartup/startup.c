@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 /// Part of Swift's standard library, which has no header for it.
@@ -15,8 +16,15 @@ static void open_standard_streams(void) {
   }
 }
 
+/// glibc keeps twice the size of the largest freed block. With `mallopt`, this limit would no longer rise.
+static void keep_freed_memory(void) {
+  void *volatile block = malloc(4 << 20);
+  free(block);
+}
+
 /// glibc passes the arguments of `main` to constructors. Priority 101 makes this constructor run first.
 __attribute__((constructor(101))) static void begin(int count, char **arguments) {
   open_standard_streams();
+  keep_freed_memory();
   if (_swift_stdlib_overrideUnsafeArgvArgc != NULL) _swift_stdlib_overrideUnsafeArgvArgc(arguments, count);
 }

@@ -24,6 +24,8 @@ export function count(number, noun) {
   return noun ? `${text} ${noun}${number === 1 ? '' : 's'}` : text;
 }
 
+export const sum = (items, valueOf) => items.reduce((total, item) => total + valueOf(item), 0);
+
 export function percent(part, whole) {
   return whole && Number.isFinite(part) ? `${Math.round((100 * part) / whole)}%` : '–';
 }
@@ -45,11 +47,14 @@ export function between(start, end) {
 const minutes = { hour: '2-digit', minute: '2-digit', hourCycle: 'h23' };
 const clocks = new Intl.DateTimeFormat(undefined, { ...minutes, second: '2-digit' });
 const days = new Intl.DateTimeFormat(undefined, { ...minutes, month: 'short', day: 'numeric' });
+const dates = new Intl.DateTimeFormat(undefined, { dateStyle: 'medium', timeStyle: 'long', hourCycle: 'h23' });
+
+export const fullDate = (time) => dates.format(new Date(time));
 
 export function clock(time) {
   if (!time) return '–';
   const date = new Date(time);
-  return Math.abs(Date.now() - date) < 43_200_000 ? clocks.format(date) : days.format(date);
+  return date.toDateString() === new Date().toDateString() ? clocks.format(date) : days.format(date);
 }
 
 // Rounds up to a round number. With `base` 1024, a size is round in its own unit, such as GiB.
@@ -58,4 +63,19 @@ export function ceiling(value, base = 10) {
   const unit = base === 10 ? 1 : base ** Math.floor(Math.log(value) / Math.log(base));
   const ten = unit * 10 ** Math.floor(Math.log10(value / unit));
   return [1, 1.2, 1.5, 2, 2.5, 3, 4, 5, 6, 8, 10].find((step) => step * ten >= value) * ten;
+}
+
+// The bytes of "2GiB", "2G" or "2GB". `NaN`: the text is invalid.
+export function parseSize(text) {
+  if (text === '0') return 0;
+  const [, amount, letter = 'B', suffix] = /^([\d.]+) ?(?:B|([KMGTP])(IB|B)?)$/.exec(text.toUpperCase()) ?? [];
+  return Math.round(amount * (suffix === 'B' ? 1000 : 1024) ** 'BKMGTP'.indexOf(letter));
+}
+
+// The seconds of "90s" or "1h30m". `NaN`: the text is invalid.
+export function parseSpan(text) {
+  const seconds = { ms: 0.001, s: 1, m: 60, h: 3600, d: 86400 };
+  const part = /([\d.]+) ?(ms|s|m|h|d) ?/g;
+  if (!text || text.replace(part, '')) return NaN;
+  return [...text.matchAll(part)].reduce((sum, [, amount, unit]) => sum + amount * seconds[unit], 0);
 }

@@ -27,7 +27,7 @@ let models = null;
 let described = null;
 
 // Loads the description once. `requestOf`, `addressOf` and `stream` need it.
-export function describe() {
+function describe() {
   described ??= send({ url: '/v1/openapi.json' }).then(
     ({ paths, components }) => {
       models = components.schemas;
@@ -51,6 +51,12 @@ export async function call(name, fields, signal) {
   return decode(await send({ ...requestOf(name, fields), signal }), schemaOf(methods.get(name).responses[200]));
 }
 
+// Like `call`, but the body and the answer are plain protobuf JSON. Use it to send a message back unchanged.
+export async function callRaw(name, fields, signal) {
+  await describe();
+  return send({ ...requestOf(name, fields, (value) => value), signal });
+}
+
 // Opens a streaming method as an EventSource. `receive` gets each message.
 export function stream(name, fields, receive) {
   const { result } = modelOf(schemaOf(methods.get(name).responses[200]).items).properties;
@@ -65,7 +71,7 @@ export function addressOf(name, fields) {
 }
 
 // Returns the HTTP request of a call. Unknown fields are sent, too, so that the cluster rejects them.
-export function requestOf(name, fields = {}) {
+export function requestOf(name, fields = {}, encodeBody = encode) {
   const { template, verb: method, parameters, requestBody } = methods.get(name);
   const rest = { ...fields };
   const url = template.replace(/\{(\w+)\}/g, (_, variable) => {
@@ -73,7 +79,7 @@ export function requestOf(name, fields = {}) {
     delete rest[field];
     return encodeURIComponent(fields[field]);
   });
-  if (requestBody) return { method, url, body: JSON.stringify(encode(rest, schemaOf(requestBody))) };
+  if (requestBody) return { method, url, body: JSON.stringify(encodeBody(rest, schemaOf(requestBody))) };
   const properties = Object.fromEntries(parameters.map(({ name, schema }) => [name, schema]));
   return { method, url: url + queryOf(encode(rest, { properties })) };
 }
@@ -120,6 +126,11 @@ const modelOf = (schema) => (schema.$ref ? models[schema.$ref.slice('#/component
 // The first value of each enum is its prefix, followed by `UNSPECIFIED`.
 const prefixOf = (type) => type.enum[0].slice(0, -'UNSPECIFIED'.length);
 
+// The words of an enum, such as `FailureReason`.
+export function valuesOf(name) {
+  return models[name].enum.slice(1).map((value) => decode(value, models[name]));
+}
+
 function mapValues(object, convert) {
   return Object.fromEntries(Object.entries(object).map(([name, value]) => [name, convert(value, name)]));
 }
@@ -147,5 +158,6 @@ function encode(value, schema) {
   const type = modelOf(schema);
   if (type.properties) return mapValues(value, (field, name) => encode(field, type.properties[name]));
   if (type.items) return [value].flat().map((item) => encode(item, type.items));
+  if (type.format === 'google-duration' && typeof value === 'number') return `${value}s`;
   return type.enum ? prefixOf(type) + value.toUpperCase().replaceAll('-', '_') : value;
 }

@@ -1,102 +1,94 @@
 // The router. It maps URLs to pages, and navigates between them without a reload.
+// All modules load at the start, so that a later outage or a slow link can't break a page.
 
-import { call, describe, logOut } from './api.js';
+import { caller, identify, maySubmit } from './access.js';
+import { logOut } from './api.js';
+import cluster from './cluster.js';
 import { draw, h, named } from './dom.js';
+import job from './job.js';
+import jobs from './jobs.js';
 import { away } from './live.js';
+import login from './login.js';
+import node from './node.js';
+import nodes from './nodes.js';
+import overview from './overview.js';
 import { Page, visit } from './page.js';
+import pools from './pools.js';
+import queue from './queue.js';
+import { isSearchKey, Search } from './search.js';
+import shares from './shares.js';
+import submit from './submit.js';
+import task from './task.js';
+import tasks from './tasks.js';
 
+// A page gets the groups of its pattern as arguments.
 const routes = [
-  [/^\/$/, 'overview'],
-  [/^\/jobs\/([^/]+)\/tasks\/([^/]+)$/, 'task'],
-  [/^\/jobs\/([^/]+)$/, 'job'],
-  [/^\/nodes\/([^/]+)$/, 'node'],
-  [/^\/(jobs|tasks|nodes|pools|queue|submit)$/, null],
+  [/^\/$/, overview],
+  [/^\/jobs$/, jobs],
+  [/^\/jobs\/([^/]+)(?:\/(timeline|graph|tasks|efficiency|spec))?$/, job],
+  [/^\/jobs\/([^/]+)\/tasks\/([^/]+)$/, task],
+  [/^\/tasks$/, tasks],
+  [/^\/queue$/, queue],
+  [/^\/cluster$/, cluster],
+  [/^\/shares$/, shares],
+  [/^\/nodes$/, nodes],
+  [/^\/nodes\/([^/]+)$/, node],
+  [/^\/pools$/, pools],
+  [/^\/submit$/, submit],
+  [/^/, notFound],
 ];
 
 const main = document.getElementById('page');
 let page = null;
 
-// The number of failed imports. Each retry uses a new path with this number.
-// Otherwise the browser would reuse the cached failure for the module and for all its imports.
-let failures = 0;
-
-// Imports the module of a page. Retries until the cluster is reachable.
-async function load(name, mine) {
-  const silence = setTimeout(() => away(true), 1500);
-  for (let mistakes = 0; ; ) {
-    try {
-      const module = await import(`/web/${failures ? `${failures}/` : ''}${name}.js`);
-      clearTimeout(silence);
-      away(false);
-      mine.element.replaceChildren();
-      return module;
-    } catch (error) {
-      failures += 1;
-      const isAnswered = await fetch(`/web/${name}.js`).then(() => true, () => false);
-      // If the cluster answers, the error is in the file itself.
-      mistakes = isAnswered ? mistakes + 1 : 0;
-      if (mistakes > 2 || mine.signal.aborted) {
-        clearTimeout(silence);
-        throw error;
-      }
-      if (isAnswered) continue;
-      away(true);
-      draw(mine.element, h('p', 'Waiting for the cluster …'));
-      await new Promise((resolve) => setTimeout(resolve, 500));
-    }
-  }
+function notFound(page) {
+  page.title('Not found');
+  page.element.append(h('h1', 'Not found'), h('p', 'Check the address. ', h('a', { href: '/' }, 'Go to the overview')));
+  page.watch();
 }
 
-async function show(name, names = []) {
+async function show(render, names = []) {
   const isFirst = page === null;
+  // The tabs of a job are one page for the user, so the view and the focus stay.
+  const isTab = render === job && page?.render === job && page.names[0] === names[0];
   page?.leave();
-  const mine = new Page(location);
+  const mine = Object.assign(new Page(location), { render, names });
   page = mine;
-  const shown = load(name, mine)
-    .then(async (module) => {
-      if (name !== 'login') await describe();
-      if (!mine.signal.aborted) await module.default(mine, ...names);
-    })
-    .catch((error) => mine.fail(error));
+  const fill = async () => {
+    if (render !== login) await identify();
+    showCaller();
+    if (!mine.signal.aborted) await render(mine, ...names.map((name) => name && decodeURIComponent(name)));
+  };
+  const shown = fill().catch((error) => mine.fail(error));
   // The old page stays for up to 250 ms, so that a fast page replaces it without a blank screen.
   await Promise.race([shown, new Promise((resolve) => setTimeout(resolve, isFirst ? 0 : 250))]);
   if (page !== mine) return;
   main.replaceChildren(mine.element);
   if (isFirst) return;
-  scrollTo(0, 0);
-  main.focus({ preventScroll: true });
+  if (!isTab) scrollTo(0, 0);
+  ((isTab && main.querySelector('.tabs [aria-current]')) || main).focus({ preventScroll: true });
 }
 
-// Shows the user's name and the button to log out. Without a login, the header has neither.
-async function showUser() {
-  const holder = document.getElementById('me');
-  const me = await call('GetCaller').catch(() => null);
-  if (!me) return holder.replaceChildren();
-  const button = h('button', { type: 'button' }, 'Log out');
+// Shows the parts of the header that depend on the login.
+function showCaller() {
+  document.querySelector('header [href="/submit"]').hidden = !maySubmit();
+  document.getElementById('find').hidden = !caller;
   // Loading the page again also closes its event streams and forgets its data.
-  button.onclick = () => logOut().then(() => location.assign('/'), () => away(true));
-  draw(holder, h('span', { title: `Access level: ${me.accessLevel}` }, named(me.user)), button);
+  const onclick = () => logOut().then(() => location.assign('/'), () => away(true));
+  draw(
+    document.getElementById('me'),
+    caller && h('span', { title: `Access level: ${caller.accessLevel}` }, named(caller.user)),
+    caller && h('button', { type: 'button', onclick }, 'Log out'),
+  );
 }
 
 function go() {
   if (page?.requery && page.path === location.pathname) return page.requery();
   for (const link of document.querySelectorAll('header nav a')) {
-    const isHere = location.pathname.startsWith(link.getAttribute('href'));
-    if (isHere) link.setAttribute('aria-current', 'page');
-    else link.removeAttribute('aria-current');
+    link.ariaCurrent = link.pathname === `/${location.pathname.split('/')[1]}` ? 'page' : null;
   }
-  for (const [pattern, name] of routes) {
-    const match = pattern.exec(location.pathname);
-    if (match) return show(name ?? match[1], name ? match.slice(1).map(decodeURIComponent) : []);
-  }
-  page?.leave();
-  page = new Page(location);
-  page.title('Not found');
-  page.element.append(
-    h('h1', 'Not found'),
-    h('p', 'Check the address. ', h('a', { href: '/' }, 'Go to the overview')),
-  );
-  main.replaceChildren(page.element);
+  const [pattern, render] = routes.find(([pattern]) => pattern.test(location.pathname));
+  return show(render, pattern.exec(location.pathname).slice(1));
 }
 
 document.addEventListener('click', (event) => {
@@ -107,14 +99,16 @@ document.addEventListener('click', (event) => {
   event.preventDefault();
   visit(link.href);
 });
-addEventListener('popstate', go);
-document.addEventListener('denied', () => {
-  if (page.path === 'login') return;
-  document.getElementById('me').replaceChildren();
-  show('login');
-  page.path = 'login';
+document.getElementById('find').onclick = () => new Search();
+document.addEventListener('keydown', (event) => {
+  if (!caller || !isSearchKey(event)) return;
+  event.preventDefault();
+  if (!document.querySelector('dialog[open]')) new Search();
 });
+addEventListener('popstate', () => {
+  document.querySelector('dialog[open]')?.close();
+  go();
+});
+document.addEventListener('denied', () => page.render === login || show(login));
 document.addEventListener('again', go);
-document.addEventListener('again', showUser);
 go();
-showUser();

@@ -1,7 +1,8 @@
 // Renders the explanation of a pending task: one sentence, then the details.
 
 import { count, decimal, size } from './amounts.js';
-import { draw, h, link, named, table } from './dom.js';
+import { sentence } from './causes.js';
+import { draw, h, link, named, sortsBy, table } from './dom.js';
 import { meter } from './figure.js';
 import { badge } from './states.js';
 
@@ -15,7 +16,7 @@ const steps = [
 export function drawExplanation(holder, why) {
   draw(
     holder,
-    h('p.sentence', why.message, ' ', h('code', why.code)),
+    h('h2.sentence', sentence(why.message), ' ', h('code.label', why.code)),
     why.queuePosition > 0 && ahead(why.queuePosition),
     why.unmetDependencies.length > 0 && waitsFor(why),
     why.racks.length > 0 && nodes(why.racks),
@@ -47,7 +48,7 @@ function nodes(racks) {
     [named(rack.rack), !rack.connected && ' (disconnected)'],
     ...steps.map(([name]) => count(rack[name])),
     decimal(rack.free.cpus),
-    size(rack.free.memoryBytes),
+    sortsBy(rack.free.memoryBytes, size(rack.free.memoryBytes)),
   ];
   return [
     h('h3', 'Suitable nodes'),

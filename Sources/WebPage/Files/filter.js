@@ -6,7 +6,7 @@ import { mark, states } from './states.js';
 export class Filter {
   #timer = 0;
 
-  // `fields`: `{name, label, hint}` for a text input, `{name, label, flag: true}` for a checkbox.
+  // `fields`: `{name, label, hint, type}` for an input, `{name, label, flag: true}` for a checkbox.
   // The state filter always comes before these fields.
   constructor(page, fields, changed) {
     this.changed = changed;
@@ -18,7 +18,7 @@ export class Filter {
     );
     this.element.oninput = (event) => {
       clearTimeout(this.#timer);
-      this.#timer = setTimeout(() => this.#take(), event.target.type === 'text' ? 300 : 0);
+      this.#timer = setTimeout(() => this.#take(), ['text', 'date'].includes(event.target.type) ? 300 : 0);
     };
     page.signal.addEventListener('abort', () => clearTimeout(this.#timer));
     page.requery = () => {
@@ -28,9 +28,9 @@ export class Filter {
     this.#show();
   }
 
-  #field({ name, label, hint, flag }) {
+  #field({ name, label, hint, flag, type = 'text' }) {
     if (flag) return h('label', h('input', { type: 'checkbox', name, value: 'true' }), label);
-    const input = { type: 'text', name, placeholder: hint, autocomplete: 'off', spellcheck: 'false' };
+    const input = { type, name, placeholder: hint, autocomplete: 'off', spellcheck: 'false' };
     return h('label', label, h('input', input));
   }
 
@@ -48,7 +48,16 @@ export class Filter {
   }
 
   #take() {
-    const words = new URLSearchParams([...new FormData(this.element)].filter(([, value]) => value));
+    this.#store({ ...Object.fromEntries(new FormData(this.element)), sort: this.values.sort });
+  }
+
+  // Changes values that have no field. An empty value is removed.
+  set(changes) {
+    this.#store({ ...this.values, ...changes });
+  }
+
+  #store(values) {
+    const words = new URLSearchParams(Object.entries(values).filter(([, value]) => value));
     history.replaceState(null, '', words.size ? `?${words}` : location.pathname);
     this.changed();
   }

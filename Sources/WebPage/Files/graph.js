@@ -3,20 +3,23 @@
 import { count } from './amounts.js';
 import { h } from './dom.js';
 import { alike, arrange, box } from './layers.js';
-import { colour, Picture } from './picture.js';
+import { colour, Picture, short } from './picture.js';
 import { leading, told } from './places.js';
 import { phases } from './states.js';
 
 // Larger graphs start with similar tasks grouped.
 const ungroupedMost = 40;
 // The smallest scale at which names are drawn.
-const readable = 0.45;
+const legible = 0.45;
+// A small graph starts at this scale or larger, even if the user must then drag it.
+const readable = 0.9;
 
 export class Graph extends Picture {
   // The viewport: the zoom factor, and the position of the layout's origin on the canvas.
   #scale = 0;
   #x = 0;
   #y = 0;
+  #fittedWidth = 0;
   #layout = null;
   #at = null;
   #fingers = new Map();
@@ -47,6 +50,14 @@ export class Graph extends Picture {
     );
     this.#listen(this.canvas);
     if (entries.length > ungroupedMost) this.fold(true);
+  }
+
+  // An open job can get more entries.
+  use(entries) {
+    if (entries.length === this.all.length) return;
+    const isFolded = this.entries !== this.all;
+    this.all = entries;
+    this.fold(isFolded);
   }
 
   // Groups similar tasks into one box, or shows them separately.
@@ -174,12 +185,13 @@ export class Graph extends Picture {
       this.high = Math.min(this.most, Math.max(110, this.#layout.height + 60));
       this.frame.style.height = `${this.high}px`;
     }
-    if (!this.#scale) {
+    if (!this.#scale || width !== this.#fittedWidth) {
+      this.#fittedWidth = width;
       const { width: wide, height: high } = this.#layout;
       this.#scale = Math.min(1, (width - 24) / wide, (this.high - 24) / high);
       // On a narrow screen, a small graph starts readable and at its left end.
       const tallest = (this.high - 24) / high;
-      if (!this.isWhole && tallest > readable) this.#scale = Math.max(readable, this.#scale);
+      if (!this.isWhole && tallest > legible) this.#scale = Math.max(Math.min(readable, tallest), this.#scale);
       this.#x = Math.max(12, (width - wide * this.#scale) / 2);
       this.#y = (this.high - high * this.#scale) / 2;
     }
@@ -261,7 +273,7 @@ export class Graph extends Picture {
     };
     const letter = tally ? leading(tally) : this.places.letters[entry.from];
     fill(phases[letter] ?? 'line', x, y, box.width, box.height);
-    if (this.#scale < readable) return;
+    if (this.#scale < legible) return;
     fill('raised', x + 5, y + 1, box.width - 6, box.height - 2);
     let left = x + 5;
     for (const letter of tally ? 'sfckra' : '') {
@@ -270,17 +282,12 @@ export class Graph extends Picture {
       left += width;
     }
     pen.fillStyle = colour('text');
-    const name = short(tally ? `${entry.name} ×${count(tasks)}` : entry.name);
-    const sign = { f: '× ', s: '✓ ' }[letter] ?? '';
+    const name = short(tally ? `${entry.name} ×${count(tasks)}` : entry.name, 22);
+    const sign = { f: '× ', s: '✓ ', c: '– ', k: '» ' }[letter] ?? '';
     pen.fillText(sign + name, x + 12, y + box.height / 2 - (tally ? 2 : 0), box.width - 18);
   }
 }
 
 function sizeOf({ tasks, more = [] }) {
   return tasks + more.length;
-}
-
-// Shortens a name in the middle, because names usually differ at the start or the end.
-function short(name) {
-  return name.length > 22 ? `${name.slice(0, 11)}…${name.slice(-10)}` : name;
 }

@@ -22,8 +22,8 @@ export class HeatMap extends Picture {
   // `entries` give the index range of each task or array. `open(place)` shows the task with that index.
   constructor(page, places, entries, open) {
     super(page, 'heat', 'The states of all tasks as squares. Arrow keys move, Enter opens.');
-    Object.assign(this, { places, entries, open });
-    this.#to = this.all = entries.reduce((end, entry) => Math.max(end, entry.from + entry.tasks), 0);
+    Object.assign(this, { places, open, all: 0 });
+    this.use(entries);
     this.caption = h('span');
     const showAll = () => this.look(0, this.all);
     this.whole = h('button', { type: 'button', onclick: showAll, hidden: true }, 'Show all');
@@ -37,6 +37,13 @@ export class HeatMap extends Picture {
     this.canvas.onpointermove = (event) => this.#point(this.#under(event));
     this.canvas.onclick = (event) => this.#choose(this.#under(event));
     this.canvas.onkeydown = (event) => this.#key(event);
+  }
+
+  // An open job can get more entries.
+  use(entries) {
+    const all = entries.reduce((end, entry) => Math.max(end, entry.from + entry.tasks), 0);
+    if (this.#to === this.all) this.#to = all;
+    Object.assign(this, { entries, all });
   }
 
   look(from, to) {

@@ -1,123 +1,224 @@
-// The page of one job: its progress, its dependency graph and its tasks.
+// The page of one job: its progress, the causes of failures and waits, and one of its tabs.
 
-import { between, clock, count, span } from './amounts.js';
+import { mayChange } from './access.js';
+import { between, count, percent, span } from './amounts.js';
 import { path } from './api.js';
-import { draw, h, named } from './dom.js';
+import { failures, waiting } from './causes.js';
+import { draw, h, link, named, tabs, time } from './dom.js';
+import { efficiencyOf } from './efficiency.js';
 import { Graph } from './graph.js';
 import { HeatMap } from './heatmap.js';
 import { Listing } from './listing.js';
 import { orderButtons } from './orders.js';
 import { quoted, visit } from './page.js';
 import { Places } from './places.js';
-import { badge, bar, endedOf, states, withSkipped } from './states.js';
-import { taskColumns, taskRequest } from './tasks.js';
+import { specOf } from './spec.js';
+import { badge, bar, endedOf, titleOf, withSkipped } from './states.js';
+import {
+  frameworkTaskActions, isHeld, skipReasons, taskActions, taskColumns, taskFields, taskRequest,
+} from './tasks.js';
+import { Timeline } from './timeline.js';
 
-export default async function show(page, id) {
-  page.title(id);
-  const [first, graph] = await Promise.all([
-    page.call('GetJob', { jobId: id }),
-    page.call('GetJobGraph', { jobId: id }),
-  ]);
-  let job = first;
-  const head = h('section.head');
-  const places = new Places(page, id);
-  const pictures = picturesOf(page, id, places, graph);
-  const listing = new Listing(page, {
-    method: 'ListTasks',
-    request: (filters) => ({ ...taskRequest(filters), jobId: id }),
-    label: 'Tasks',
-    columns: taskColumns,
-    fields: [{ name: 'text', label: 'Text', hint: 'in the name' }],
-    command: ({ state }) => `reeve ps ${quoted(id)}${state ? ` --state ${state}` : ''}`,
-    length: () => job.taskCounts.total,
-  });
-  page.element.append(
-    head,
-    ...pictures.map((picture) => picture.element),
-    h('section.tasks', h('h2', 'Tasks'), listing.elements),
-  );
+// Each view has an `element` and the function `refresh`.
+const views = {
+  timeline: { label: 'Timeline', method: 'GetJobTimeline', create: (page, id) => new Timeline(page, id) },
+  graph: { label: 'Graph', method: 'GetJobGraph', create: graphOf },
+  tasks: { label: 'Tasks', method: 'ListTasks', create: tasksOf },
+  efficiency: { label: 'Efficiency', method: 'GetJobUsage', create: efficiencyOf },
+  spec: { label: 'Spec', method: 'GetJobSpec', create: specOf },
+};
 
-  const pace = new Pace();
-  let seen = null;
-  const paint = (next) => {
-    job = next;
-    drawHead(head, job, pace.left(job));
+// The answers about the job that was shown last. They keep the top of the page still when the tab changes.
+let recent = null;
+
+export default async function show(page, jobId, tab) {
+  const job = await page.call('GetJob', { jobId });
+  if (recent?.job.jobId !== jobId || recent.job.createTime !== job.createTime) recent = { pace: new Pace() };
+  const known = Object.assign(recent, { job });
+  await loadSteps(page, known);
+  page.title(titleOf(job));
+  tab ??= job.taskCounts.total === 1 ? 'tasks' : 'timeline';
+  page.same(`reeve show ${quoted(jobId)}`, views[tab].method, { jobId });
+  const view = views[tab].create(page, jobId, known);
+  const [head, causes, links] = [h('section.head'), h('div.causes'), h('div')];
+  page.element.append(head, causes, links);
+  const paint = () => {
+    const { pending, failed } = known.job.taskCounts;
+    drawHead(head, known);
+    draw(
+      causes,
+      failed > 0 && known.failures && failures(known.job, known.failures),
+      pending > 0 && known.waiting && waiting(known.job, known.waiting),
+    );
+    draw(links, tabsOf(known, tab));
   };
-  const renew = async () => {
-    // Each event brings a new object.
-    if (job === seen) return;
-    seen = job;
-    await Promise.all([listing.refresh(), pictures.length && places.fetch()]);
-    for (const picture of pictures) picture.redraw();
+  const receive = (next) => {
+    // A job that resumes this one takes over its ID.
+    if (next.createTime !== job.createTime) return page.reload();
+    // After a retry, the same number of tasks can fail for other causes.
+    if (next.taskCounts.failed < known.job.taskCounts.failed) grouped = null;
+    known.job = next;
+    paint();
   };
-  paint(first);
-  page.watch({ jobIds: [id] }, { job: paint });
-  // Larger jobs are polled less often, because the states of a million tasks take a megabyte.
-  await Promise.all([listing.begin(), page.every(Math.max(1, job.taskCounts.total / 200_000), renew)]);
+  let grouped = null;
+  const loadCauses = async () => {
+    const { pending, failed } = known.job.taskCounts;
+    const version = `${failed} ${known.job.endTime}`;
+    if (version !== grouped) known.failures = failed && (await page.call('GetJobFailures', { jobId }));
+    grouped = version;
+    known.waiting = pending && (await page.call('ExplainJobs', { jobId })).jobs[0];
+    paint();
+  };
+  paint();
+  page.watch({ jobIds: [jobId] }, { job: receive });
+  const loads = [follow(page, known, loadCauses), follow(page, known, () => view.refresh())];
+  page.element.append(view.element);
+  await Promise.all(loads);
 }
 
-function picturesOf(page, id, places, graph) {
-  // The boxes of the pictures. The graph can merge several of them.
-  const entries = graph.entries.map((entry) => ({
+// Repeats `load` until it has seen the end of the job, and shows its errors.
+// Slow calls get longer pauses, because they read all tasks on the leader.
+function follow(page, known, load) {
+  const problem = page.element.appendChild(h('p.problem', { role: 'status' }));
+  let [seenEnd, next] = [null, 0];
+  return page.every(1, async () => {
+    const [{ endTime }, start] = [known.job, performance.now()];
+    if (endTime ? endTime === seenEnd : start < next) return;
+    try {
+      await load();
+      [seenEnd, problem.textContent] = [endTime, ''];
+    } catch (error) {
+      if (!error.status) throw error;
+      problem.textContent = error.message;
+      if (error.status < 500) seenEnd = endTime;
+    }
+    next = performance.now() + Math.min(15_000, 10 * (performance.now() - start));
+  });
+}
+
+// Loads the tasks and arrays with their dependencies, unless they are known.
+async function loadSteps(page, known) {
+  const { jobId, taskCounts } = known.job;
+  if (known.stepsTotal === taskCounts.total || known.hasMoreSteps) return;
+  const { entries, omittedCount } = await page.call('GetJobGraph', { jobId });
+  [known.stepsTotal, known.hasMoreSteps] = [taskCounts.total, omittedCount > 0];
+  known.steps = entries.map((entry) => ({
     name: entry.taskId,
     from: entry.startPosition,
     tasks: entry.taskCount,
     after: entry.dependencies,
   }));
-  const open = async (place) => {
-    const { tasks } = await page.call('ListTasks', { jobId: id, startPosition: place, pageSize: 1 });
-    visit(path('jobs', id, 'tasks', tasks[0].taskId));
-  };
-  const tasks = entries.reduce((sum, entry) => sum + entry.tasks, graph.omittedCount);
-  const map = tasks > 1 && new HeatMap(page, places, entries, open);
-  const choose = (entry) => {
-    if (entry.tasks === 1) return open(entry.from);
-    map.look(entry.from, entry.from + entry.tasks);
-    map.element.scrollIntoView({ block: 'nearest' });
-  };
-  return [entries.length > 1 && new Graph(page, places, entries, choose), map].filter(Boolean);
 }
 
-function drawHead(holder, job, left) {
-  const { pending, running, failed, dependencyFailed } = job.taskCounts;
-  const verbs = [
-    pending > 0 && 'hold',
-    pending > 0 && 'release',
-    failed > 0 && 'retry',
-    (pending > 0 || running > 0) && 'cancel',
+function tabsOf({ job, steps }, current) {
+  const applies = { graph: steps.some((step) => step.after.length), spec: mayChange(job) && !job.frameworkId };
+  const names = Object.keys(views).filter((name) => name === current || applies[name] !== false);
+  return tabs('Views', names.map((name) => [views[name].label, path('jobs', job.jobId, name), name === current]));
+}
+
+async function openTask(page, jobId, startPosition) {
+  const { tasks } = await page.call('ListTasks', { jobId, startPosition, pageSize: 1 });
+  visit(path('jobs', jobId, 'tasks', tasks[0].taskId));
+}
+
+function graphOf(page, jobId, known) {
+  const choose = ({ name, from, tasks }) =>
+    tasks === 1 ? openTask(page, jobId, from) : visit(path('jobs', jobId, 'tasks', { text: `/${name}.` }));
+  const graph = new Graph(page, new Places(page, jobId), known.steps, choose);
+  return { element: graph.element, refresh: () => refreshPicture(graph, known) };
+}
+
+async function refreshPicture(picture, known) {
+  await Promise.all([picture.places.fetch(), loadSteps(picture.places.page, known)]);
+  picture.use(known.steps);
+  picture.redraw();
+}
+
+function tasksOf(page, jobId, known) {
+  const listing = new Listing(page, {
+    method: 'ListTasks',
+    request: (filters) => ({ ...taskRequest(filters), jobId }),
+    label: 'Tasks',
+    columns: taskColumns,
+    fields: taskFields,
+    actions: known.job.frameworkId ? frameworkTaskActions : taskActions,
+    command: ({ state }) => `reeve ps ${quoted(jobId)}${state ? ` --state ${state}` : ''}`,
+    length: () => known.job.taskCounts.total,
+  });
+  const open = (position) => openTask(page, jobId, position);
+  const map = known.job.taskCounts.total > 1 && new HeatMap(page, new Places(page, jobId), known.steps, open);
+  const begun = listing.begin();
+  const refresh = () => Promise.all([begun.then(() => listing.refresh()), map && refreshPicture(map, known)]);
+  return { element: h('section.tasks', listing.elements, map.element), refresh };
+}
+
+function verbsOf({ job, waiting }) {
+  const { pending, failed } = job.taskCounts;
+  const ofQueue = [
+    failed + job.powerCutTaskCount > 0 && !job.reusedBy && 'retry',
+    pending > 0 && waiting && (isHeld(waiting.explanation.task) ? 'release' : 'hold'),
   ];
-  const time = between(job.createTime, job.endTime);
-  const speed = left && h('span.quiet', ` · ${left}`);
+  return [...(job.frameworkId ? [] : ofQueue), !job.endTime && 'cancel'];
+}
+
+function drawHead(holder, known) {
+  const { job, pace } = known;
+  const title = titleOf(job);
+  const facts = [
+    ![job.jobId, `Job ${job.jobId}`].includes(title) && ['job ', h('code', job.jobId)],
+    job.reusedBy && ['resumed as ', link(job.reusedBy, 'jobs', job.reusedBy)],
+    job.name && job.name !== title && job.name !== known.steps[0]?.name && named(job.name),
+    job.user && named(job.user),
+    ['submitted ', time(job.createTime)],
+    job.endTime && `took ${between(job.createTime, job.endTime)}`,
+    job.cancellingUsers.length > 0 && [
+      job.state === 'cancelled' ? 'cancelled by ' : 'tasks cancelled by ',
+      named(job.cancellingUsers.join(', ')),
+    ],
+    job.frameworkId
+      ? link('Share and offers of its framework', 'shares', { framework: job.frameworkId })
+      : job.open && 'open for more tasks',
+    job.locality && localityOf(job.locality),
+  ];
   const counts = withSkipped(job.taskCounts);
   const item = (state) => {
-    const filter = state !== 'skipped' ? state : dependencyFailed ? 'failed' : 'cancelled';
-    const href = path('jobs', job.jobId, { state: filter });
-    return h('li', h('a', { href }, badge(state), h('b', count(counts[state]))));
+    const href = path('jobs', job.jobId, 'tasks', state === 'skipped' ? { reason: skipReasons.join() } : { state });
+    return h('li', { key: state }, h('a', { href }, badge(state, `${count(counts[state])} ${state}`)));
   };
+  const left = pace.left(job);
   draw(
     holder,
     h(
       'div.title',
-      h('h1', named(job.name || job.jobId)),
+      h('span.quiet', link('Jobs', 'jobs'), ' /'),
+      h('h1', named(title)),
       badge(job.state),
-      orderButtons(verbs, { jobId: job.jobId }),
+      orderButtons(verbsOf(known), job),
     ),
-    h(
-      'p.quiet',
-      'Job ',
-      h('code', job.jobId),
-      job.user && [' by ', named(job.user)],
-      `, submitted ${clock(job.createTime)}, ${job.endTime ? `took ${time}` : `${time} ago`}`,
-      job.open && ', open for more tasks',
-      labels(job.labels),
-    ),
-    bar(job.taskCounts),
+    h('p.quiet', facts.filter(Boolean).map((fact, i) => [i > 0 && ' · ', fact]), labels(job.labels)),
+    job.progress ? progressOf(job.progress) : counts.total > 0 && bar(job.taskCounts),
     h(
       'ul.counts',
-      h('li', h('b', count(endedOf(job.taskCounts))), ` of ${count(job.taskCounts.total)} ended`, speed),
-      [...states, 'skipped'].filter((state) => counts[state]).map(item),
+      job.progress && counts.total > 0 && h('li', 'Tasks:'),
+      ['completed', 'failed', 'skipped', 'cancelled', 'running', 'pending'].filter((state) => counts[state]).map(item),
+      left && !job.open && h('li.quiet', left),
     ),
   );
+}
+
+function localityOf({ nodeLocalStarts: node, rackLocalStarts: rack, remoteStarts: remote }) {
+  const all = node + rack + remote;
+  return `${count(all, 'start')} with inputs: ${percent(node, all)} node-local, ${percent(rack, all)} rack-local`;
+}
+
+// A framework reports its progress in its own unit, because its tasks are often only workers.
+function progressOf({ unit, total, running, completed, failed }) {
+  const pending = total - running - completed - failed;
+  const others = `${count(running)} running, ${count(failed)} failed`;
+  return [
+    total > 0 && bar({ pending, running, completed, failed, cancelled: 0, dependencyFailed: 0, notNeeded: 0 }),
+    h('p', `${count(completed)} of ${count(total)} ${unit} completed, ${others}`),
+  ];
 }
 
 export function labels(all) {
@@ -134,10 +235,12 @@ class Pace {
   left(job) {
     const now = performance.now() / 1000;
     const ended = endedOf(job.taskCounts);
-    this.#seen.push([now, ended]);
+    // Cancelled and skipped tasks end at once, so they say nothing about the speed.
+    const { completed, failed } = withSkipped(job.taskCounts);
+    this.#seen.push([now, completed + failed]);
     while (this.#seen.length > 200 || now - this.#seen[0][0] > 30) this.#seen.shift();
     const [then, before] = this.#seen[0];
-    const rate = (ended - before) / (now - then);
+    const rate = (completed + failed - before) / (now - then);
     if (!(rate > 0) || now - then < 2 || ended === job.taskCounts.total) return null;
     const speed = rate < 10 ? rate.toFixed(1) : count(Math.round(rate));
     return `${speed}/s, about ${span((job.taskCounts.total - ended) / rate)} left`;

@@ -1,29 +1,45 @@
 // All jobs, the newest first.
 
-import { between, clock, count } from './amounts.js';
-import { h, link, named } from './dom.js';
+import { between, count } from './amounts.js';
+import { h, link, named, time } from './dom.js';
 import { listPage } from './listing.js';
+import { orderButtons } from './orders.js';
 import { quoted } from './page.js';
-import { badge, bar, withSkipped } from './states.js';
+import { badge, bar, endedOf, withSkipped } from './states.js';
+
+const duration = (job) => (Date.parse(job.endTime) || Date.now()) - Date.parse(job.createTime);
+const progress = ({ taskCounts }) => endedOf(taskCounts) / (taskCounts.total || 1);
+const failures = (job) => withSkipped(job.taskCounts).failed;
 
 const columns = [
-  ['Job', 'minmax(8em, 2fr)', nameCell],
-  ['State', '7.5em', (job) => badge(job.state)],
-  ['Progress', 'minmax(5em, 1.5fr)', (job) => bar(job.taskCounts)],
-  ['+#Tasks', '6em', (job) => count(job.taskCounts.total)],
-  ['+#Failed', '5em', failedCell],
-  ['++User', 'minmax(4em, 0.7fr)', (job) => named(job.user)],
-  ['++#Submitted', '7em', (job) => clock(job.createTime)],
-  ['+#Time', '5em', (job) => between(job.createTime, job.endTime)],
+  ['Job', 'minmax(6em, 2fr)', nameCell, (job) => job.jobId],
+  ['State', '6.8em', (job) => badge(job.state), (job) => job.state],
+  ['Progress', 'minmax(5.2em, 1.5fr)', (job) => bar(job.taskCounts), progress],
+  ['+#Tasks', '6em', (job) => count(job.taskCounts.total), (job) => job.taskCounts.total],
+  ['+#Failed', '5em', failedCell, failures],
+  ['++User', 'minmax(4em, 0.7fr)', (job) => named(job.user), (job) => job.user],
+  ['++#Submitted', '7.5em', (job) => time(job.createTime), 'create_time'],
+  ['+#Time', '5em', (job) => between(job.createTime, job.endTime), duration],
 ];
+
+function actions(jobs, done) {
+  const has = (state) => jobs.some((job) => !job.frameworkId && !job.reusedBy && job.taskCounts[state] > 0);
+  const verbs = [
+    has('failed') && 'retry',
+    has('pending') && 'hold',
+    has('pending') && 'release',
+    jobs.some((job) => !job.endTime) && 'cancel',
+  ];
+  return orderButtons(verbs, jobs, done);
+}
 
 function nameCell(job) {
   return [link(job.jobId, 'jobs', job.jobId), job.name !== job.jobId && h('small', named(job.name))];
 }
 
 function failedCell(job) {
-  const { failed } = withSkipped(job.taskCounts);
-  return failed ? link(count(failed), 'jobs', job.jobId, { state: 'failed' }) : '–';
+  const failed = failures(job);
+  return failed ? link(count(failed), 'jobs', job.jobId, 'tasks', { state: 'failed' }) : '–';
 }
 
 export default function show(page) {
@@ -31,20 +47,33 @@ export default function show(page) {
     { name: 'text', label: 'Text', hint: 'in ID or name' },
     { name: 'user', label: 'User' },
     { name: 'label', label: 'Label', hint: 'team=imaging' },
+    { name: 'reason', label: 'Reason', hint: 'out-of-memory' },
+    { name: 'since', label: 'Since', type: 'date' },
+    { name: 'until', label: 'Before', type: 'date' },
     { name: 'all', label: 'include jobs that ended over an hour ago', flag: true },
   ];
-  const request = ({ state, all, ...filters }) => ({ ...filters, states: state, recent: !all });
-  return listPage(page, 'Jobs', { method: 'ListJobs', request, columns, fields, command });
+  return listPage(page, 'Jobs', { method: 'ListJobs', request, columns, fields, command, actions });
 }
 
-function command({ state, user, all, label, text }) {
+// The start of a local day. Other texts stay, so that the leader rejects them.
+const startOf = (day) => new Date(`${day}T00:00`).toJSON() ?? day;
+
+function request({ state, all, reason, since, until, ...filters }) {
+  const period = { since: startOf(since), until: startOf(until), recent: !(all || since || until) };
+  return { ...filters, ...period, states: state, reasons: reason?.split(/, */) };
+}
+
+function command({ state, user, all, label, text, reason, since, until }) {
   const words = [
     'reeve ps',
     label && quoted(`@${label}`),
     state && `--state ${state}`,
     user && `--user ${quoted(user)}`,
     all && '--all',
-    text && `| grep -i ${quoted(text)}`,
+    since && `--since ${quoted(since)}`,
+    until && `--until ${quoted(until)}`,
+    reason && `--reason ${quoted(reason.replaceAll(' ', ''))}`,
+    text && `${label ? '| grep -i' : '--name'} ${quoted(text)}`,
   ];
   return words.filter(Boolean).join(' ');
 }

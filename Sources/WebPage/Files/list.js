@@ -1,6 +1,8 @@
 // A virtualized table of any length. Only the visible rows are in the document.
 
-import { draw, h } from './dom.js';
+import { maySubmit } from './access.js';
+import { draw, h, nextOrder } from './dom.js';
+import { Selection } from './selection.js';
 
 // The maximum scroll height in pixels. A longer list is scaled to this height,
 // because browsers can't position elements beyond about 17 million pixels.
@@ -8,7 +10,13 @@ const highest = 8_000_000;
 // The number of extra rows rendered above and below the visible ones.
 const beyond = 6;
 
+// The unique name of a task, job or node.
+const nameOf = ({ jobId, taskId, name }) => (taskId ? `${jobId}/${taskId}` : (jobId ?? name));
+
 export class List {
+  // `{column, direction}`, with the name of the column. `null`: the order of the source.
+  order = null;
+  // The items in the document, by their index.
   #shown = new Map();
   // The offset of the viewport in the full list, in pixels. The scroll bar may be coarser.
   #top = 0;
@@ -17,14 +25,24 @@ export class List {
   #rest = 0;
   #frame = 0;
 
-  // `columns`: `[name, width, (row) => parts]`.
+  // `columns`: `[name, width, (row) => parts, sortKey]`.
+  // The optional sort key is a function of the row, or an `orderBy` of the API.
   // A prefix of the name marks the column: `#` is numeric, `+` is hidden on phones,
   // and `++` is hidden on phones and tablets.
-  constructor(page, { label, columns, rows, empty, height = 34 }) {
-    this.columns = columns.map(([name, width, cell]) => ({
+  // `actions(items, done)`: the buttons for selected rows. Without it, rows can't be selected.
+  // `sorted()` is called when the user has changed the order. Without it, only `GivenRows` can be sorted.
+  constructor(page, { label, columns, rows, empty, actions, sorted, key = nameOf, height = 34 }) {
+    this.key = key;
+    this.sorted = sorted ?? (rows?.sort && (() => this.rows.sort(this.sortKey, this.order?.direction)));
+    if (actions && maySubmit()) {
+      this.selection = new Selection(key, actions, () => this.rows && this.#draw(true));
+      columns = [['', '1.2rem', (row) => this.selection.checkbox([row], key(row))], ...columns];
+    }
+    this.columns = columns.map(([name, width, cell, sortKey]) => ({
       name: name.replace(/^\W+/, ''),
       width,
       cell,
+      sortKey,
       isNumber: name.includes('#'),
       isWide: name[0] === '+',
       isWidest: name.startsWith('++'),
@@ -40,14 +58,10 @@ export class List {
       '--medium': widths(this.columns.filter((column) => !column.isWidest)),
       '--narrow': widths(this.columns.filter((column) => !column.isWide)),
     };
-    const heads = this.columns.map((column) => this.#cell(column, 'columnheader', column.name));
-    this.element = h(
-      'div.list',
-      { role: 'table', 'aria-label': label, style },
-      h('div', { role: 'rowgroup' }, h('div.row.head', { role: 'row' }, heads)),
-      this.scroller,
-      this.note,
-    );
+    this.heads = h('div.row.head', { role: 'row' });
+    const head = h('div', { role: 'rowgroup' }, this.heads);
+    this.table = h('div', { role: 'table', 'aria-label': label }, head, this.scroller);
+    this.element = h('div.list', { style }, this.table, this.note, this.selection?.element);
     this.scroller.onscroll = () => this.#scroll();
     this.scroller.onkeydown = (event) => this.#key(event);
     const watcher = new ResizeObserver(() => this.redraw());
@@ -64,6 +78,21 @@ export class List {
     this.space.replaceChildren();
     this.#top = this.#scrolled = this.scroller.scrollTop = 0;
     this.redraw();
+  }
+
+  get sortKey() {
+    return this.columns.find(({ name }) => name === this.order?.column)?.sortKey;
+  }
+
+  #header({ name, sortKey }) {
+    if (!name) return this.selection?.checkbox(this.rows.items, 'all loaded rows');
+    if (!sortKey || !this.sorted) return name;
+    const onclick = () => {
+      this.order = nextOrder(this.order, name);
+      this.sorted();
+    };
+    const direction = this.order?.column === name && this.order.direction;
+    return [{ 'aria-sort': direction }, h('button.sort', { type: 'button', onclick }, name)];
   }
 
   #cell(column, role, ...parts) {
@@ -125,7 +154,7 @@ export class List {
     if (event.key === 'Home') this.show(0);
     else if (event.key === 'End') this.show(this.rows.count);
     else if (row && step) {
-      const link = [...row.querySelectorAll('a')].indexOf(event.target);
+      const link = [...row.querySelectorAll('a, input')].indexOf(event.target);
       this.#focus(Number(row.dataset.row) + step, link);
     } else return;
     event.preventDefault();
@@ -137,11 +166,12 @@ export class List {
     if (index * this.height < this.#top) this.show(index);
     else if ((index + 1) * this.height > this.#top + view) this.show(index + 1 - view / this.height);
     requestAnimationFrame(() => {
-      this.#shown.get(index)?.querySelectorAll('a')[link]?.focus({ preventScroll: true });
+      const row = this.space.querySelector(`[data-row="${index}"]`);
+      row?.querySelectorAll('a, input')[link]?.focus({ preventScroll: true });
     });
   }
 
-  #draw() {
+  #draw(hasNewSelection = false) {
     const { rows, height } = this;
     const total = rows.count;
     this.scroller.hidden = !total;
@@ -150,35 +180,33 @@ export class List {
     const first = Math.max(0, Math.floor(this.#top / height) - beyond);
     const last = Math.min(total - 1, Math.ceil((this.#top + this.scroller.clientHeight) / height) + beyond);
     rows.want(first, last);
-    for (const [index, element] of this.#shown) {
-      if (index >= first && index <= last) continue;
-      // Move the focus to the list, so that it isn't lost when the row is removed.
-      if (element.contains(document.activeElement)) this.scroller.focus({ preventScroll: true });
-      element.remove();
-      this.#shown.delete(index);
+    const before = this.#shown;
+    this.#shown = new Map();
+    // A row keeps its old content until the new data arrives.
+    for (let index = first; index <= last; index += 1) this.#shown.set(index, rows.at(index) ?? before.get(index));
+    const focused = this.space.querySelector(':focus');
+    draw(this.space, [...this.#shown].map(([index, item]) => this.#row(index, item)));
+    for (const element of this.space.children) {
+      const item = this.#shown.get(Number(element.dataset.row));
+      if (!item || (element.item === item && !hasNewSelection)) continue;
+      element.item = item;
+      draw(element, this.columns.map((column) => this.#cell(column, 'cell', column.cell(item))));
     }
-    for (let index = first; index <= last; index += 1) {
-      const element = this.#shown.get(index) ?? this.#add(index);
-      element.style.transform = `translateY(${index * height - this.#top + this.#scrolled}px)`;
-      const row = rows.at(index);
-      // A row keeps its old content until the new data arrives.
-      if (row !== undefined && element.data !== row) {
-        element.data = row;
-        draw(element, this.columns.map((column) => this.#cell(column, 'cell', column.cell(row))));
-      }
-    }
-    this.element.setAttribute('aria-rowcount', total + 1);
-    this.note.textContent = rows.problem ?? (total ? '' : this.empty);
+    // If the row with the focus is gone, the list takes the focus.
+    if (focused && !focused.isConnected) this.scroller.focus({ preventScroll: true });
+    draw(this.heads, this.columns.map((column) => this.#cell(column, 'columnheader', this.#header(column))));
+    this.selection?.update(rows.items, rows.items.length === total && !rows.problem);
+    this.table.setAttribute('aria-rowcount', total + 1);
+    draw(this.note, rows.problem ?? (!total && this.empty));
   }
 
-  #add(index) {
-    const element = h(
+  #row(index, item) {
+    const style = { transform: `translateY(${index * this.height - this.#top + this.#scrolled}px)` };
+    return h(
       'div.row',
-      { role: 'row', 'aria-rowindex': index + 2, 'data-row': index },
+      { key: item && this.key(item), keepsContent: true },
+      { role: 'row', 'aria-rowindex': index + 2, 'data-row': index, style },
       h('span', { role: 'cell' }, '…'),
     );
-    this.#shown.set(index, element);
-    this.space.append(element);
-    return element;
   }
 }

@@ -35,7 +35,7 @@ export default function show(page) {
     event.preventDefault();
     try {
       await logIn(token.value.trim());
-      document.dispatchEvent(new Event('again'));
+      page.reload();
     } catch (error) {
       problem.textContent = error.message;
       token.select();

@@ -1,10 +1,10 @@
 // The page of one node: its resources, its state and its running tasks.
 
 import { count, decimal, percent, size } from './amounts.js';
-import { draw, fact, h, named, pairs } from './dom.js';
+import { draw, fact, h, link, named, pairs } from './dom.js';
 import { taken } from './figure.js';
 import { List } from './list.js';
-import { nodeState } from './nodes.js';
+import { isAbsent, nodeState, problemOf } from './nodes.js';
 import { orderButtons } from './orders.js';
 import { quoted } from './page.js';
 import { CursorRows } from './rows.js';
@@ -31,29 +31,33 @@ export default async function show(page, name) {
 }
 
 function drawNode(holder, node, renew) {
-  const { total, free, usage, data } = node;
+  const { total, free, data } = node;
+  const usage = !isAbsent(node) && node.usage;
   const pressure = usage ? { CPU: usage.cpuPressure, memory: usage.memoryPressure, disk: usage.ioPressure } : {};
   const waits = Object.entries(pressure).map(([name, value]) => `${name} ${percent(value, 1)} of the time`).join(', ');
   const cpusUsed = usage && `, ${decimal(usage.cpus)} in use`;
   const memoryUsed = usage && `, ${size(usage.memoryBytes)} in use`;
   const others = Object.entries(node.customResources).map(([name, all]) =>
-    taken(named(name), all, name === 'gpu' ? node.freeGpus : node.freeCustomResources[name], count),
+    name === 'gpu'
+      ? taken('GPUs reserved', all, node.freeGpus, count)
+      : taken([named(name), ' reserved'], all, node.freeCustomResources[name], count),
   );
   draw(
     holder,
-    h('p.quiet', h('a', { href: '/nodes' }, 'Nodes'), ' / ', named(node.rack || 'no rack')),
+    h('p.quiet', h('a', { href: '/nodes' }, 'Nodes'), ' / ', link(node.rack, 'nodes', { rack: node.rack })),
     h(
       'div.title',
       h('h1', named(node.name)),
       nodeState(node),
-      orderButtons([node.drained ? 'resume' : 'drain'], { node: node.name }, renew),
+      orderButtons([node.drained ? 'resume' : 'drain'], node, renew),
     ),
-    node.problem && h('p.message', named(node.problem)),
+    problemOf(node) && h('p.message', named(problemOf(node))),
     h(
       'div.figures',
-      taken('CPUs', total.cpus, free.cpus, decimal, cpusUsed),
-      taken('Memory', total.memoryBytes, free.memoryBytes, size, memoryUsed),
-      taken('Disk', total.diskBytes, free.diskBytes, size),
+      { hidden: isAbsent(node) },
+      taken('CPUs reserved', total.cpus, free.cpus, decimal, cpusUsed),
+      taken('Memory reserved', total.memoryBytes, free.memoryBytes, size, memoryUsed),
+      taken('Disk reserved', total.diskBytes, free.diskBytes, size),
       others,
     ),
     h(

@@ -1,9 +1,11 @@
 // Buttons that change a job, task or node. Each asks for confirmation.
 
-import { count } from './amounts.js';
+import { mayChange } from './access.js';
+import { count, parseSize, parseSpan } from './amounts.js';
 import { call } from './api.js';
 import { h, named } from './dom.js';
 import { say } from './page.js';
+import { withSkipped } from './states.js';
 
 const orders = {
   cancel: {
@@ -49,42 +51,75 @@ const orders = {
 };
 
 // `verbs`: keys of `orders`, or `false` for none.
-// `target`: `{node}`, `{jobId}` or `{jobId, taskId}`.
-export function orderButtons(verbs, target, done = () => {}) {
-  return h('span.buttons', verbs.filter(Boolean).map((verb) => orderButton(verb, target, done)));
+// `targets`: a job, task or node of the API, or a list of one kind. Users without the right get no buttons.
+export function orderButtons(verbs, targets, done = () => {}) {
+  const all = [targets].flat();
+  const main = ['retry', 'release'].find((verb) => verbs.includes(verb));
+  const button = (verb) => orderButton(verb, all, done, verb === main);
+  return h('span.buttons', all.every(mayChange) && verbs.filter(Boolean).map(button));
 }
 
-function orderButton(verb, target, done) {
+function orderButton(verb, targets, done, isMain) {
   const { label, method, consequence, did } = orders[verb];
-  const { node, jobId, taskId } = target;
-  const noun = node ? 'node' : taskId ? 'task' : 'job';
+  const [{ name: node, jobId, taskId }] = targets;
+  const noun = taskId ? 'task' : jobId ? 'job' : 'node';
+  const several = targets.length > 1 && count(targets.length, noun);
   // Add the word "job", because a job's ID is often only a number.
-  const name = { node, task: `${jobId}/${taskId}`, job: `job ${jobId}` }[noun];
-  const button = `${label} ${verb === 'retry' && noun === 'job' ? 'failed tasks' : noun}`;
+  const name = several || { node, task: `${jobId}/${taskId}`, job: `job ${jobId}` }[noun];
+  const button = `${label} ${verb === 'retry' && noun === 'job' ? failedOf(targets) : several || noun}`;
   const onclick = async () => {
-    if (!(await confirmed([`${label} `, named(name), '?'], consequence, button))) return;
+    const fields = verb === 'retry' && limitFields();
+    if (!(await confirmed([`${label} `, named(name), '?'], consequence, button, fields.element))) return;
+    const request = jobId
+      ? { selectors: targets.map(({ jobId, taskId }) => ({ jobId, taskId })), change: fields.change?.() }
+      : { nodes: targets.map(({ name }) => name) };
     try {
-      const { changedCount } = await call(method, node ? { nodes: [node] } : { selectors: [target] });
-      say(node ? `${name} ${did}.` : `${name}: ${did} ${count(changedCount, 'task')}.`);
+      const { changedCount } = await call(method, request);
+      say(jobId ? `${name}: ${did} ${count(changedCount, 'task')}.` : `${name} ${did}.`);
       done();
     } catch (error) {
       say(error.message);
     }
   };
-  return h(`button${verb === 'cancel' ? '.danger' : ''}`, { type: 'button', onclick }, button);
+  const look = verb === 'cancel' ? '.danger' : isMain ? '.primary' : '';
+  return h(`button${look}`, { key: verb, type: 'button', onclick }, button);
 }
 
-export function confirmed(question, consequence, yes) {
+function failedOf(jobs) {
+  const failed = jobs.reduce((sum, job) => sum + withSkipped(job.taskCounts).failed, 0);
+  return failed ? `${count(failed)} failed` : 'tasks';
+}
+
+// The fields for the new limits of retried tasks. `change()` returns a ResourceChange, unless both are empty.
+function limitFields() {
+  const amount = (name, label, parse, example) => {
+    const input = h('input', { id: name, name, autocomplete: 'off', placeholder: 'unchanged' });
+    const read = () => (input.value.trim() ? parse(input.value.trim()) : undefined);
+    const problem = `Write a positive number with a unit, such as ${example}.`;
+    input.oninput = () => input.setCustomValidity((read() ?? 1) > 0 ? '' : problem);
+    return { parts: [h('label', { for: name }, label), input], read };
+  };
+  const memory = amount('memory', 'Memory', parseSize, '4GiB');
+  const time = amount('time', 'Time limit', parseSpan, '1h30m');
+  const change = () => {
+    const [memoryBytes, seconds] = [memory.read(), time.read()];
+    return (memoryBytes || seconds) && { memoryBytes, timeLimit: seconds && `${seconds}s` };
+  };
+  return { element: h('div.raise', memory.parts, time.parts), change };
+}
+
+export function confirmed(question, consequence, yes, fields) {
   return new Promise((resolve) => {
     const buttons = h(
       'p.buttons',
-      h('button', { value: '' }, 'Go back'),
+      // Enter in a field presses the first button that submits.
+      h('button', { type: 'button', onclick: () => dialog.close() }, 'Go back'),
       h('button.primary', { value: 'yes' }, yes),
     );
     const dialog = h(
       'dialog',
       { 'aria-labelledby': 'question' },
-      h('form', { method: 'dialog' }, h('h2', { id: 'question' }, question), h('p', consequence), buttons),
+      h('form', { method: 'dialog' }, h('h2', { id: 'question' }, question), h('p', consequence), fields, buttons),
     );
     dialog.onclose = () => {
       dialog.remove();

@@ -1,14 +1,18 @@
 // The overview page of the cluster. Each number links to the corresponding list.
 
+import { maySubmit } from './access.js';
 import { between, count, decimal, size } from './amounts.js';
+import { watchProblems } from './attention.js';
 import { draw, h, link, named } from './dom.js';
 import { figure, taken } from './figure.js';
 import { Plot, usage } from './plot.js';
-import { badge, bar, cancellations, endedOf, reasonText, states } from './states.js';
+import { badge, bar, cancellations, endedOf, reasonText, states, withSkipped } from './states.js';
 
 export default async function show(page) {
   page.title();
   page.same('reeve top', 'GetOverview');
+  const start = h('section.card.start');
+  const attention = h('section.card.attention');
   const now = h('section.figures', { 'aria-label': 'Now' });
   const tasks = h('section');
   const jobs = h('section');
@@ -16,13 +20,18 @@ export default async function show(page) {
   const plots = plotsOf(page);
   page.element.append(
     h('h1.unseen', 'Overview'),
+    start,
+    attention,
     now,
     h('section.plots', { 'aria-label': 'The last hour' }, plots.map(([plot]) => plot.element)),
     h('div.columns', h('div', tasks, failures), jobs),
   );
   // The number of tasks that end per second.
   let rate = null;
+  let latest = null;
   const paint = (cluster) => {
+    latest = cluster;
+    draw(start, firstStep(cluster));
     drawNow(now, cluster, rate);
     drawTasks(tasks, cluster.taskCounts);
     drawFailures(failures, cluster.counters.unsuccessful);
@@ -31,6 +40,8 @@ export default async function show(page) {
     const { samples, interval } = await page.call('GetUsageHistory');
     const last = samples.at(-1);
     rate = last ? last.endedCount / interval : null;
+    // An idle cluster sends no overview, but its rate must fall to 0.
+    if (latest) drawNow(now, latest, rate);
     const steps = stepsOf(samples, interval);
     for (const [plot, valuesOf] of plots) {
       const series = plot.lines.map((_, i) => steps.map((sample) => (sample ? valuesOf(sample, interval)[i] : null)));
@@ -39,9 +50,21 @@ export default async function show(page) {
   };
   const running = async () =>
     drawJobs(jobs, (await page.call('ListJobs', { pageSize: 8, states: 'running', recent: true })).jobs);
-  await Promise.all([page.every(10, history), page.every(3, running)]);
-  paint(await page.call('GetOverview'));
-  page.watch({}, { overview: paint });
+  const live = async () => {
+    paint(await page.call('GetOverview'));
+    page.watch({}, { overview: paint });
+  };
+  await Promise.all([live(), page.every(10, history), page.every(3, running), watchProblems(page, attention)]);
+}
+
+function firstStep({ nodeCount, jobCount }) {
+  if (jobCount || !maySubmit()) return null;
+  return [
+    h('h2', 'Run your first command'),
+    h('pre', 'reeve run -- echo hello'),
+    h('p', 'Enter it in a terminal, or ', link('submit a job', 'submit'), ' here.'),
+    !nodeCount && h('p', 'The cluster has no nodes yet. Add one with ', h('code', 'reeve nodes invite'), '.'),
+  ];
 }
 
 // Returns one sample for each interval, or `undefined` where it is missing.
@@ -63,10 +86,11 @@ function plotsOf(page) {
     { name: 'all', colour: 'completed', fill: true },
     { name: 'failed', colour: 'failed' },
   ];
+  const reserved = usage('total', 'reserved');
   const rates = (sample, seconds) => [sample.endedCount / seconds, sample.failedCount / seconds];
   return [
-    [new Plot(page, 'CPUs', usage('total'), count), ({ used, total }) => [used.cpus, total.cpus]],
-    [new Plot(page, 'Memory', usage('total'), size), ({ used, total }) => [used.memoryBytes, total.memoryBytes]],
+    [new Plot(page, 'CPUs', reserved, count), ({ used, total }) => [used.cpus, total.cpus]],
+    [new Plot(page, 'Memory', reserved, size), ({ used, total }) => [used.memoryBytes, total.memoryBytes]],
     [new Plot(page, 'Running tasks', running, count), (sample) => [sample.runningCount]],
     [new Plot(page, 'Ended per second', ended, decimal), rates],
   ];
@@ -79,23 +103,25 @@ function drawNow(holder, cluster, rate) {
   const completed = `${count(cluster.taskCounts.completed)} completed`;
   draw(
     holder,
-    taken('CPUs', cluster.total.cpus, cluster.free.cpus, count, null, '/nodes'),
-    taken('Memory', cluster.total.memoryBytes, cluster.free.memoryBytes, size, null, '/nodes'),
-    figure('Nodes up', count(cluster.upNodeCount), nodes, up, '/nodes'),
+    taken('CPUs reserved', cluster.total.cpus, cluster.free.cpus, count, null, '/nodes'),
+    taken('Memory reserved', cluster.total.memoryBytes, cluster.free.memoryBytes, size, null, '/nodes'),
+    figure('Nodes up', count(cluster.upNodeCount), nodes, up, '/cluster'),
     figure('Active jobs', count(cluster.activeJobCount), `of ${count(cluster.jobCount)}`, undefined, '/jobs'),
     figure('Tasks ended', perSecond, completed, undefined, '/tasks?state=completed'),
     figure('Queue', count(cluster.taskCounts.queued), `policy ${cluster.queueOrder}`, undefined, '/queue'),
   );
 }
 
-function drawTasks(holder, counts) {
-  const item = (state) =>
-    h('li', h('a', { href: `/tasks?state=${state}` }, badge(state), h('b', count(counts[state]))));
-  draw(holder, h('h2', 'Tasks'), bar(counts), h('ul.counts', states.map(item)));
+function drawTasks(holder, taskCounts) {
+  const counts = withSkipped(taskCounts);
+  const item = (state, query = `state=${state}`) =>
+    h('li', h('a', { href: `/tasks?${query}` }, badge(state), h('b', count(counts[state]))));
+  const skipped = counts.skipped > 0 && item('skipped', `reason=${counts.dependencyFailed ? 'dependency-failed' : 'not-needed'}`);
+  draw(holder, h('h2', 'Tasks'), bar(taskCounts), h('ul.counts', states.map((state) => item(state)), skipped));
 }
 
 function drawFailures(holder, unsuccessful) {
-  const reasons = unsuccessful.filter(({ reason }) => !cancellations.includes(reason));
+  const reasons = unsuccessful.filter(({ reason }) => ![...cancellations, 'dependency-failed'].includes(reason));
   reasons.sort((a, b) => b.count - a.count);
   const most = reasons[0]?.count ?? 1;
   const item = ({ reason, count: number }) =>
@@ -108,7 +134,7 @@ function drawFailures(holder, unsuccessful) {
   draw(
     holder,
     h('h2', 'Failures by reason'),
-    reasons.length === 0 && h('p.quiet', 'No failures since the leader started.'),
+    reasons.length === 0 && h('p.quiet', 'No task has failed.'),
     h('ul.reasons', reasons.map(item)),
   );
 }
@@ -126,7 +152,7 @@ function drawJobs(holder, jobs) {
   draw(
     holder,
     h('h2', h('a', { href: '/jobs?state=running' }, 'Running jobs')),
-    jobs.length === 0 && h('p.quiet', 'None. ', h('a', { href: '/submit' }, 'Submit a job'), '.'),
+    jobs.length === 0 && h('p.quiet', 'None.'),
     h('ul.running', jobs.map(item)),
   );
 }

@@ -2,7 +2,7 @@
 
 import { call, requestOf } from './api.js';
 import { draw, h } from './dom.js';
-import { unwatch, watch } from './live.js';
+import { away, unwatch, watch } from './live.js';
 import { pulse } from './pulse.js';
 
 export class Page {
@@ -23,6 +23,13 @@ export class Page {
 
   call(name, fields) {
     return call(name, fields, this.signal);
+  }
+
+  // Returns the items of all pages of a list. The pages are small, so that decoding one fits into a frame.
+  async list(name, fields, pageToken) {
+    const { nextPageToken, ...rest } = await this.call(name, { ...fields, pageSize: 250, pageToken });
+    const items = Object.values(rest).find(Array.isArray);
+    return nextPageToken ? items.concat(await this.list(name, fields, nextPageToken)) : items;
   }
 
   title(...words) {
@@ -79,16 +86,20 @@ export class Page {
 
   fail(error) {
     if (this.signal.aborted || error.status === 401) return;
-    draw(
-      this.element,
-      h('h1', error.status === 404 ? 'Not found' : 'Request failed'),
-      h('p', error.message),
-    );
+    this.requery = null;
+    const title = { 0: 'Waiting for the cluster', 403: 'Not allowed', 404: 'Not found' }[error.status];
+    this.element.replaceChildren(h('h1', title ?? 'Request failed'), h('p', error.message));
+    if (error.status !== undefined) away(error.status === 0);
     // An error without a status is a bug in these scripts, not a response of the cluster.
     if (error.status === undefined) return reportError(error);
     if (error.status && error.status < 500) return;
+    setTimeout(() => this.signal.aborted || this.reload(), 2000);
+  }
+
+  // Builds the page again.
+  reload() {
     this.requery = null;
-    setTimeout(() => this.signal.aborted || document.dispatchEvent(new Event('again')), 2000);
+    document.dispatchEvent(new Event('again'));
   }
 }
 

@@ -63,3 +63,8 @@ export class Picture {
     this.tip.style.top = `${Math.max(-height, y - height - 8)}px`;
   }
 }
+
+// Shortens a name in the middle, because names usually differ at the start or the end. `length` is even.
+export function short(name, length) {
+  return name.length > length ? `${name.slice(0, length / 2)}…${name.slice(1 - length / 2)}` : name;
+}

@@ -4,7 +4,7 @@ import { count } from './amounts.js';
 import { phases } from './states.js';
 
 // The precedence of states. A box or square of several tasks shows the first state that any of them has.
-const first = 'fraqbsck';
+const first = 'fraqbcks';
 const ranks = new Uint8Array(128).fill(first.length);
 [...first].forEach((letter, rank) => (ranks[letter.charCodeAt(0)] = rank));
 

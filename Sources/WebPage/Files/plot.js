@@ -11,8 +11,8 @@ const top = 6;
 // The minimum number of samples. With fewer, a plot shows a notice instead of lines.
 export const fewest = 3;
 
-export function usage(limit) {
-  return [{ name: 'in use', colour: 'running', fill: true }, { name: limit, colour: 'quiet', dashed: true }];
+export function usage(limit, name = 'in use') {
+  return [{ name, colour: 'running', fill: true }, { name: limit, colour: 'quiet', dashed: true }];
 }
 
 function ago(seconds) {

@@ -4,10 +4,10 @@ import { count, percent } from './amounts.js';
 import { draw, h } from './dom.js';
 
 export function pulse({ total, free, taskCounts }) {
-  const used = percent(total.cpus - free.cpus, total.cpus);
+  const reserved = percent(total.cpus - free.cpus, total.cpus);
   draw(
     document.getElementById('pulse'),
-    h('a', { href: '/nodes' }, h('b', used), ' of CPUs'),
+    h('a', { href: '/nodes' }, h('b', reserved), ' CPUs reserved'),
     h('a', { href: '/tasks?state=running' }, h('b', count(taskCounts.running)), ' running'),
     h('a', { href: '/queue' }, h('b', count(taskCounts.pending)), ' pending'),
   );

@@ -1,111 +1,46 @@
-// The page of the queue: the waiting tasks in scheduling order, and the policy that orders them.
+// The page of the queue: one row for each job with pending tasks, and the reason why they wait.
 
-import { clock, count, size } from './amounts.js';
-import { call } from './api.js';
-import { h } from './dom.js';
-import { List } from './list.js';
-import { confirmed } from './orders.js';
-import { say } from './page.js';
-import { GivenRows } from './rows.js';
-import { taskBadge, taskLink } from './tasks.js';
+import { between, count } from './amounts.js';
+import { sentence } from './causes.js';
+import { draw, h, link, named, sortsBy, table } from './dom.js';
+import { taskLink } from './tasks.js';
 
-const orders = {
-  fcfs: 'First come, first served',
-  priority: 'Highest priority first',
-  sjf: 'Shortest first',
-  fair: 'Fair share between users',
-};
-
-const placements = {
-  pack: 'Pack tasks onto few nodes',
-  spread: 'Spread tasks over all nodes',
-};
-
-const limit = 500;
-
-const columns = [
-  ['#Position', '5em', (task) => count(task.place)],
-  ['Task', 'minmax(8em, 2fr)', (task) => taskLink(task)],
-  ['State', '8em', taskBadge],
-  ['+#Priority', '5em', (task) => task.priority],
-  ['+#CPUs', '4em', (task) => task.resources.cpus],
-  ['+#Memory', '6em', (task) => size(task.resources.memoryBytes)],
-  ['++#Submitted', '8em', (task) => clock(task.createTime)],
-];
+// The leader needs some milliseconds to explain each job.
+const limit = 50;
 
 export default async function show(page) {
   page.title('Queue');
-  page.element.classList.add('full');
-  page.same('reeve ps --queue', 'GetQueue', { limit });
-  const rows = new GivenRows();
-  const list = new List(page, { label: 'Queue', columns, rows, empty: 'No tasks are waiting.' });
-  const note = h('p.quiet');
-  const policy = h('form.policy');
-  const renew = async () => {
-    const { tasks: items } = await page.call('GetQueue', { limit });
-    rows.set(items.map((task, i) => ({ ...task, place: i + 1 })));
-    const tasks = items.length < limit ? count(items.length, 'task') : `The first ${count(limit)} tasks`;
-    note.textContent = `${tasks}, in the order in which they are considered.`;
-  };
-  page.element.append(h('h1', 'Queue'), policy, note, h('div.holder', list.element));
+  page.same('reeve ps --queue', 'ExplainJobs', { limit });
+  const list = h('section.card.queue', h('p.quiet', 'Loading …'));
+  const policy = h('p.quiet.last', 'The policy on ', link('Shares', 'shares'), ' decides the order.');
+  page.element.append(h('div.title', h('h1', 'Queue'), policy), list);
   page.watch();
-  fill(policy, await page.call('GetPolicy'), renew);
-  await page.every(2, renew);
+  await page.every(3, async () => {
+    const { jobs, omittedCount } = await page.call('ExplainJobs', { limit });
+    if (!jobs.length) return draw(list, h('p.quiet', 'No jobs are waiting.'));
+    const rows = jobs.sort((a, b) => b.stuck - a.stuck || positionOf(a) - positionOf(b)).map(row);
+    draw(
+      list,
+      table(['Job', 'User', 'Reason', '#Pending', '#Running', '#Priority', '#Age'], rows),
+      omittedCount > 0 && h('p', `And ${count(omittedCount, 'more job')}. `, link('List all jobs', 'jobs')),
+    );
+  });
 }
 
-function fill(form, policy, renew) {
-  const apply = h('button.primary', { disabled: true }, 'Apply policy');
-  form.replaceChildren(
-    h('label', 'Policy', choice('order', orders, policy.order)),
-    h('label', 'Placement', choice('placement', placements, policy.placement)),
-    tick('backfill', 'reserve resources for large tasks', policy.backfill),
-    tick('preempt', 'preempt tasks of lower priority', policy.preempt),
-    apply,
-  );
-  const { order, placement, backfill, preempt } = form.elements;
-  const adapt = () => {
-    preempt.disabled = order.value !== 'priority';
-    if (preempt.disabled) preempt.checked = false;
-  };
-  adapt();
-  form.onchange = () => {
-    adapt();
-    apply.disabled = false;
-  };
-  form.onsubmit = async (event) => {
-    event.preventDefault();
-    const wanted = {
-      order: order.value,
-      placement: placement.value,
-      backfill: backfill.checked,
-      maxReservations: backfill.checked ? policy.maxReservations : null,
-      preempt: preempt.checked,
-    };
-    const question = `${orders[wanted.order]}: change the policy?`;
-    if (!(await confirmed(question, consequence(policy), 'Change policy'))) return;
-    try {
-      fill(form, await call('SetPolicy', wanted), renew);
-      say('Policy changed.');
-      await renew();
-    } catch (error) {
-      say(error.message);
-    }
-  };
+// Jobs that wait for something other than their turn come last.
+function positionOf({ explanation: { code, queuePosition } }) {
+  const isAside = ['held', 'dependency', 'begin-time', 'back-off', 'array-limit'].includes(code);
+  return isAside ? Number.MAX_SAFE_INTEGER : queuePosition;
 }
 
-function choice(name, all, now) {
-  const option = ([value, text]) => h('option', { value, selected: value === now }, text);
-  return h('select', { name }, Object.entries(all).map(option));
-}
-
-function tick(name, text, checked) {
-  return h('label', h('input', { type: 'checkbox', name, checked }), text);
-}
-
-function consequence({ terms, userShares }) {
-  const applies = 'The new policy also applies to tasks that are already waiting.';
-  const lost = 'The criteria and shares set with `reeve policy set` will be lost.';
-  // Criteria can be set only on the command line. A new policy discards them.
-  const loses = terms.length > 1 || terms.some((term) => term.label) || Object.keys(userShares).length;
-  return loses ? `${applies} ${lost}` : applies;
+function row({ job, explanation: { message, task }, stuck }) {
+  return [
+    [link(job.jobId, 'jobs', job.jobId), job.name !== job.jobId && h('small', named(job.name))],
+    named(job.user),
+    h('p', stuck && h('b.problem', "Can't run. "), sentence(message), ' ', taskLink(task, 'Details')),
+    count(job.taskCounts.pending),
+    count(job.taskCounts.running),
+    task.priority,
+    sortsBy(-Date.parse(job.createTime), between(job.createTime)),
+  ];
 }

@@ -1,6 +1,12 @@
 // Fetches the rows of a long list on demand. Only the most recently fetched pages are cached.
 
+import { addUsers } from './access.js';
+import { count } from './amounts.js';
+import { compare } from './dom.js';
+
 const kept = 12;
+// The most rows that the browser fetches in order to sort them. Each refresh fetches them again.
+const sortedMax = 1000;
 
 class Pages {
   count = 0;
@@ -17,6 +23,11 @@ class Pages {
     this.page = page;
     this.source = source;
     this.size = size;
+  }
+
+  // The rows in the cache.
+  get items() {
+    return [...this.pages.values()].flat();
   }
 
   at(row) {
@@ -51,6 +62,7 @@ class Pages {
         const [method, filters] = this.source;
         const answer = await this.page.call(method, { ...filters, pageSize: this.size, ...this.query(number) });
         const items = answer.jobs ?? answer.tasks;
+        await addUsers(answer.tasks ?? []);
         const wasStale = this.#stale.delete(number);
         this.problem = null;
         this.pages.delete(number);
@@ -131,11 +143,32 @@ export class CursorRows extends Pages {
   }
 }
 
+function sortedBy(items, key, direction) {
+  const sign = direction === 'descending' ? -1 : 1;
+  return key ? items.toSorted((a, b) => sign * compare(key(a), key(b))) : items;
+}
+
+// The first page of a list, in an order that the API doesn't offer.
+export class SortedRows extends CursorRows {
+  constructor(page, source, ...order) {
+    super(page, source, sortedMax);
+    this.order = order;
+  }
+
+  took(number, items, next) {
+    this.pages.set(number, sortedBy(items, ...this.order));
+    this.count = items.length;
+    if (next) this.problem = `This column sorts only the first ${count(items.length, 'row')}. Set a filter to see others.`;
+  }
+}
+
 // A list whose rows are all in memory.
 export class GivenRows {
   problem = null;
   changed = () => {};
   items = [];
+  #given = [];
+  #order = [];
 
   get count() {
     return this.items.length;
@@ -148,7 +181,13 @@ export class GivenRows {
   want() {}
 
   set(items) {
-    this.items = items;
+    this.#given = items;
+    this.items = sortedBy(items, ...this.#order);
     this.changed();
+  }
+
+  sort(...order) {
+    this.#order = order;
+    this.set(this.#given);
   }
 }

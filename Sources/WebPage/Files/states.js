@@ -1,7 +1,7 @@
 // States of tasks and jobs: the same word, mark and colour everywhere.
 
 import { count } from './amounts.js';
-import { h } from './dom.js';
+import { h, svg } from './dom.js';
 
 export const states = ['pending', 'running', 'completed', 'failed', 'cancelled'];
 
@@ -28,14 +28,8 @@ const marks = {
 
 // A shape for each state, for people who cannot tell the colours apart.
 export function mark(state) {
-  const svg = document.createElementNS('http://www.w3.org/2000/svg', 'svg');
-  svg.setAttribute('viewBox', '0 0 12 12');
-  svg.setAttribute('class', 'mark');
-  svg.setAttribute('aria-hidden', 'true');
-  const path = document.createElementNS('http://www.w3.org/2000/svg', 'path');
-  path.setAttribute('d', marks[state] ?? marks.pending);
-  svg.append(path);
-  return svg;
+  const shape = svg('path', { d: marks[state] ?? marks.pending });
+  return svg('svg', { viewBox: '0 0 12 12', class: 'mark', 'aria-hidden': 'true' }, shape);
 }
 
 // `counts`: the `taskCounts` of a job or of the overview.
@@ -58,6 +52,12 @@ export function reasonText(reason) {
   return reason.replaceAll('-', ' ');
 }
 
+// A chosen ID is a better title than a name of one word, which is the name of the program by default.
+export function titleOf({ jobId, name }) {
+  if (/^\d+$/.test(jobId)) return name || `Job ${jobId}`;
+  return name.includes(' ') ? name : jobId;
+}
+
 export function badge(state, word = state) {
   return h(`span.state.${state}`, mark(state), word);
 }
@@ -67,7 +67,7 @@ export function bar(taskCounts) {
   const counts = withSkipped(taskCounts);
   const all = ['completed', 'failed', 'skipped', 'cancelled', 'running', 'pending'];
   const parts = all.filter((state) => counts[state]);
-  const text = parts.map((state) => `${count(counts[state])} ${state}`).join(', ');
+  const text = parts.map((state) => `${count(counts[state])} ${state}`).join(', ') || 'no tasks';
   return h(
     'span.bar',
     { role: 'img', 'aria-label': text, title: text },

@@ -1,80 +1,19 @@
-// A form for a new job: one command, or a whole job file.
+// The page for a new job: one command, a job file, or an earlier job with changes.
 
-import { call, path } from './api.js';
-import { h } from './dom.js';
-import { quoted, visit } from './page.js';
+import { maySubmit } from './access.js';
+import { Refusal } from './api.js';
+import { draw, h, tabs } from './dom.js';
+import { field, jobForm, variablesOf } from './form.js';
+import { quoted } from './page.js';
+import { resubmit } from './resubmit.js';
 
-const fields = [
-  {
-    name: 'command',
-    label: 'Command',
-    hint: 'sort in.txt | uniq > out.txt',
-    help: 'A shell command. In an array, $REEVE_ARRAY_INDEX is the index of the task.',
-    key: 'tasks[0].command',
-    large: true,
-  },
-  { name: 'name', label: 'Name', hint: 'nightly', key: 'name' },
-  { name: 'cpus', label: 'CPUs', hint: '1', help: 'For example 2 or 0.5.', key: 'tasks[0].cpus' },
-  {
-    name: 'memory',
-    label: 'Memory',
-    hint: '64MiB',
-    help: 'For example 512MiB or 2GiB.',
-    key: 'tasks[0].memory',
-  },
-  {
-    name: 'time',
-    label: 'Time limit',
-    hint: 'none',
-    help: 'For example 90s, 10m or 2h.',
-    key: 'tasks[0].time',
-  },
-  { name: 'array', label: 'Array', hint: '0-99', help: 'One task for each index.', key: 'tasks[0].array' },
-  {
-    name: 'after',
-    label: 'Dependencies',
-    hint: '12, nightly',
-    help: 'Jobs that must complete first.',
-    key: 'tasks[0].after',
-  },
-  {
-    name: 'image',
-    label: 'Image',
-    hint: 'none',
-    help: "A container image, such as python:3.13. Without a command, the image's own one runs.",
-    key: 'tasks[0].image',
-  },
-  {
-    name: 'driver',
-    label: 'Driver',
-    hint: 'any',
-    help: 'Runs the container, such as docker.',
-    key: 'tasks[0].driver',
-  },
-  {
-    name: 'mount',
-    label: 'Mounts',
-    hint: '/data:/mnt:ro',
-    help: 'Paths of the node for the container.',
-    key: 'tasks[0].mounts',
-  },
-  { name: 'network', label: 'Network', hint: 'host', help: 'Use host or none.', key: 'tasks[0].network' },
-  {
-    name: 'pull',
-    label: 'Pull image',
-    hint: 'missing',
-    help: 'Use missing, always or never.',
-    key: 'tasks[0].pull',
-  },
-];
-
-const fileField = {
-  name: 'file',
-  label: 'Job file',
-  help: 'YAML or JSON. List the dependencies of a task in its key "after".',
-  large: true,
-  rows: 14,
-};
+// Except for `job` and `name`, these are the keys of a task in a job file.
+const common = 'command job name array cpus memory disk gpus time priority retries after directory env secrets'.split(' ');
+const container = ['image', 'driver', 'mounts', 'network', 'pull'];
+const lists = ['after', 'mounts', 'secrets'];
+const numbers = ['cpus', 'gpus', 'priority', 'retries'];
+// The options of `reeve submit` that aren't named like their field.
+const options = { job: 'id', mounts: 'mount', secrets: 'secret' };
 
 const example = `name: nightly
 tasks:
@@ -86,142 +25,63 @@ tasks:
 export default function show(page) {
   page.title('Submit');
   page.watch();
-  // All tries of the same job have the same key. If an answer is lost, the job is still submitted only once.
-  let key = null;
-  const general = h('p.problem', { role: 'alert' });
-  const isFile = () => new URLSearchParams(location.search).has('file');
-  const file = field(fileField);
-  file.querySelector('textarea').value = example;
-  const one = h('div.fields', fields.map(field));
-  const form = h('form.submit', one, file, general, h('button.primary', 'Submit job'));
-  const same = () => {
-    if (isFile()) {
-      const data = `"$(jq -Rs '{jobFile: .}' job.yaml)"`;
-      return page.same('reeve submit --sandbox -f job.yaml', 'CreateJob', {}, data);
-    }
-    page.same(commandOf(form), 'CreateJob', { jobFile: JSON.stringify(jobOf(form)) });
-  };
-  const turn = () => {
-    one.hidden = isFile();
-    file.hidden = !isFile();
-    for (const link of tabs.children) {
-      link.setAttribute('aria-current', link.search === location.search && 'page');
-    }
-    key = null;
-    same();
-  };
-  const tabs = h(
-    'nav.tabs',
-    { 'aria-label': 'Kind of input' },
-    h('a', { href: '/submit' }, 'One command'),
-    h('a', { href: '/submit?file' }, 'Job file'),
+  if (!maySubmit()) throw new Refusal(403, { message: "Viewers can't submit jobs. Ask an operator for another token." });
+  const query = () => new URLSearchParams(location.search);
+  if (query().has('from')) return resubmit(page, query().get('from'));
+  const fields = (names) => h('div.fields', names.map((name) => field(name)));
+  const one = jobForm(
+    [h('div.card', fields(common)), h('details.card', h('summary', 'Container'), fields(container))],
+    () => ({ jobFile: jobFileOf(one) }),
+    ({ field }) => (/^job_(file\.)?id$/.test(field) ? 'job' : /^job_file\.(?:tasks\[0\]\.)?(\w+)/.exec(field)?.[1]),
   );
-  form.oninput = () => {
-    key = null;
-    same();
-  };
-  form.onsubmit = async (event) => {
-    event.preventDefault();
-    clear(form, general);
+  // An empty text would count as a missing field.
+  const file = jobForm(field('file', example), () => ({ jobFile: file.elements.file.value || '\n' }), () => 'file');
+  one.oninput = () => {
     try {
-      // An empty text would count as a missing field.
-      const jobFile = isFile() ? form.elements.file.value || '\n' : JSON.stringify(jobOf(form));
-      const job = await call('CreateJob', { jobFile, requestId: (key ??= newKey()) });
-      visit(path('jobs', job.jobId));
+      page.same(commandOf(one), 'CreateJob', { jobFile: jobFileOf(one) });
     } catch (error) {
-      complain(form, general, error, isFile());
+      // The user is still typing. The submission reports the error.
+      if (!error.input) throw error;
     }
   };
-  page.requery = turn;
-  page.element.append(h('h1', 'Submit a job'), tabs, form);
-  turn();
-}
-
-function newKey() {
-  return [...crypto.getRandomValues(new Uint32Array(2))].map((number) => number.toString(36)).join('-');
-}
-
-function field({ name, label, hint, help, large, rows = 3 }) {
-  const input = h(large ? 'textarea' : 'input', {
-    id: name,
-    name,
-    placeholder: hint,
-    rows: large && rows,
-    spellcheck: 'false',
-    autocomplete: 'off',
-    'aria-describedby': `${name}-help ${name}-problem`,
-  });
-  return h(
-    `div.field${large ? '.large' : ''}`,
-    h('label', { for: name }, label),
-    input,
-    h('p.problem', { id: `${name}-problem` }),
-    h('p.quiet', { id: `${name}-help` }, help),
-  );
-}
-
-// Splits a typed list at commas and whitespace.
-function wordsOf(text) {
-  return text.split(/[\s,]+/).filter(Boolean);
-}
-
-function jobOf(form) {
-  const value = (name) => form.elements[name].value.trim() || undefined;
-  const program = value('command')?.match(/^[\w.-]+/)?.[0];
-  const task = {
-    id: value('name')?.replace(/[\s/]+/g, '-') ?? program,
-    command: value('command'),
-    cpus: value('cpus'),
-    memory: value('memory'),
-    time: value('time'),
-    array: value('array'),
-    after: value('after') && wordsOf(value('after')).map((job) => ({ job })),
-    image: value('image'),
-    driver: value('driver'),
-    mounts: value('mount') && wordsOf(value('mount')),
-    network: value('network'),
-    pull: value('pull'),
+  const chooser = h('div');
+  page.requery = () => {
+    if (query().has('from')) return page.reload();
+    const isFile = query().has('file');
+    [one.hidden, file.hidden] = [isFile, !isFile];
+    draw(chooser, tabs('Kind of input', [['One command', '/submit', !isFile], ['Job file', '/submit?file', isFile]]));
+    if (isFile) page.same('reeve submit --sandbox -f job.yaml', 'CreateJob', {}, `"$(jq -Rs '{jobFile: .}' job.yaml)"`);
+    else one.oninput();
   };
-  // Numeric text is sent as a number. Other text is sent unchanged, so that the cluster validates it.
-  if (task.cpus && !Number.isNaN(Number(task.cpus))) task.cpus = Number(task.cpus);
-  return { name: value('name'), tasks: [task] };
+  page.element.append(h('h1', 'Submit a job'), chooser, one, file);
+  page.requery();
+}
+
+// The values of the fields that aren't empty.
+function valuesOf(form) {
+  const valueOf = (input) => {
+    const text = input.value.trim();
+    if (input.name === 'env') return variablesOf(input);
+    if (lists.includes(input.name)) return text.split(/[\s,]+/).filter(Boolean);
+    // Other text is sent unchanged, so that the cluster validates it.
+    return numbers.includes(input.name) && Number.isFinite(Number(text)) ? Number(text) : text;
+  };
+  const filled = [...form.elements].filter((input) => input.value.trim());
+  return Object.fromEntries(filled.map((input) => [input.name, valueOf(input)]));
+}
+
+function jobFileOf(form) {
+  const { job, name, after, ...task } = valuesOf(form);
+  const id = name?.replace(/[\s/]+/g, '-') ?? task.command?.match(/^[\w.-]+/)?.[0];
+  return JSON.stringify({ id: job, name, tasks: [{ id, ...task, after: after?.map((job) => ({ job })) }] });
 }
 
 function commandOf(form) {
-  const options = fields.slice(1).flatMap(({ name }) => {
-    const value = form.elements[name].value.trim();
-    const words = ['after', 'mount'].includes(name) ? wordsOf(value) : [value].filter(Boolean);
-    return words.map((word) => `--${name} ${quoted(word)}`);
-  });
-  const command = form.elements.command.value.trim();
-  const isOfImage = !command && form.elements.image.value.trim();
-  const shell = isOfImage ? [] : ['-- bash -eo pipefail -c --', quoted(command || 'COMMAND')];
-  return ['reeve submit --sandbox', ...options, ...shell].join(' ');
-}
-
-function clear(form, general) {
-  general.textContent = '';
-  for (const input of form.querySelectorAll('[aria-invalid]')) {
-    input.removeAttribute('aria-invalid');
-    document.getElementById(`${input.name}-problem`).textContent = '';
-  }
-}
-
-// Shows an error at the field that caused it. If no field matches, the error is shown for the whole form.
-function complain(form, general, error, isFile) {
-  const wrongKey = (error.field ?? '').replace(/^job_file\.?/, '');
-  const isAbout = ({ key }) => wrongKey === key || wrongKey.startsWith(`${key}[`) || wrongKey.startsWith(`${key}.`);
-  const name = isFile ? 'file' : fields.find(isAbout)?.name;
-  if (!name) {
-    general.textContent = error.message;
-    return;
-  }
-  const input = form.elements[name];
-  input.setAttribute('aria-invalid', 'true');
-  // For form fields, drop the line and column, because they refer to JSON that the user never sees.
-  const text = isFile
-    ? `${wrongKey} ${error.message}`
-    : error.message.replace(/^line \d+, column \d+: /, '');
-  document.getElementById(`${name}-problem`).textContent = text;
-  input.focus();
+  const { command, env = {}, ...values } = valuesOf(form);
+  values.env = Object.entries(env).map((pair) => pair.join('='));
+  const words = Object.entries(values).flatMap(([name, value]) =>
+    [value].flat().map((word) => `--${options[name] ?? name}${/^-/.test(word) ? '=' : ' '}${quoted(word)}`),
+  );
+  const shell = (command || !values.image) && `-- bash -eo pipefail -c -- ${quoted(command ?? 'COMMAND')}`;
+  return ['reeve submit', !values.directory && '--sandbox', ...words, shell].filter(Boolean).join(' ');
 }

@@ -1,23 +1,26 @@
 // The page of one task: its state with an explanation, its resource usage and its output.
 
-import { between, clock, count, decimal, size, span } from './amounts.js';
-import { draw, fact, h, lines, link, named, pairs, table } from './dom.js';
+import { between, count, decimal, fullDate, size, span } from './amounts.js';
+import { sentence } from './causes.js';
+import { draw, fact, h, link, named, pairs, sortsBy, table, time } from './dom.js';
 import { drawExplanation } from './explain.js';
 import { labels } from './job.js';
-import { orderButtons } from './orders.js';
-import { outputOf } from './output.js';
+import { Output } from './output.js';
 import { quoted } from './page.js';
 import { fewest, Plot, usage } from './plot.js';
-import { cancellations, reasonText } from './states.js';
-import { hasEnded, isHeld, taskBadge } from './tasks.js';
+import { sandboxOf } from './sandbox.js';
+import { commandOf, variables } from './spec.js';
+import { cancellations, reasonText, titleOf } from './states.js';
+import { frameworkTaskActions, hasEnded, taskActions, taskBadge, taskLink } from './tasks.js';
 
-export default async function show(page, job, name) {
-  const ids = { jobId: job, taskId: name };
-  page.title(`${job}/${name}`);
-  let task = await page.call('GetTask', ids);
+export default async function show(page, jobId, taskId) {
+  const [ids, name] = [{ jobId, taskId }, `${jobId}/${taskId}`];
+  page.title(name);
+  let [task, job] = await Promise.all([page.call('GetTask', ids), page.call('GetJob', { jobId })]);
   const head = h('section.head');
-  const why = h('section.why', { 'aria-label': 'Reason' });
-  const details = h('section');
+  const why = h('section.why', { hidden: true, 'aria-label': 'Reason' });
+  const details = h('section.card.settings');
+  const [output, files] = [new Output(page, ids), sandboxOf(page, ids)];
   const plots = h('section.plots', { hidden: true, 'aria-label': 'Usage' });
   const cpus = new Plot(page, 'CPUs, last minute', usage('requested'), decimal);
   const memory = new Plot(page, 'Memory, last minute', usage('requested'), size);
@@ -25,13 +28,18 @@ export default async function show(page, job, name) {
 
   const explain = async () => {
     const explanation = await page.call('ExplainTask', ids);
-    why.hidden = false;
+    why.hidden = task.state !== 'pending';
     drawExplanation(why, explanation);
   };
   const paint = () => {
-    drawHead(head, task);
+    drawHead(head, task, job);
     drawDetails(details, task);
-    output.element.hidden = !task.startTime || task.details.redacted;
+    if (task.state !== 'pending') why.hidden = true;
+    const started = numbered(task).filter((attempt) => attempt.node);
+    if (!task.details.redacted && (started.length || task.reusedFrom)) {
+      output.update(started);
+      files.update(task);
+    }
     const used = task.details.liveUsage?.cpus ?? [];
     plots.hidden = used.length < fewest;
     if (plots.hidden) return;
@@ -39,54 +47,52 @@ export default async function show(page, job, name) {
     cpus.set([used, used.map(() => task.resources.cpus)], now, 2);
     memory.set([task.details.liveUsage.memoryBytes, used.map(() => task.resources.memoryBytes)], now, 2);
   };
-  const renew = async () => {
-    task = await page.call('GetTask', ids);
-    paint();
-    if (task.state === 'pending') await explain();
-    else why.hidden = true;
-  };
-  const output = task.details.redacted ? { open() {}, element: h('section') } : outputOf(page, ids, renew);
-  page.element.append(head, why, plots, output.element, details);
-  page.same(`reeve ${task.state === 'pending' ? 'explain' : 'show'} ${quoted(`${job}/${name}`)}`, 'GetTask', ids);
-  page.watch({ tasks: [`${job}/${name}`] }, {
+  page.element.append(head, why, plots, output.element, files.element, details);
+  page.same(`reeve ${task.state === 'pending' ? 'explain' : 'show'} ${quoted(name)}`, 'GetTask', ids);
+  paint();
+  page.watch({ tasks: [name] }, {
     task: (news) => {
-      const hasChanged = news.state !== task.state;
       task = news;
       paint();
-      if (hasChanged) renew();
-      if (!hasEnded(task)) output.open();
     },
   });
   await page.every(2, async () => {
-    if (!hasEnded(task) || !head.firstChild) await renew();
+    if (hasEnded(task)) return;
+    task = await page.call('GetTask', ids);
+    paint();
+    if (task.state === 'pending') await explain();
   });
 }
 
-function drawHead(holder, task) {
-  const verbs = [
-    isHeld(task) ? 'release' : task.state === 'pending' && 'hold',
-    (task.state === 'failed' || (task.state === 'completed' && task.powerCut)) && 'retry',
-    !hasEnded(task) && 'cancel',
-  ];
-  const time = between(task.startTime, task.endTime);
+// Counts the attempts from 1. The cluster keeps only the last ones.
+function numbered({ attemptCount, details: { attempts } }) {
+  return attempts.map((attempt, i) => ({ ...attempt, number: i + 1 + Math.max(0, attemptCount - attempts.length) }));
+}
+
+function drawHead(holder, task, job) {
+  const duration = between(task.startTime, task.endTime);
   const end = ending(task);
+  const { message, failureHint, rerunMessage } = task.details;
+  const [jobId, taskId] = task.reusedFrom.split('/');
   draw(
     holder,
-    h('p.quiet', link(task.jobId, 'jobs', task.jobId), ' /'),
     h(
       'div.title',
+      h('span.quiet', link(titleOf(job), 'jobs', task.jobId), ' /'),
       h('h1', named(task.taskId)),
       taskBadge(task),
-      orderButtons(verbs, { jobId: task.jobId, taskId: task.taskId }),
+      (job.frameworkId ? frameworkTaskActions : taskActions)([{ ...task, user: job.user }]),
     ),
     h(
-      'p',
+      'p.quiet',
       task.node && ['on ', link(task.node, 'nodes', task.node), ' · '],
-      task.startTime ? `${task.endTime ? 'took' : 'for'} ${time}` : `submitted ${clock(task.createTime)}`,
-      hasEnded(task) && task.reason && task.reason !== 'exit-code' && ` · ${reasonText(task.reason)}`,
+      task.startTime ? `${task.endTime ? 'took' : 'for'} ${duration}` : ['submitted ', time(task.createTime)],
+      hasEnded(task) && !['', 'exit-code', 'signal'].includes(task.reason) && ` · ${reasonText(task.reason)}`,
       end && ` · ${end}`,
     ),
-    task.details.message && h('p.message', lines(task.details.message)),
+    [message, failureHint].map((text) => text && h('p.message', sentence(text))),
+    taskId && h('p.advice', "The task didn't run again. It has the result of ", taskLink({ jobId, taskId }), '.'),
+    rerunMessage && h('p.advice', 'The task ', named(rerunMessage), '.'),
     task.powerCut && powerCut(task),
     task.details.progress !== null && progress(task.details),
   );
@@ -111,11 +117,6 @@ function progress({ progress, progressMessage }) {
   );
 }
 
-function commandOf({ command }) {
-  if (command.length === 0) return h('p', "The task runs the image's own command.");
-  return h('pre', lines(command.map(quoted).join(' ')));
-}
-
 function containerFacts({ image, driver, mounts, network, pull }) {
   if (!network) return [];
   const textOf = ({ source, target, readOnly }) =>
@@ -135,8 +136,8 @@ function drawDetails(holder, task) {
     holder,
     h('h2', 'Command'),
     details.redacted
-      ? h('p', 'Only the owner of the job and operators can see its command, environment and output.')
-      : commandOf(details),
+      ? h('p', 'Only the owner of the job and operators can see its command, variables and output.')
+      : commandOf(details.command),
     h(
       'dl',
       containerFacts(details),
@@ -145,6 +146,7 @@ function drawDetails(holder, task) {
         `${count(resources.cpus, 'CPU')}, ${size(resources.memoryBytes)} of memory`,
         resources.diskBytes > 0 && `, ${size(resources.diskBytes)} of disk`,
         details.gpus > 0 && `, ${count(details.gpus, 'GPU')}`,
+        Object.entries(details.customResources).map(([name, amount]) => name !== 'gpu' && `, ${name}=${amount}`),
         details.timeLimit && `, time limit ${span(details.timeLimit)}`,
       ),
       task.startTime && usage && fact(
@@ -158,14 +160,15 @@ function drawDetails(holder, task) {
         after.length > 12 && ` and ${count(after.length - 12)} more`,
       ),
       fact('Priority', task.priority),
-      fact('Submitted', clock(task.createTime)),
-      checkpoint?.saveTime && fact('Checkpoint', `${clock(checkpoint.saveTime)}, ${size(checkpoint.sizeBytes)}`),
+      fact('Submitted', time(task.createTime, fullDate)),
+      checkpoint?.saveTime && fact('Checkpoint', time(checkpoint.saveTime), `, ${size(checkpoint.sizeBytes)}`),
       checkpoint?.problem && fact('Checkpoint', named(checkpoint.problem)),
       Object.keys(task.labels).length > 0 && fact('Labels', labels(task.labels)),
-      Object.keys(env).length > 0 && fact('Environment', pairs(env)),
+      Object.keys(env).length > 0 && fact('Variables', variables(env)),
+      details.secrets.length > 0 && fact('Secrets', details.secrets.join(', ')),
       Object.keys(results).length > 0 && fact('Results', pairs(results)),
     ),
-    details.attempts.length > 0 && [h('h2', 'Attempts'), attempts(details.attempts)],
+    details.attempts.length > 0 && [h('h2', 'Attempts'), attempts(numbered(task))],
   );
 }
 
@@ -175,16 +178,22 @@ function outcomeOf({ ended, startTime, reason }) {
   return { '': 'completed', 'node-lost': 'lost', preempted: reason, interrupted: reason }[reason] ?? 'failed';
 }
 
+// The end of a lost attempt is unknown.
+function durationOf({ startTime, endTime }) {
+  return endTime ? sortsBy(Date.parse(endTime) - Date.parse(startTime), between(startTime, endTime)) : '–';
+}
+
 function attempts(history) {
   return table(
-    ['Attempt', 'Outcome', 'Node', 'Started', '#Time', 'Placement'],
+    ['Attempt', 'Outcome', 'Node', 'Started', '#Time', 'Placement', 'ID'],
     history.map((one) => [
-      one.attemptId,
+      one.number,
       [outcomeOf(one), one.reason && ` (${reasonText(one.reason)})`],
       one.node && link(one.node, 'nodes', one.node),
-      clock(one.startTime),
-      between(one.startTime, one.endTime),
+      time(one.startTime),
+      durationOf(one),
       one.placementMessage,
+      h('span.quiet', one.attemptId),
     ]),
   );
 }

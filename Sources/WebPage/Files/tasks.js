@@ -1,8 +1,10 @@
 // The page of the tasks of all jobs. The numbers of the overview link to it.
 
-import { between, size } from './amounts.js';
+import { between, count, size } from './amounts.js';
+import { valuesOf } from './api.js';
 import { link } from './dom.js';
 import { listPage } from './listing.js';
+import { orderButtons } from './orders.js';
 import { quoted } from './page.js';
 import { badge, reasonText } from './states.js';
 
@@ -10,9 +12,13 @@ export function taskLink({ jobId, taskId }, text = `${jobId}/${taskId}`) {
   return link(text, 'jobs', jobId, 'tasks', taskId);
 }
 
-// Converts the filters of a list to the fields of `ListTasks`.
+export const skipReasons = ['dependency-failed', 'not-needed'];
+
+// Converts the filters of a list to the fields of `ListTasks`, which counts skipped tasks as failed or cancelled.
 export function taskRequest({ state, reason, ...filters }) {
-  return { ...filters, states: state, reasons: reason };
+  const unskipped = valuesOf('FailureReason').filter((each) => !skipReasons.includes(each));
+  const reasons = reason?.split(/, */) ?? (['failed', 'cancelled'].includes(state) && unskipped);
+  return { ...filters, states: state, reasons, includeSettings: true };
 }
 
 export const hasEnded = (task) => task.state !== 'pending' && task.state !== 'running';
@@ -29,37 +35,64 @@ const phaseWords = {
 
 // Shows the task's state, or its phase if that is more informative.
 export function taskBadge(task) {
-  if (hasEnded(task) && ['not-needed', 'dependency-failed'].includes(task.reason)) return badge('skipped');
+  if (hasEnded(task) && skipReasons.includes(task.reason)) return badge('skipped');
+  if (task.reusedFrom) return badge(task.state, 'reused');
   if (task.awaitsNode) return badge(task.state, 'waiting for its node');
   return badge(task.state, isHeld(task) ? 'held' : phaseWords[task.pendingPhase]);
 }
 
-function why(task) {
-  if (task.exitCode) return `exit code ${task.exitCode}`;
+// The buttons that apply to at least one of the tasks.
+export function taskActions(tasks, done) {
+  const verbs = [
+    tasks.some(({ state, powerCut }) => state === 'failed' || (state === 'completed' && powerCut)) && 'retry',
+    tasks.some(isHeld) && 'release',
+    tasks.some((task) => task.state === 'pending' && !task.held) && 'hold',
+    !tasks.every(hasEnded) && 'cancel',
+  ];
+  return orderButtons(verbs, tasks, done);
+}
+
+// A framework decides itself when its tasks start, and whether they run again.
+export function frameworkTaskActions(tasks, done) {
+  return orderButtons([!tasks.every(hasEnded) && 'cancel'], tasks, done);
+}
+
+export function endingOf(task) {
+  if (task.exitCode && task.reason === 'exit-code') return `exit code ${task.exitCode}`;
   if (task.signal && task.reason === 'signal') return `signal ${task.signal}`;
   return hasEnded(task) && task.reason ? reasonText(task.reason) : '–';
 }
 
+function requested({ resources, details }) {
+  const gpus = details?.gpus ? `, ${count(details.gpus, 'GPU')}` : '';
+  return `${count(resources.cpus, 'CPU')}, ${size(resources.memoryBytes)}${gpus}`;
+}
+
+const nodeCell = ({ node }) => (node ? link(node, 'nodes', node) : '–');
+const peakCell = ({ usage }) => (usage?.peakMemoryBytes ? size(usage.peakMemoryBytes) : '–');
+
 const columns = [
-  ['State', '8em', taskBadge],
-  ['+Node', 'minmax(5em, 0.8fr)', (task) => (task.node ? link(task.node, 'nodes', task.node) : '–')],
-  ['#Time', '4.5em', (task) => between(task.startTime, task.endTime)],
-  ['++#CPUs', '4em', (task) => task.resources.cpus],
-  ['++#Memory', '5.5em', (task) => size(task.usage?.peakMemoryBytes || task.resources.memoryBytes)],
-  ['++#Attempts', '5.5em', (task) => task.attemptCount],
-  ['+Reason', 'minmax(5em, 0.8fr)', why],
+  ['State', '7.5em', taskBadge, 'state'],
+  ['+Node', 'minmax(5em, 0.8fr)', nodeCell, (task) => task.node],
+  ['#Time', '4.5em', (task) => between(task.startTime, task.endTime), 'run_time'],
+  ['++Requested', '13em', requested, (task) => task.resources.cpus],
+  ['+#Peak memory', '8em', peakCell, 'peak_memory'],
+  ['++#Attempts', '6em', (task) => task.attemptCount, (task) => task.attemptCount],
+  ['+Reason', 'minmax(5em, 1fr)', endingOf, endingOf],
 ];
 
-export const taskColumns = [['Task', 'minmax(6em, 2fr)', (task) => taskLink(task, task.taskId)], ...columns];
-export const taskColumnsWithJob = [
-  ['Task', 'minmax(8em, 2fr)', (task) => taskLink(task)],
-  ...columns,
+const nameColumn = (cell) => ['Task', 'minmax(6em, 1.5fr)', cell, 'create_time'];
+export const taskColumns = [nameColumn((task) => taskLink(task, task.taskId)), ...columns];
+export const taskColumnsWithJob = [nameColumn(taskLink), ...columns];
+
+export const taskFields = [
+  { name: 'text', label: 'Text', hint: 'in the name' },
+  { name: 'reason', label: 'Reason', hint: 'exit-code' },
 ];
 
 export default function show(page) {
   const fields = [
-    { name: 'text', label: 'Text', hint: 'in the name' },
-    { name: 'reason', label: 'Reason', hint: 'exit-code' },
+    ...taskFields,
     { name: 'node', label: 'Node' },
     { name: 'user', label: 'User' },
     { name: 'label', label: 'Label', hint: 'team=imaging' },
@@ -68,5 +101,5 @@ export default function show(page) {
   const command = ({ state, label }) =>
     `reeve ps ${label ? quoted(`@${label}`) : 'JOB'}${state ? ` --state ${state}` : ''}`;
   const options = { method: 'ListTasks', request: taskRequest, columns: taskColumnsWithJob, fields, command };
-  return listPage(page, 'Tasks', options);
+  return listPage(page, 'Tasks', { ...options, actions: taskActions });
 }

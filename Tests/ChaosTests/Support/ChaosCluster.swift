@@ -116,7 +116,7 @@ final class ChaosCluster: Sendable {
     return ["data", "data-2"].flatMap { data in
       let masters = "\(directory)/\(data)/masters"
       let names = (try? FileManager.default.contentsOfDirectory(atPath: masters)) ?? []
-      return names.map { "\(masters)/\($0)" }
+      return names.filter { $0 != "cluster" }.map { "\(masters)/\($0)" }
     }
   }
 
@@ -259,7 +259,6 @@ private struct Wiring {
     for rack in 0..<Layout.racks { try line(.rackToMaster(rack), to: .master) }
     for node in 0..<Layout.nodes {
       try line(.nodeToMaster(node), to: .master)
-      try line(.masterToNode(node), to: .node(node))
     }
     if store == .etcd {
       for case .masterToEtcd(let master, let member) in Layout.etcdLines {
@@ -324,7 +323,6 @@ private struct Wiring {
         + ["--data", "\(directory)/agents", "--allow-root"]
         + ["--supervisor", supervisor, "--cpus", "2", "--memory", "4GiB", "--disk", "1GiB"]
         + ["--master", proxy(.nodeToMaster(node))] + token + listens
-        + ["--advertise", proxy(.masterToNode(node))]
     }
   }
 

@@ -35,13 +35,12 @@ enum Role: Hashable, CustomStringConvertible {
   }
 }
 
-/// A connection between two roles. The lower role opens it, except for `masterToNode`.
+/// A connection between two roles. The lower role opens it.
 enum Line: Hashable, CustomStringConvertible {
   case rackToMaster(Int)
   case nodeToMaster(Int)
   case nodeToRack(Int)
   case clientToMaster
-  case masterToNode(Int)
   case masterToEtcd(Role, Int)
 
   var description: String {
@@ -50,7 +49,6 @@ enum Line: Hashable, CustomStringConvertible {
     case .nodeToMaster(let i): "node-\(i)->master"
     case .nodeToRack(let i): "node-\(i)->rack-\(Layout.rack(of: i))"
     case .clientToMaster: "client->master"
-    case .masterToNode(let i): "master->node-\(i)"
     case .masterToEtcd(let master, let i): "\(master)->etcd-\(i)"
     }
   }
@@ -72,7 +70,7 @@ enum Layout {
   static func lines(_ store: Store) -> [Line] {
     let own: [Line] =
       [.clientToMaster] + (0..<racks).map { .rackToMaster($0) }
-      + (0..<nodes).flatMap { [.nodeToMaster($0), .nodeToRack($0), .masterToNode($0)] }
+      + (0..<nodes).flatMap { [.nodeToMaster($0), .nodeToRack($0)] }
     return own + (store == .etcd ? etcdLines : [])
   }
   static var etcdLines: [Line] {
@@ -164,7 +162,6 @@ enum Fault: Hashable, CustomStringConvertible {
     case .nodeToMaster: "agent->master"
     case .nodeToRack: "agent->rack"
     case .clientToMaster: "client->master"
-    case .masterToNode: "master->agent"
     case .masterToEtcd: "master->etcd"
     }
   }

@@ -75,7 +75,7 @@ struct Accounts {
       }
     case .returned(let attempts):
       for attempt in attempts { tasks[attempt.task.index - 1].givenUp[attempt.attempt] = at }
-    case .lost(let attempts):
+    case .lost(let attempts, _):
       for attempt in attempts {
         tasks[attempt.task.index - 1].givenUp[attempt.attempt] = at
         tasks[attempt.task.index - 1].losses += 1
@@ -98,13 +98,15 @@ struct Accounts {
     case .calledOff(let runs, let reason, let wall): for run in runs { endUnstarted(run, reason, wall) }
     case .endOrdered(let numbers, _): for n in numbers { tasks[n.index - 1].isCancelOrdered = true }
     case .nodePlaced(let node, _): nodeNames[node.number] = node.name
-    case .started, .held, .released, .prioritySet, .roundBegan, .policySet, .jobClosed,
+    case .started, .held, .released, .prioritySet, .roundBegan, .resized, .outputsLost, .policySet,
+      .jobClosed,
       .rackGranted,
       .nodeMarked,
-      .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten,
+      .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .jobsArchived, .jobUnarchived,
+      .jobsForgotten, .nodeKept, .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged, .writesSettled:
+      .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .poolChanged, .writesSettled:
       break
     }
   }

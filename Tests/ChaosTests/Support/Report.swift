@@ -65,7 +65,7 @@ extension Fault {
     switch self {
     case .kill(let role), .terminate(let role), .pause(let role, _), .setClock(let role, _):
       role.concerns(node)
-    case .cut(.nodeToRack(let i), _, _), .cut(.nodeToMaster(let i), _, _), .cut(.masterToNode(let i), _, _):
+    case .cut(.nodeToRack(let i), _, _), .cut(.nodeToMaster(let i), _, _):
       Role.node(i).concerns(node)
     case .cut(.rackToMaster(let i), _, _): Role.rack(i).concerns(node)
     case .shutDown(let i): Role.node(i).concerns(node)

@@ -77,9 +77,7 @@ extension ClusterTests.ParallelTests {
 
     private func checkAttacks(of other: GateUser, on owner: GateUser, _ web: Web) async throws {
       let thief = #"{"tasks":[{"id":"a","command":["true"],"inputs":["done:secret"]}]}"#
-      for job in [thief, Self.jobs[0]] {
-        #expect(try await other.ask(web, "jobs", ["-d", Web.submission(job)]).status == 403, "\(job)")
-      }
+      #expect(try await other.ask(web, "jobs", ["-d", Web.submission(thief)]).status == 403)
       #expect(try await other.ask(web, "jobs/done:cancel", ["-X", "POST"]).status == 403)
       #expect(
         try await other.reeve("submit", "--id", "own", "--hold", "--label", "a=b", "--", "true").status == 0

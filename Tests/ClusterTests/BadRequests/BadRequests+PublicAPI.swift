@@ -88,11 +88,11 @@ extension BadRequest {
       ]
     ) { api, fields in _ = try await api.taskService.updateTasks(JobAPI.request(fields)) },
     cases(
-      of: "ResizeTask",
+      of: "ResizeTasks",
       [
-        ("'cpus': 1, 'addedCpus': 1", .invalid, "added_cpus", "can't be combined")
+        ("'change': {'cpus': 1, 'addedCpus': 1}", .invalid, "change.added_cpus", "can't be combined")
       ]
-    ) { api, fields in _ = try await api.taskService.resizeTask(JobAPI.request(fields)) },
+    ) { api, fields in _ = try await api.taskService.resizeTasks(JobAPI.request(fields)) },
     cases(
       of: "SetPolicy",
       [

@@ -160,8 +160,9 @@ extension ClusterTests.ParallelTests {
         await JobAPI.expect(code, path) { try await api.tasks.getTask(JobAPI.request(fields)) }
         await JobAPI.expect(code, path) { try await api.tasks.explainTask(JobAPI.request(fields)) }
         await JobAPI.expect(code, path) { try await api.output(fields) }
-        await JobAPI.expect(code, path) {
-          try await api.tasks.resizeTask(JobAPI.request("\(fields), 'cpus': 1"))
+        guard code == .notFound else { continue }
+        await JobAPI.expect(code, "selector.\(path)") {
+          try await api.tasks.resizeTasks(JobAPI.request("'selector': {\(fields)}, 'change': {'cpus': 1}"))
         }
       }
       let task = "'jobId': 'held', 'taskId': 't.0'"
@@ -170,7 +171,9 @@ extension ClusterTests.ParallelTests {
       }
       await JobAPI.expect(.notFound, "attempt_id") { try await api.output("\(task), 'attemptId': '1.99'") }
       await JobAPI.expect(.invalidArgument, "tail_lines") { try await api.output("\(task), 'tailLines': -1") }
-      await JobAPI.expect(.invalidArgument, "cpus") { try await api.tasks.resizeTask(JobAPI.request(task)) }
+      await JobAPI.expect(.invalidArgument, "change") {
+        try await api.tasks.resizeTasks(JobAPI.request("'selector': {\(task)}"))
+      }
       await JobAPI.expect(.notFound, "task_id") { try await api.watch("'jobId': 'held', 'taskId': 'none'") }
       await JobAPI.expect(.notFound, "job_id") { try await api.wait("none") }
     }

@@ -39,7 +39,7 @@ extension ClusterTests.ParallelTests {
         try await response.messages.reduce(into: Set<String>()) { if $1.hasExitCode { $0.insert($1.jobID) } }
       }
       #expect(ended == ["b1", "b2"])
-      #expect(try await api.jobs.batchDeleteJobs(both).taskCount == 2)
+      #expect(try await api.jobs.batchDeleteJobs(.with { $0.jobIds = both.jobIds }).taskCount == 2)
     }
 
     private func checkArray(_ api: JobAPI) async throws {
@@ -154,10 +154,12 @@ extension ClusterTests.ParallelTests {
       try await waitUntil("the task has written its line") { try await api.output(task) == "up\n" }
       let node = try await api.task("busy", "0").node
       #expect(try await api.list("'node': '\(node)'").map(\.jobID) == ["busy"])
-      let resized = try await api.tasks.resizeTask(JobAPI.request("\(task), 'addedCpus': 0.5"))
+      let resized = try await api.tasks.resizeTasks(
+        JobAPI.request("'selector': {\(task)}, 'change': {'addedCpus': 0.5}")
+      )
       #expect(resized.resources.cpus == 1.5)
-      await JobAPI.expect(.failedPrecondition, "cpus") {
-        try await api.tasks.resizeTask(JobAPI.request("\(task), 'cpus': 999"))
+      await JobAPI.expect(.failedPrecondition, "change.cpus") {
+        try await api.tasks.resizeTasks(JobAPI.request("'selector': {\(task)}, 'change': {'cpus': 999}"))
       }
       _ = try await api.jobs.cancelJob(JobAPI.request("'jobId': 'busy'"))
       #expect(try await followed == "up\n")

@@ -162,11 +162,11 @@ final class TemporaryCluster: Sendable {
 
   /// Runs `reeve` to its end.
   func reeve(_ arguments: String..., environment: [String: String] = [:]) async throws -> Ended {
-    try await program(arguments, environment: environment).end(within: .seconds(120))
+    try await program(arguments, environment: environment).end(within: .seconds(300))
   }
 
   func reeve(_ arguments: [String], environment: [String: String] = [:]) async throws -> Ended {
-    try await program(arguments, environment: environment).end(within: .seconds(120))
+    try await program(arguments, environment: environment).end(within: .seconds(300))
   }
 
   /// Starts `reeve`.

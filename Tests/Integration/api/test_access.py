@@ -23,16 +23,23 @@ POOL = {"name": "tested", "provider": "/bin/true", "resources": {"cpus": 1, "mem
 CALLS = {
     "CreateJob": (OTHER, {"spec": HELD}, ""),
     "CreateJobFromStream": (OTHER, {"spec": HELD, "last": True}, ""),
+    "RunJobs": (OTHER, {}, "invalid"),
     "AddTasks": (OWNER, {"job_id": "open", **HELD}, ""),
     "GetJob": (VIEWER, DONE, ""),
     "GetJobGraph": (VIEWER, DONE, ""),
     "GetJobStateMap": (VIEWER, DONE, ""),
+    "GetJobFailures": (VIEWER, DONE, ""),
+    "GetJobTimeline": (VIEWER, DONE, ""),
+    "GetJobUsage": (VIEWER, DONE, ""),
+    "GetJobSpec": (OWNER, DONE, ""),
+    "ExplainJobs": (VIEWER, {}, ""),
     "ListJobs": (VIEWER, {}, ""),
     "WatchJob": (VIEWER, DONE, ""),
     "CancelJob": (OWNER, DONE, ""),
     "RetryJob": (OWNER, WAITING, ""),
     "HoldJob": (OWNER, WAITING, ""),
-    "ReleaseJob": (OWNER, WAITING, ""),
+    # The owner couldn't release the job that the operator has just held.
+    "ReleaseJob": (OWNER, DONE, ""),
     "UpdateJob": (OWNER, {**WAITING, "priority": 1}, ""),
     "CloseJob": (OWNER, {"job_id": "closing"}, ""),
     "DeleteJob": (OWNER, {"job_id": "busy"}, "conflict"),
@@ -40,17 +47,20 @@ CALLS = {
     "WatchJobs": (VIEWER, {"job_ids": ["done"]}, ""),
     "BatchCloseJobs": (OWNER, {"job_ids": ["closing"]}, ""),
     "BatchDeleteJobs": (OWNER, {"job_ids": ["busy"]}, "conflict"),
+    "SetSecret": (OTHER, {"name": "KEY", "value": "hunter2"}, ""),
+    "ListSecrets": (OTHER, {}, ""),
+    "DeleteSecret": (OTHER, {"name": "NONE"}, "not-found"),
     "GetTask": (VIEWER, DONE_TASK, ""),
     "ListTasks": (VIEWER, DONE, ""),
     "StreamTasks": (VIEWER, DONE, ""),
     "WatchTasks": (VIEWER, DONE, ""),
     "StreamLogs": (OWNER, DONE_TASK, ""),
     "ExplainTask": (VIEWER, DONE_TASK, ""),
-    "ResizeTask": (OWNER, {"job_id": "busy", "task_id": "task", "cpus": 0.5}, ""),
+    "ResizeTasks": (OWNER, {"selector": {"job_id": "busy"}, "change": {"cpus": 0.5}}, ""),
     "CancelTasks": (OWNER, {"selectors": [DONE]}, ""),
     "RetryTasks": (OWNER, SELECTED, ""),
     "HoldTasks": (OWNER, SELECTED, ""),
-    "ReleaseTasks": (OWNER, SELECTED, ""),
+    "ReleaseTasks": (OWNER, {"selectors": [DONE]}, ""),
     "UpdateTasks": (OWNER, {**SELECTED, "priority": 2}, ""),
     "WriteUpload": (OTHER, {"sha256": "0" * 64, "size_bytes": 1}, ""),
     "WriteStdin": (OWNER, {"job_id": "busy", "task_id": "task"}, ""),
@@ -69,6 +79,7 @@ CALLS = {
     "GetVersion": (VIEWER, {}, ""),
     "GetCaller": (VIEWER, {}, ""),
     "GetOverview": (VIEWER, {}, ""),
+    "GetUsage": (VIEWER, {}, ""),
     "GetUsageHistory": (VIEWER, {}, ""),
     "WatchTopics": (VIEWER, {"tasks": ["done/task"]}, ""),
     "CreateLoginLink": (VIEWER, {}, ""),
@@ -79,6 +90,8 @@ CALLS = {
     "UpdateRole": (OPERATOR, {"role": "tested", "weight": 2}, ""),
     "ResetRole": (OPERATOR, {"role": "none"}, "not-found"),
     "ListUsers": (VIEWER, {}, ""),
+    "GetUser": (VIEWER, {"user": "tested"}, ""),
+    "UpdateUser": (OPERATOR, {"user": "tested", "disabled": True}, ""),
     "ListFrameworks": (VIEWER, {}, ""),
     # The owner of the job is checked first. The job isn't a framework.
     "RemoveFramework": (OWNER, {"framework_id": "done"}, "not-found"),
@@ -174,8 +187,12 @@ class AccessTests(unittest.TestCase):
         self.addCleanup(own.close)
         own.next("subscribed")
         other = self.clients[OTHER]
-        self.assertEqual(Session(other, framework_id="owned").end(), ("ABORTED", "denied", "subscribe.framework_id"))
         denied = ("PERMISSION_DENIED", "denied", "framework_id")
         self.assertEqual(other.failure("RemoveFramework", framework_id="owned"), denied)
+        namesake = Session(other, framework_id="owned")
+        self.addCleanup(namesake.close)
+        namesake.next("subscribed")
+        self.assertEqual(other.RemoveFramework(framework_id="owned"), {})
+        self.assertEqual(namesake.end()[0], "ABORTED")
         self.assertEqual(self.clients[OWNER].RemoveFramework(framework_id="owned"), {})
         self.assertEqual(own.end()[0], "ABORTED")

@@ -135,7 +135,7 @@ def test_a_wrong_request_names_its_field(client):
         ("ListFiles", {"job_id": "held", "task_id": "0.1"}, "not-found", "task_id"),
         ("ReadFiles", DONE, "invalid", "paths"),
         ("ReadFiles", {**DONE, "paths": ["a", "../a"]}, "invalid", "paths[1]"),
-        ("ReadFiles", {**DONE, "paths": ["a"] * 1_001}, "too-large", "paths"),
+        ("ReadFiles", {**DONE, "paths": ["a"] * 10_001}, "too-large", "paths"),
         ("CreateJob", {"job_file": "{}", "submitter": {"directory": "/", "uploads": [""]}}, "invalid", "submitter.uploads[0]"),
     ]
     for name, valid in [("WriteStdin", DONE), ("ListFiles", DONE), ("ReadFiles", {**DONE, "paths": ["a"]})]:

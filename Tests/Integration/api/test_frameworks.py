@@ -58,6 +58,9 @@ class FrameworkTests(unittest.TestCase):
         script = 'until grep -qx end "$REEVE_MESSAGES"; do sleep 0.05; done 2>/dev/null; cat "$REEVE_MESSAGES"; exit 3'
         accept = self.launch(session, task_id="reader", shell_command=script)
         running = session.update("reader", "RUNNING")
+        self.assertEqual((listed("whole")["offer_counts"], api.GetJob(job_id="whole")["framework_id"]), ({"accepted": "1"}, "whole"))
+        loads = [load for node in api.ListNodes(loads=True)["nodes"] for load in node.get("loads", [])]
+        self.assertIn({"framework_id": "whole", "user": api.GetCaller()["user"], "task_count": 1, "cpus": 1}, loads)
         self.assertNotIn("exit_code", running)
         self.assertEqual(session.ask(accept=accept), {"count": "1"})
         shown = listed("whole")
@@ -108,6 +111,7 @@ class FrameworkTests(unittest.TestCase):
         session.send(set_demand={})
         rescinded = {"offer_ids": [offer["offer_id"]], "reason": "RESCIND_REASON_NOT_DEMANDED"}
         self.assertEqual(session.next("rescinded"), rescinded)
+        self.assertEqual(listed("choosy")["offer_counts"], {"declined": "1", "rescinded": "1"})
         session.close()
         wait_for("the end of the framework", lambda: listed("choosy") is None)
 

@@ -88,6 +88,25 @@ class BadRequestTests(unittest.TestCase):
         self.assertEqual(found, (Code.INVALID_ARGUMENT, "unknown-key", "tasks[0].1000"))
         self.assert_no_job("newer")
 
+    def test_run_jobs_answers_in_order_and_stops_at_a_rejected_request(self):
+        def request(command, **fields):
+            return jobs.CreateJobRequest(spec={"tasks": [{"command": [command]}]}, **fields)
+
+        repeated = request("true", request_id="once")
+        answers = self.call("JobService/RunJobs", repeated, request("false", job_id="ran"), repeated)
+        first, second, third = map(job_pb2.Job.FromString, answers)
+        self.assertEqual((first.state, second.state), (job_pb2.JOB_STATE_COMPLETED, job_pb2.JOB_STATE_FAILED))
+        self.assertEqual((third.job_id, third.state), (first.job_id, first.state))
+        found = self.failure("JobService/RunJobs", request("true", job_id="ran"), request("true", job_id="later"))
+        self.assertEqual(found, (Code.ALREADY_EXISTS, "conflict", "job_id"))
+        self.assert_no_job("later")
+
+    def test_a_valid_token_does_not_cover_the_next_one_on_its_connection(self):
+        self.call("ClusterService/GetCaller", b"")
+        token = os.environ["API_TOKEN"]
+        changed = token[:-9] + ("A" if token[-9] != "A" else "B") + token[-8:]
+        self.assertEqual(self.failure("ClusterService/GetCaller", b"", token=changed)[0], Code.UNAUTHENTICATED)
+
     def test_a_method_of_a_newer_client_is_unimplemented(self):
         self.assertEqual(self.failure("JobService/CloneJob", b"")[0], Code.UNIMPLEMENTED)
 

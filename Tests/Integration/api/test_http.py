@@ -100,6 +100,10 @@ class HTTPTests(unittest.TestCase):
             ("jobs/../../../etc/passwd", 404, ""),
             ("jobs/done/tasks/..%2F..%2Fetc%2Fpasswd/logs", 400, "task_id"),
             ("jobs/missing/graph", 404, "job_id"),
+            ("jobs/missing/failures", 404, "job_id"),
+            ("jobs/done/timeline?binCount=501", 400, "bin_count"),
+            ("jobs:explain?jobId=missing", 404, "job_id"),
+            ("jobs:explain?limit=-1", 400, "limit"),
             ("jobs/missing/state-map", 404, "job_id"),
             ("jobs/done/state-map?startPosition=-1", 400, "start_position"),
             ("jobs/done/state-map?limit=1000001", 400, "limit"),
@@ -205,7 +209,7 @@ class HTTPTests(unittest.TestCase):
         for _ in range(200):
             self.open("GET", "/v1/jobs/resized/tasks/0/logs").close()
             self.connection.close()
-            self.ask("POST", "/v1/jobs/resized/tasks/0:resize", {"cpus": 0.5})
+            self.ask("POST", "/v1/tasks:resize", {"selector": {"jobId": "resized"}, "change": {"cpus": 0.5}})
 
     def test_responses_are_compressed_as_the_client_accepts(self):
         path = "/v1/openapi.json"

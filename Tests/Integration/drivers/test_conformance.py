@@ -529,6 +529,18 @@ class TestFaults(TaskTest):
         else:
             self.expect(reason="driver-failed")
 
+    @needs_registry
+    @shared_code
+    def test_secret_reaches_no_file_and_no_command_line(self):
+        value = os.urandom(16).hex()
+        self.try_reeve("secret", "set", "KEY", input=value)
+        self.submit(f'{PAUSE}; echo "$KEY"', "--secret", "KEY")
+        self.await_file()
+        assert cluster.run("grep", "-rlF", "--devices=skip", value, "data").stdout == ""
+        assert not [each for each in processes() if value in str(each.words)]
+        (self.work / "continue").touch()
+        self.expect_output(f"{value}\n")
+
     def test_checkpoint_and_resume_on_another_node(self, request):
         script = (
             'if cat "$REEVE_CHECKPOINT/step"; then exit; fi; echo "from $REEVE_NODE" >"$REEVE_CHECKPOINT/step";'

@@ -122,7 +122,7 @@ class TaskTests(unittest.TestCase):
 
     def test_files_count_towards_the_disk_limit(self):
         script = "head -c 30000000 /dev/zero >/tmp/file; sleep 1000"
-        self.assert_fails("disk", "out-of-disk", "--disk", "--disk", "20MiB", "--", "sh", "-c", script)
+        self.assert_fails("disk", "out-of-disk", "disk space", "--disk", "20MiB", "--", "sh", "-c", script)
 
     def test_failures_have_their_reason(self):
         greedy = ["dd", "if=/dev/zero", "of=/dev/null", "bs=200M", "count=1"]

@@ -1,4 +1,4 @@
-"""`Scripts/demo` and `Scripts/test` on unsuitable machines, and the clean-up after an interrupted run."""
+"""Scripts on unsuitable machines, the clean-up after an interrupted run, and the comparison of builds."""
 
 import os
 import select
@@ -9,7 +9,8 @@ import sys
 from pathlib import Path
 
 import pytest
-from support import REPOSITORY
+import support
+from support import PROGRAMS, REPOSITORY
 
 pytestmark = pytest.mark.scripts
 
@@ -64,3 +65,26 @@ def test_an_interrupted_run_leaves_no_process_mount_or_file(name):
     assert run.returncode != 0 and not Path(directory).exists()
     assert directory not in Path("/proc/self/mounts").read_text()
     assert select.select([process], [], [], 0)[0], "the daemon still runs"
+
+
+def compare_builds(other, *words):
+    return support.run(sys.executable, "-B", REPOSITORY / "Scripts/runners/against.py", REPOSITORY, "--against", other, *words)
+
+
+def test_builds_are_compared_round_by_round(monkeypatch):
+    monkeypatch.syspath_prepend(REPOSITORY / "Scripts/runners")
+    from against import compare
+
+    hop, new, lost = ("hop", "ms"), ("new", "s"), ("lost", "tasks")
+    rounds = [({hop: this, new: 7, lost: 1}, {hop: other, lost: 0}) for this, other in [(1, 2), (9, 3), (8, 4)]]
+    assert [tuple(row.values()) for row in compare(rounds)] == [
+        (*hop, 8, 3, 2, 0.5, 3),
+        (*new, 7, None, None, None, None),
+        (*lost, 1, 0, None, None, None),
+    ]
+
+
+def test_a_comparison_fails_with_the_reason(tmp_path):
+    for other, word, reason in (tmp_path, "chain", "lacks reeve"), (PROGRAMS, "chains", "unknown scenario"):
+        ended = compare_builds(other, word)
+        assert ended.returncode and reason in ended.stderr and not ended.stdout

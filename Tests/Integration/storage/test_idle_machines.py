@@ -213,3 +213,11 @@ def test_without_storage_outputs_move_to_a_node_that_stays():
     cluster.add_node("home")
     cluster.wait_until_gone()
     cluster.read_outputs_of_make("--constraint", "stays=yes")
+
+
+def test_an_upload_in_several_parts_wakes_an_empty_pool(s3):
+    s3.bucket("first")
+    cluster = PoolCluster(s3.environment, "--storage", "s3://first/shared")
+    (cluster.directory / "project").mkdir()
+    (cluster.directory / "project/numbers").write_text(NUMBERS)
+    assert cluster.reeve("run", "--upload", "project", "--", "wc", "-l", "numbers") == "1300000 numbers\n"

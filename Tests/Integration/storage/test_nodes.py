@@ -1,6 +1,7 @@
 """Tests checkpoints and inputs in S3 with real clusters and a real server."""
 import contextlib
 import http.server
+import json
 import os
 import ssl
 import subprocess
@@ -157,3 +158,30 @@ class ServerWithTLS(unittest.TestCase):
             result = subprocess.run(["reeve", "bench", "s3", "--bucket", "s3://data"], text=True, timeout=120,
                                     env=os.environ | s3.environment | variables, capture_output=True)
             self.assertIn(text, result.stderr)
+
+
+def test_a_resumed_job_reuses_outputs_that_only_the_bucket_has():
+    s3.put("data", "reads/a", b"one")
+    with contextlib.closing(BucketCluster("--storage", "s3://data/resumed", "--allow-input", "s3://data/reads")) as cluster:
+        def submit(*options):
+            files = ["--input", "s3://data/reads/a", "--output", "out"]
+            words = ["submit", "--json", "--id", "copy", *files, *options, "--", "cp", "reads/a", "out"]
+            return json.loads(cluster.reeve(*words))
+
+        def keys():
+            return [key for key in s3.keys("data", "resumed/") if "/jobs/copy" in key and "/data/" in key]
+
+        submit()
+        cluster.reeve("wait", "copy")
+        wait_for("the copy in the bucket", keys)
+        for path in cluster.directory.glob("data/**/store/objects/*"):
+            path.unlink()
+        for _ in range(2):
+            answer = submit("--resume", "copy")
+            assert answer["reused"] == 1
+            cluster.reeve("delete", answer["renamedJob"])
+        assert cluster.task_output("cat out", "copy:out") == "one"
+        s3.put("data", "reads/a", b"two")
+        assert submit("--resume", "copy", "--dry-run")["reasons"][0]["reason"] == "input s3://data/reads/a changed"
+        cluster.reeve("delete", "copy")
+        assert not keys()

@@ -39,13 +39,22 @@ import Testing
     }
   }
 
-  @Test mutating func `another user can't take over a framework`() {
+  @Test mutating func `users have their own framework IDs`() {
     for (session, user) in ["ann", "bob", "ann"].enumerated() {
       master.turn(
         .frameworkSubscribed(SessionNumber(100 + UInt64(session)), FrameworkInfo(id: JobID("f"), user: user))
       )
-      #expect(isDenied == (user == "bob"))
+      #expect(!isDenied)
     }
+    #expect(master.core.state.jobs.jobs.map(\.spec.qualifiedID) == ["ann@f", "bob@f"])
+  }
+
+  @Test mutating func `no input can name the files of a later job of another user`() {
+    master.submit(job("early", of: "ann", input: "nightly:a"))
+    master.submit(job("guess", of: "ann", input: "nightly--2:a"))
+    #expect(isDenied)
+    master.submit(job("nightly", of: "bob"))
+    #expect(master.core.state.jobs.jobs.map(\.spec.fileID) == ["early", "nightly--2"])
   }
 
   @Test mutating func `a user's tasks can read shared data and its own, but no data of other users`() {
@@ -64,6 +73,8 @@ import Testing
       #expect(isDenied)
     }
     master.submit(job("by-operator", of: "root", input: "secret:a"))
+    #expect(isDenied)
+    master.submit(job("by-operator", of: "root", input: "ann@secret:a"))
     #expect(!isDenied)
   }
 }

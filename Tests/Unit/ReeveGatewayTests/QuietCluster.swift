@@ -25,10 +25,9 @@ final class QuietCluster: ClusterAPI {
   }
 
   func copies(_ wanted: JobCopy.Selection) async -> [JobCopy] { [] }
-  func jobs(_ numbers: [JobNumber]) async -> [JobProgress] { [] }
   func views(of tasks: [TaskNumber]) async -> [TaskView] { [] }
   func masters() async -> [MasterView] { [] }
-  func owners(of jobs: [JobID]) async -> [JobID: String] { [:] }
+  func owners(of jobs: [JobID]) async -> [JobID: [String]] { [:] }
   func execute(_ order: OperatorCommand, _ what: [TaskSelector], by user: String) async throws(Refusal) -> Int
   {
     0

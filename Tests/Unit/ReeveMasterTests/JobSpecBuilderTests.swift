@@ -16,6 +16,7 @@ import Testing
     "customResources": {"fpga": 1}, "gpus": 0.5, "timeLimit": "600s", "warning": {"signal": "USR1", "leadTime": "60s"},
     "gracePeriod": "1.5s", "deadline": "7200s", "beginTime": "2030-01-02T03:04:05Z", "priority": -7,
     "retry": {"limit": 3, "delay": "10s", "exitCodes": [75], "reasons": ["FAILURE_REASON_OUT_OF_MEMORY"]},
+    "secrets": ["KEY", "ID"],
     "onNodeLoss": "NODE_LOSS_ACTION_WAIT", "env": {"B": "2", "A": "1"}, "inheritedEnv": {"HOME": "/home/ada"},
     "directory": "/work", "stdin": "aGk=", "stdoutPath": "out-%{task}", "stderrPath": "err-%{task}",
     "umask": 63, "uploads": ["\(upload)"], "streamStdin": false,
@@ -41,7 +42,7 @@ import Testing
 
   private static let fullFile = """
     {"name": "all", "labels": {"a": "b"}, "maxFailures": 4, "hold": true, "allowPending": true, "open": true,
-     "defaults": {"env": {"C": "3"}},
+     "params": {"c": "3"}, "defaults": {"env": {"C": "%{params.c}"}},
      "tasks": [
       {"id": "tile", "command": ["render", "%{value}"], "array": "1-5:2%2", "values": ["x", "y", "z"],
        "after": [{"task": "1", "when": "ended", "each": true}, {"job": "earlier", "task": "t", "when": "failed"}],
@@ -49,6 +50,7 @@ import Testing
        "time": "10m", "warning": "USR1@60s", "grace": "1500ms", "deadline": "2h", "begin": "2030-01-02T03:04:05Z",
        "priority": -7, "retries": {"limit": 3, "delay": "10s", "exitCodes": [75], "reasons": ["out-of-memory"]},
        "onNodeLoss": "wait", "env": {"A": "1", "B": "2"}, "directory": "/work", "stdin": "hi",
+       "secrets": ["ID", "KEY"],
        "stdout": "out-%{task}", "stderr": "err-%{task}", "appendOutput": true, "inputs": ["set:in", "\(uploadInput)"],
        "outputs": ["result"], "labels": {"team": "blue"},
        "checkpoint": {"directory": "state", "every": "5m", "warning": "HUP@5s"}, "constraints": ["zone!=a,b"],
@@ -73,6 +75,13 @@ import Testing
     expected.templates[0].inheritedEnvironment = [.init(name: "HOME", value: "/home/ada")]
     expected.templates[0].umask = 0o077
     #expect(try build(Self.fullMessage) == expected)
+  }
+
+  @Test func `the description of a job builds the same job`() throws {
+    var job = try build(Self.fullMessage)
+    let described = try Reeve_Api_V1_GetJobSpecResponse([job], forOwner: true).spec
+    job.isOpen = false
+    #expect(try JobSpecBuilder(described).finish() == job)
   }
 
   @Test func `a message can set every property of a template`() throws {

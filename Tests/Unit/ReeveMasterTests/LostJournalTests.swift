@@ -140,6 +140,16 @@ import Testing
     #expect(try files.nextTerm(after: Term(2)) == Term(10_004))
   }
 
+  @Test func `only the first term after a restore skips numbers, and snapshots keep that`() throws {
+    try write()
+    let term = Term(3 + Term.skipped(forAge: .seconds(0)))
+    _ = try data.open().append([.termBegan(term), .termBegan(Term(term.rawValue + 2))], at: .none)
+    try data.open().compact { Issue.record("\($0)") }
+    let jobs = try data.state().jobs
+    #expect(jobs.ids.next == JobID("1000001"))
+    #expect(jobs.nextTask == TaskNumber(10_000_000_007))
+  }
+
   @Test func `a reset is refused while a master runs`() async throws {
     try write()
     let files = try data.open()

@@ -35,10 +35,9 @@ import Testing
   }
 
   @Test func `a standby with a full disk keeps its results when it starts to lead`() throws {
-    let folder = data.path + "/master/history"
+    let ends = data.path + "/master/history/\(0.padded(to: 20)).ends"
     _ = try data.open()
-    try FileManager.default.removeItem(atPath: folder + "/ends")
-    try FileManager.default.createSymbolicLink(atPath: folder + "/ends", withDestinationPath: "/dev/full")
+    try FileManager.default.createSymbolicLink(atPath: ends, withDestinationPath: "/dev/full")
     let end = TaskEnd(attempt: AttemptID(term: Term(1), number: 1), task: TaskNumber(1), reason: .exitCode)
     func follow() throws -> RestoredState {
       let standby = try data.open()

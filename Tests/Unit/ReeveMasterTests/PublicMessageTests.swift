@@ -99,13 +99,27 @@ import Testing
     #expect(task.powerCut && task.details.powerCutMessage.hasPrefix(#"node "n1" had a power cut"#))
   }
 
+  @Test func `a restored usage history repeats a load for five minutes, without its ends`() {
+    let history = ClusterUsageHistory()
+    let stored = [Int64(10), 9_000, 9_990, 20_000].map { seconds in
+      Reeve_Api_V1_UsageSample.with {
+        ($0.sampleTime.seconds, $0.runningCount, $0.endedCount) = (seconds, 4, 1)
+      }
+    }
+    history.restore(stored, at: Self.time(10_005))
+    let samples = history.message.samples
+    #expect(samples.count == 32 && samples.allSatisfy { $0.runningCount == 4 })
+    #expect(samples.filter { $0.endedCount > 0 }.map(\.sampleTime.seconds) == [9_000, 9_990])
+  }
+
   @Test func `the usage history has one sample per interval, for an hour`() {
     let history = ClusterUsageHistory()
     var overview = ClusterOverview()
     for seconds: Int64 in [11, 25, 29, 3_612] {
       overview.at = Self.time(seconds)
       overview.tally.ended[.exitCode] += 1
-      overview.tally.ended[.cancelled] += 2
+      overview.tally.ended[.cancelled] += 1
+      overview.tally.ended[.dependencyFailed] += 1
       history.record(overview)
     }
     let samples = history.message.samples.map { [$0.sampleTime.seconds, $0.endedCount, $0.failedCount] }

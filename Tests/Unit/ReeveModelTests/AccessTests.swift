@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Access levels and redaction") struct AccessTests {
   private let ann = Caller(user: "ann", access: .user)
-  private let owners = [JobID("own"): "ann", JobID("other"): "bob", JobID("own.2"): "bob", JobID("old"): ""]
+  private let owners: [JobID: [String]] = ["own": ["ann"], "other": ["bob"], "own.2": ["bob"], "old": [""]]
 
   @Test func `each level allows exactly its actions`() {
     func allowed(_ access: AccessLevel, owner: String) -> [AccessAction] {
@@ -29,11 +29,11 @@ import Testing
     func code(_ selector: TaskSelector) -> Refusal.Code? {
       if case .failure(let refusal) = restricted(selector) { refusal.code } else { nil }
     }
-    #expect(restricted(TaskSelector(job: "own")) == .success(TaskSelector(job: "own")))
-    #expect(restricted(TaskSelector(job: "own.1")) == .success(TaskSelector(job: "own.1", user: "ann")))
+    #expect(restricted(TaskSelector(job: "own")) == .success(TaskSelector(job: "ann@own")))
+    #expect(restricted(TaskSelector(job: "own.2")) == .success(TaskSelector(job: "ann@own.2")))
     let running = TaskSelector(job: "", state: "running")
     #expect(restricted(running) == .success(TaskSelector(job: "", state: "running", user: "ann")))
-    for job in ["other", "other.1", "own.2", "old"] {
+    for job in ["other", "other.1", "bob@own.2", "old"] {
       #expect(code(TaskSelector(job: job)) == .denied, "\(job)")
     }
     #expect(code(TaskSelector(job: "", user: "bob")) == .denied)
@@ -42,21 +42,23 @@ import Testing
 
   @Test func `a redacted answer keeps state and reason, and nothing that quotes the task`() throws {
     var task = TaskView(number: TaskNumber(1), name: "t", job: JobID("other"), state: .failed)
-    (task.reason, task.status, task.inputs, task.outputs) = (.exitCode, 3, ["secret"], ["secret"])
+    (task.reason, task.status, task.inputs, task.outputs) = (.exitCode, 3, ["hush"], ["hush"])
     task.details = TaskView.Details(
-      command: ["secret"],
-      environment: [TaskTemplate.Variable(name: "A", value: "secret")],
+      command: ["hush"],
+      environment: [TaskTemplate.Variable(name: "A", value: "hush")],
       after: [],
-      end: TaskEnd.Detail(message: "secret", stdoutTail: [1], stderrTail: [2])
+      end: TaskEnd.Detail(message: "hush", stdoutTail: [1], stderrTail: [2])
     )
-    task.details?.value = "secret"
+    task.user = "bob"
+    task.details?.value = "hush"
+    task.details?.secrets = ["hush"]
     task.details?.live = LiveUse()
-    task.details?.live?.progress = try TaskProgress(fraction: 0.5, message: "secret")
-    task.details?.live?.checkpoint = CheckpointStatus(problem: "secret")
-    let explained = Answer.explained(Explanation(task: task, code: .ended, sentence: "secret"))
+    task.details?.live?.progress = try TaskProgress(fraction: 0.5, message: "hush")
+    task.details?.live?.checkpoint = CheckpointStatus(problem: "hush")
+    let explained = Answer.explained(Explanation(task: task, code: .ended, sentence: "hush"))
     for answer in [Answer.tasks([task], next: 0), explained] {
-      #expect(!"\(answer.redacted(for: ann, owners: owners))".contains("secret"))
-      #expect(answer.redacted(for: Caller(user: "bob", access: .user), owners: owners) == answer)
+      #expect(!"\(answer.redacted(for: ann))".contains("hush"))
+      #expect(answer.redacted(for: Caller(user: "bob", access: .user)) == answer)
     }
     task.redact()
     #expect(task.details?.end == TaskEnd.Detail() && task.reason == .exitCode && task.status == 3)

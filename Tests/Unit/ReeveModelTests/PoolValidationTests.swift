@@ -53,7 +53,7 @@ import Testing
     (pool.options, pool.agentArguments, pool.packageURL) = ("secret", ["secret"], "secret")
     view.pools = [PoolView(pool)]
     let answer = Answer.pools(view)
-    #expect(!"\(answer.redacted(for: Caller(user: "ann", access: .user), owners: [:]))".contains("secret"))
-    #expect(answer.redacted(for: Caller(user: "root", access: .operator), owners: [:]) == answer)
+    #expect(!"\(answer.redacted(for: Caller(user: "ann", access: .user)))".contains("secret"))
+    #expect(answer.redacted(for: Caller(user: "root", access: .operator)) == answer)
   }
 }

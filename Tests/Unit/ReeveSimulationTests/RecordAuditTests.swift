@@ -84,7 +84,7 @@ import Testing
     return [
       .jobSubmitted(job),
       .assigned(rack, first: id(1), tasks: [TaskNumber(1), TaskNumber(3)]),
-      .lost([TaskAttempt(attempt: id(2), task: TaskNumber(3))]),
+      .lost([TaskAttempt(attempt: id(2), task: TaskNumber(3))], at: .none),
       .started([start(1, 1)]),
       .assigned(rack, first: id(3), tasks: [TaskNumber(3)]),
       .ended([end(1, 1), end(3, 3, .exitCode)]),

@@ -122,7 +122,7 @@ extension AgentCore: Narrated {
     case .spawn(let spawns): "spawn\(list("", spawns.map(\.attempt)))"
     case .notify(let messages): "tell\(list("", messages.map(\.attempt)))"
     case .save(let attempt): "save \(attempt)"
-    case .resize(let attempt, let resources): "resize \(attempt) to \(resources)"
+    case .resize(let attempt, let resources, _): "resize \(attempt) to \(resources)"
     case .answer(let ticket, let result): "answer \(ticket): \(result)"
     case .warn(let attempt, let signal): "warn \(attempt) \(signal)"
     case .kill(let attempt, let reason, let grace): "kill \(attempt) \(reason) within \(grace)"
@@ -198,7 +198,7 @@ extension MasterCore: Narrated {
     case .jobSubmitted(let job): "job \(job.spec.id) of \(job.spec.count)"
     case .assigned(let rack, let first, let tasks): "assigned to \(rack) from \(first)" + list("tasks", tasks)
     case .returned(let attempts): "returned" + list("", attempts.map(\.attempt))
-    case .lost(let attempts): "lost" + list("", attempts.map(\.attempt))
+    case .lost(let attempts, _): "lost" + list("", attempts.map(\.attempt))
     case .started(let starts): "started" + list("", starts.map(\.attempt))
     case .ended(let ends): "ended" + list("", ends.map { "\($0.task):\($0.reason)" })
     case .rackGranted(let grant): "rack \(grant.rack) granted under \(grant.generation)"

@@ -44,7 +44,7 @@ package struct MasterStory {
   /// How far the journal's time is ahead of the machine's clock.
   package var journalLead = TimeSpan.zero
 
-  private var now: Now {
+  package var now: Now {
     var now = Now(
       boot: Instant(microseconds: time * 1_000),
       wall: WallTime(microseconds: 1_700_000_000_000_000 + time * 1_000)

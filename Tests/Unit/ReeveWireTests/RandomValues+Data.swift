@@ -108,6 +108,7 @@ extension RandomValues {
       )
     }
     exchange.holders = list { InputHolder(query: $0.bits(62), node: $0.node(), bytes: $0.amount()) }
+    exchange.withdrawn = exchange.soughtNames.reversed()
     exchange.lastAnswered = bits(62)
     return exchange
   }

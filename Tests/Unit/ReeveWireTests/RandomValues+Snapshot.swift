@@ -42,6 +42,19 @@ extension RandomValues {
     }
   }
 
+  mutating func archivedJob() -> ArchivedJob {
+    var job = ArchivedJob(parts: [snapshotJob(), snapshotJob()])
+    let head = snapshotHead()
+    (job.framework, job.resizedTemplates, job.lostOutputs) = (
+      head.frameworks.first, head.resizedTemplates, head.lostOutputs
+    )
+    job.relatives = list { JobNumber($0.u32()) }
+    job.cancellations = list { $0.commandRecord() }
+    if case .outputs(let rows) = snapshotPart("outputs") { job.outputs = rows }
+    if case .writes(let rows) = snapshotPart("writes") { job.writes = rows }
+    return job
+  }
+
   private mutating func snapshotJob() -> SnapshotJob {
     let job = submittedJob()
     var states = TaskStates(
@@ -62,9 +75,11 @@ extension RandomValues {
       unstartedEnds: list {
         RunLengthMap.ValueRun(first: $0.u32(), count: $0.u32(), UnstartedEnd($0.reason(), at: $0.wall()))
       },
-      memorySteps: list { RunLengthMap.ValueRun(first: $0.u32(), count: $0.u32(), UInt8($0.bits(8))) },
+      resized: list { RunLengthMap.ValueRun(first: $0.u32(), count: $0.u32(), TemplateNumber($0.u32())) },
       hasRetriedEndedTasks: bits(1) == 1,
       lastEnd: LastEnd(reason: reason(), status: i32()),
+      reasons: FailureReasons(reason()),
+      usage: usageSum(),
       locality: bool() ? locality() : LocalityCounts()
     )
   }
@@ -89,6 +104,7 @@ extension RandomValues {
     setback.losses = UInt8(bits(8))
     setback.retries = UInt16(bits(16))
     setback.retriedAt = wall()
+    setback.lostAt = wall()
     setback.reason = reason()
     setback.status = i32()
     setback.preemptions = UInt8(bits(8))
@@ -184,7 +200,22 @@ extension RandomValues {
       wall: wall()
     )
     head.credentials = list { $0.credential() }
+    (head.nextJob, head.nextTask) = (JobNumber(u32()), TaskNumber(bits(50)))
+    (head.nextTemplate, head.nextFramework) = (TemplateNumber(u32()), FrameworkNumber(u32()))
+    (head.removed.jobs, head.removed.dependencyFailures, head.removed.tasks[.failed]) = (1, 2, 3)
+    head.lostOutputs = lostOutputs()
+    head.ledger.add(usageSum(), on: 3, user: "ann", role: "batch", labels: [])
+    head.ledger.add(usageSum(), on: 3, user: "ann", role: "batch", labels: [.init(name: "team", value: "a")])
+    head.unsuccessful = [.exitCode: 3, .dataMissing: 500]
+    head.resizedTemplates = list {
+      ResizedTemplate(
+        number: TemplateNumber($0.u32()),
+        base: TemplateNumber($0.u32()),
+        change: $0.resourceChange()
+      )
+    }
     head.blockedNames = list { $0.word() }
+    head.limits = [.user(userRecord()), .operatorHold(runs()), .growth(task(), resources())]
     return head
   }
 }
@@ -206,7 +237,7 @@ extension RandomValues {
     }
     let order: QueueOrder = isFull ? .priority : one(of: QueueOrder.allCases)
     let backfills = isFull || bool()
-    return PolicySetting(
+    var setting = PolicySetting(
       order,
       backfills: backfills,
       reservationsMax: backfills ? some { $0.count(1...99) } : nil,
@@ -214,6 +245,16 @@ extension RandomValues {
       criteria: criteria,
       placement: some { $0.rule() }
     )
+    if order == .priority { setting.halfLife = some { TimeSpan.seconds(86_400 * Int64($0.count(1...99))) } }
+    return setting
+  }
+
+  private mutating func usageSum() -> UsageSum {
+    var sum = UsageSum()
+    (sum.seconds, sum.usedCPU, sum.usedMemory) = (Double(u32()), 0.5, 2)
+    sum.requested = .init(cpu: 3, memory: 4, gpu: 5)
+    sum.wasted = .init(cpu: 6, memory: 7, gpu: 8)
+    return sum
   }
 
   private mutating func labelValues() -> PriorityCriteria.LabelValues {

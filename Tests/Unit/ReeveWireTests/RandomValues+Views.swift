@@ -9,14 +9,24 @@ extension RandomValues {
 
   mutating func drain() -> Drain { Drain(endsAt: some { WallTime(microseconds: max(1, $0.amount())) }) }
 
-  static let factKinds = 0..<45
+  mutating func userRecord() -> UserRecord {
+    var record = UserRecord(name: word())
+    (record.isDisabled, record.isOrdinary, record.revoked) = (bool(), bool(), wall())
+    guard bool() else { return record }
+    (record.limits.resources, record.limits.roles, record.limits.priority) = (role().limit, [word()], i32())
+    (record.limits.pendingTasks, record.limits.storedBytes) = (amount(), amount())
+    (record.limits.defaultMicros, record.limits.longestMicros) = (amount(), amount())
+    return record
+  }
+
+  static let factKinds = 0..<52
   mutating func fact(_ kind: Int) -> JournalEntry {
     switch kind {
     case 0: .termBegan(term())
     case 1: .jobSubmitted(submittedJob())
     case 2: .assigned(rack(), first: attempt(), tasks: list { $0.task() })
     case 3: .returned(list { $0.taskAttempt() })
-    case 4: .lost(list { $0.taskAttempt() })
+    case 4: .lost(list { $0.taskAttempt() }, at: wall())
     case 5: .started(list { $0.start() })
     case 6: .ended(list { $0.end() })
     case 7: .endOrdered(list { $0.task() }, reason())
@@ -57,7 +67,47 @@ extension RandomValues {
     case 35: .commanded(commandRecord())
     case 36...43: .poolChanged(poolChange(kind - 36))
     case 44: .writesSettled(node(), nodeWrites())
+    case 45: .resized(runs(), resourceChange())
+    case 46: .outputsLost(lostOutputs())
+    case 47: .filesDeleted(JobNumber(UInt32(count(1...9))))
+    case 48: .jobsArchived(list { JobNumber($0.u32()) })
+    case 49: .jobUnarchived(archivedJob())
+    case 50: .jobsForgotten(list { JobNumber($0.u32()) })
+    case 51: .limitChanged(.user(userRecord()))
     default: .roleForgotten(word())
+    }
+  }
+
+  mutating func detail() -> TaskEnd.Detail {
+    var detail = TaskEnd.Detail(message: name(), stdoutTail: bytes(), stderrTail: bytes(), outputs: outputs())
+    detail.image = some { ImageUse(driver: "driver-\($0.bits(8))", digest: "sha256:\($0.bits(32))") }
+    detail.inputDigest = bits(64)
+    return detail
+  }
+
+  mutating func jobFiles() -> JobFiles {
+    var files = JobFiles()
+    (files.id, files.isDeleted, files.source, files.sourceEnded) = (job(), bool(), JobNumber(u32()), wall())
+    files.reused.set([1..<3], to: count(1...99))
+    (files.values, files.keptIDs) = ([1: outputs()], list { $0.job() })
+    return files
+  }
+
+  mutating func resourceChange() -> ResourceChange {
+    ResourceChange(
+      cpuMillis: .to(Int64(u32())),
+      memory: .by(Int64(i32())),
+      disk: .to(Int64(u32())),
+      time: some { .by(Int64($0.i32())) }
+    )
+  }
+
+  mutating func lostOutputs() -> [NumberedTask<LostOutput>] {
+    list {
+      NumberedTask(
+        task: $0.task(),
+        value: LostOutput(path: $0.word(), repeats: UInt8($0.bits(8)), remadeBefore: $0.attempt())
+      )
     }
   }
 

@@ -96,6 +96,7 @@ extension RandomValues {
     TaskTemplate(
       command: list { $0.word() },
       environment: list { $0.variable() },
+      secrets: list { $0.word() },
       inheritedEnvironment: list { $0.variable() },
       umask: some { UInt32($0.bits(9)) },
       standardInput: standardInput(),
@@ -165,6 +166,7 @@ extension RandomValues {
       )
     }
     enrich(&spec)
+    spec.files = some { $0.jobFiles() } ?? JobFiles()
     return spec
   }
 
@@ -213,11 +215,6 @@ extension RandomValues {
     .init(cpu: span(), memoryPeak: amount(), readBytes: amount(), writeBytes: amount())
   }
   /// The message is never empty, because a view drops an end without any detail.
-  mutating func detail() -> TaskEnd.Detail {
-    var detail = TaskEnd.Detail(message: name(), stdoutTail: bytes(), stderrTail: bytes(), outputs: outputs())
-    detail.image = some { ImageUse(driver: "driver-\($0.bits(8))", digest: "sha256:\($0.bits(32))") }
-    return detail
-  }
   mutating func outputs() -> TaskOutputs {
     let values = list(0...3) { TaskTemplate.Variable(name: "k-\($0.bits(8))", value: $0.word()) }
     return (try? TaskOutputs(values)) ?? TaskOutputs()
@@ -240,6 +237,7 @@ extension RandomValues {
     end.epoch = WriteEpoch(u32())
     end.placement = placement()
     end.detail?.pastAttempts = list { $0.pastAttempt() }
+    end.detail?.missingInputs = list { $0.word() }
     end.locality = some { $0.locality() }
     return end
   }
@@ -381,6 +379,7 @@ extension RandomValues {
         priority: random.i32()
       )
     }
+    orders.dropsTemplates = bool()
     orders.reservedNodes = some { $0.list { $0.node() } }
     orders.suggestions = list {
       NodeSuggestion(

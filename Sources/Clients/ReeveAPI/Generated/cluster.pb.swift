@@ -261,7 +261,7 @@ public nonisolated enum Reeve_Api_V1_FrameworkWaitReason: SwiftProtobuf.Enum, Sw
   /// Its last offers were declined or expired, so the next ones come after a delay.
   case resting // = 4
 
-  /// Its role has reached its limit.
+  /// Its role or its user has reached a limit.
   case limit // = 5
 
   /// Other frameworks are further below their fair share, and come first.
@@ -533,7 +533,7 @@ public nonisolated struct Reeve_Api_V1_Overview: @unchecked Sendable {
     set {_uniqueStorage()._queueOrder = newValue}
   }
 
-  /// Events since this master became the leader.
+  /// Counters of events.
   public var counters: Reeve_Api_V1_ClusterCounters {
     get {_storage._counters ?? Reeve_Api_V1_ClusterCounters()}
     set {_uniqueStorage()._counters = newValue}
@@ -543,6 +543,28 @@ public nonisolated struct Reeve_Api_V1_Overview: @unchecked Sendable {
   /// Clears the value of `counters`. Subsequent reads from it will return its default value.
   public mutating func clearCounters() {_uniqueStorage()._counters = nil}
 
+  /// The term of the leader. It starts at 1, and each new leader has a higher one.
+  public var term: Int64 {
+    get {_storage._term}
+    set {_uniqueStorage()._term = newValue}
+  }
+
+  /// When this master became the leader.
+  public var leaderStartTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_storage._leaderStartTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_uniqueStorage()._leaderStartTime = newValue}
+  }
+  /// Returns true if `leaderStartTime` has been explicitly set.
+  public var hasLeaderStartTime: Bool {_storage._leaderStartTime != nil}
+  /// Clears the value of `leaderStartTime`. Subsequent reads from it will return its default value.
+  public mutating func clearLeaderStartTime() {_uniqueStorage()._leaderStartTime = nil}
+
+  /// True if the store of the masters is nearly full, so that no jobs are accepted and no tasks start.
+  public var storeFull: Bool {
+    get {_storage._storeFull}
+    set {_uniqueStorage()._storeFull = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -550,7 +572,7 @@ public nonisolated struct Reeve_Api_V1_Overview: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// Counters of events. They only grow, but restart at 0 when another master becomes the leader.
+/// Counters of events. They only grow. All but `unsuccessful` restart at 0 when another master becomes the leader.
 public nonisolated struct Reeve_Api_V1_ClusterCounters: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -634,11 +656,23 @@ public nonisolated struct Reeve_Api_V1_Policy: Sendable {
   /// If true, the rank has no terms, so that not even priorities count. `terms` must then be empty.
   public var equalRanks: Bool = false
 
+  /// Past usage adds to the share of a user, and counts half after this time: 1 to 365 days. Only with
+  /// QUEUE_ORDER_PRIORITY and QUEUE_ORDER_FAIR. Not set: only running tasks count.
+  public var halfLife: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_halfLife ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_halfLife = newValue}
+  }
+  /// Returns true if `halfLife` has been explicitly set.
+  public var hasHalfLife: Bool {self._halfLife != nil}
+  /// Clears the value of `halfLife`. Subsequent reads from it will return its default value.
+  public mutating func clearHalfLife() {self._halfLife = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _maxReservations: Int32? = nil
+  fileprivate var _halfLife: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 /// One term of a task's rank. Its value is `weight` * factor / `unit`.
@@ -820,7 +854,7 @@ public nonisolated struct Reeve_Api_V1_Role: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
-/// The guarantee or the limit of a role. An absent amount has no guarantee or limit of its own.
+/// A guarantee or a limit. An absent amount has no guarantee or limit of its own.
 public nonisolated struct Reeve_Api_V1_Quota: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -912,54 +946,167 @@ public nonisolated struct Reeve_Api_V1_ShareHistory: Sendable {
 }
 
 /// A user with a share of the cluster.
-public nonisolated struct Reeve_Api_V1_User: Sendable {
+public nonisolated struct Reeve_Api_V1_User: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// The name of the user.
-  public var name: String = String()
+  public var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
   /// The resources that the user's tasks hold.
   public var used: Reeve_Api_V1_Resources {
-    get {_used ?? Reeve_Api_V1_Resources()}
-    set {_used = newValue}
+    get {_storage._used ?? Reeve_Api_V1_Resources()}
+    set {_uniqueStorage()._used = newValue}
   }
   /// Returns true if `used` has been explicitly set.
-  public var hasUsed: Bool {self._used != nil}
+  public var hasUsed: Bool {_storage._used != nil}
   /// Clears the value of `used`. Subsequent reads from it will return its default value.
-  public mutating func clearUsed() {self._used = nil}
+  public mutating func clearUsed() {_uniqueStorage()._used = nil}
 
   /// The share of `used`, now.
   public var share: Reeve_Api_V1_Share {
-    get {_share ?? Reeve_Api_V1_Share()}
-    set {_share = newValue}
+    get {_storage._share ?? Reeve_Api_V1_Share()}
+    set {_uniqueStorage()._share = newValue}
   }
   /// Returns true if `share` has been explicitly set.
-  public var hasShare: Bool {self._share != nil}
+  public var hasShare: Bool {_storage._share != nil}
   /// Clears the value of `share`. Subsequent reads from it will return its default value.
-  public mutating func clearShare() {self._share = nil}
+  public mutating func clearShare() {_uniqueStorage()._share = nil}
 
   /// The shares of the last hour.
   public var history: Reeve_Api_V1_ShareHistory {
-    get {_history ?? Reeve_Api_V1_ShareHistory()}
-    set {_history = newValue}
+    get {_storage._history ?? Reeve_Api_V1_ShareHistory()}
+    set {_uniqueStorage()._history = newValue}
   }
   /// Returns true if `history` has been explicitly set.
-  public var hasHistory: Bool {self._history != nil}
+  public var hasHistory: Bool {_storage._history != nil}
   /// Clears the value of `history`. Subsequent reads from it will return its default value.
-  public mutating func clearHistory() {self._history = nil}
+  public mutating func clearHistory() {_uniqueStorage()._history = nil}
 
   /// The custom resources that the user's tasks hold, by name.
-  public var usedCustomResources: Dictionary<String,Double> = [:]
+  public var usedCustomResources: Dictionary<String,Double> {
+    get {_storage._usedCustomResources}
+    set {_uniqueStorage()._usedCustomResources = newValue}
+  }
+
+  /// The limits that apply, including defaults. An absent field has no limit.
+  public var limits: Reeve_Api_V1_UserLimits {
+    get {_storage._limits ?? Reeve_Api_V1_UserLimits()}
+    set {_uniqueStorage()._limits = newValue}
+  }
+  /// Returns true if `limits` has been explicitly set.
+  public var hasLimits: Bool {_storage._limits != nil}
+  /// Clears the value of `limits`. Subsequent reads from it will return its default value.
+  public mutating func clearLimits() {_uniqueStorage()._limits = nil}
+
+  /// Whether the user can start no new work.
+  public var disabled: Bool {
+    get {_storage._disabled}
+    set {_uniqueStorage()._disabled = newValue}
+  }
+
+  /// The number of the user's pending tasks.
+  public var pendingTaskCount: Int64 {
+    get {_storage._pendingTaskCount}
+    set {_uniqueStorage()._pendingTaskCount = newValue}
+  }
+
+  /// The bytes that count towards `max_stored_bytes`.
+  public var storedBytes: Int64 {
+    get {_storage._storedBytes}
+    set {_uniqueStorage()._storedBytes = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _used: Reeve_Api_V1_Resources? = nil
-  fileprivate var _share: Reeve_Api_V1_Share? = nil
-  fileprivate var _history: Reeve_Api_V1_ShareHistory? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The limits of a user. The defaults in the comments don't apply to operators.
+public nonisolated struct Reeve_Api_V1_UserLimits: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The most that the user's tasks and offers may hold together. Empty: no limit.
+  public var resources: Reeve_Api_V1_Quota {
+    get {_resources ?? Reeve_Api_V1_Quota()}
+    set {_resources = newValue}
+  }
+  /// Returns true if `resources` has been explicitly set.
+  public var hasResources: Bool {self._resources != nil}
+  /// Clears the value of `resources`. Subsequent reads from it will return its default value.
+  public mutating func clearResources() {self._resources = nil}
+
+  /// The most pending tasks, up to 2^60. -1: no limit. Default: 20,000,000.
+  public var maxPendingTasks: Int64 {
+    get {_maxPendingTasks ?? 0}
+    set {_maxPendingTasks = newValue}
+  }
+  /// Returns true if `maxPendingTasks` has been explicitly set.
+  public var hasMaxPendingTasks: Bool {self._maxPendingTasks != nil}
+  /// Clears the value of `maxPendingTasks`. Subsequent reads from it will return its default value.
+  public mutating func clearMaxPendingTasks() {self._maxPendingTasks = nil}
+
+  /// The most bytes in unfinished jobs and in uploads of the last hour, up to 2^60. -1: no limit. Default: 1 GiB.
+  public var maxStoredBytes: Int64 {
+    get {_maxStoredBytes ?? 0}
+    set {_maxStoredBytes = newValue}
+  }
+  /// Returns true if `maxStoredBytes` has been explicitly set.
+  public var hasMaxStoredBytes: Bool {self._maxStoredBytes != nil}
+  /// Clears the value of `maxStoredBytes`. Subsequent reads from it will return its default value.
+  public mutating func clearMaxStoredBytes() {self._maxStoredBytes = nil}
+
+  /// The time limit of new tasks that have none, from 1 s to ten years. 0: they get `max_time_limit`.
+  public var defaultTimeLimit: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_defaultTimeLimit ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_defaultTimeLimit = newValue}
+  }
+  /// Returns true if `defaultTimeLimit` has been explicitly set.
+  public var hasDefaultTimeLimit: Bool {self._defaultTimeLimit != nil}
+  /// Clears the value of `defaultTimeLimit`. Subsequent reads from it will return its default value.
+  public mutating func clearDefaultTimeLimit() {self._defaultTimeLimit = nil}
+
+  /// The longest time limit of a task, from 1 s to ten years. 0: no limit.
+  public var maxTimeLimit: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_maxTimeLimit ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_maxTimeLimit = newValue}
+  }
+  /// Returns true if `maxTimeLimit` has been explicitly set.
+  public var hasMaxTimeLimit: Bool {self._maxTimeLimit != nil}
+  /// Clears the value of `maxTimeLimit`. Subsequent reads from it will return its default value.
+  public mutating func clearMaxTimeLimit() {self._maxTimeLimit = nil}
+
+  /// The highest priority that counts against other users, from -1,000,000 to 1,000,000. Default: 0.
+  public var maxPriority: Int32 {
+    get {_maxPriority ?? 0}
+    set {_maxPriority = newValue}
+  }
+  /// Returns true if `maxPriority` has been explicitly set.
+  public var hasMaxPriority: Bool {self._maxPriority != nil}
+  /// Clears the value of `maxPriority`. Subsequent reads from it will return its default value.
+  public mutating func clearMaxPriority() {self._maxPriority = nil}
+
+  /// Up to 100 roles that the user's frameworks may have. "*": all that an operator has set. Default: "default".
+  public var roles: [String] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _resources: Reeve_Api_V1_Quota? = nil
+  fileprivate var _maxPendingTasks: Int64? = nil
+  fileprivate var _maxStoredBytes: Int64? = nil
+  fileprivate var _defaultTimeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _maxTimeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _maxPriority: Int32? = nil
 }
 
 /// An external scheduler, or the built-in queue. To write one, see `FrameworkService`.
@@ -1098,11 +1245,54 @@ public nonisolated struct Reeve_Api_V1_Framework: @unchecked Sendable {
     set {_uniqueStorage()._jobID = newValue}
   }
 
+  /// The shares of the last hour.
+  public var history: Reeve_Api_V1_ShareHistory {
+    get {_storage._history ?? Reeve_Api_V1_ShareHistory()}
+    set {_uniqueStorage()._history = newValue}
+  }
+  /// Returns true if `history` has been explicitly set.
+  public var hasHistory: Bool {_storage._history != nil}
+  /// Clears the value of `history`. Subsequent reads from it will return its default value.
+  public mutating func clearHistory() {_uniqueStorage()._history = nil}
+
+  /// Its offers since this master became the leader. The built-in queue needs none.
+  public var offerCounts: Reeve_Api_V1_OfferCounts {
+    get {_storage._offerCounts ?? Reeve_Api_V1_OfferCounts()}
+    set {_uniqueStorage()._offerCounts = newValue}
+  }
+  /// Returns true if `offerCounts` has been explicitly set.
+  public var hasOfferCounts: Bool {_storage._offerCounts != nil}
+  /// Clears the value of `offerCounts`. Subsequent reads from it will return its default value.
+  public mutating func clearOfferCounts() {_uniqueStorage()._offerCounts = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The number of offers that have ended in each way.
+public nonisolated struct Reeve_Api_V1_OfferCounts: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The framework has launched tasks in them.
+  public var accepted: Int64 = 0
+
+  /// The framework has declined them.
+  public var declined: Int64 = 0
+
+  /// The framework didn't answer in time.
+  public var expired: Int64 = 0
+
+  /// The master took them back for another reason, such as a lost rack or a changed demand.
+  public var rescinded: Int64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 /// The progress of one demand of a framework.
@@ -1431,7 +1621,7 @@ nonisolated extension Reeve_Api_V1_Master: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_Api_V1_Overview: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Overview"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}sample_time\0\u{3}node_count\0\u{3}up_node_count\0\u{3}rack_count\0\u{3}connected_rack_count\0\u{3}framework_count\0\u{1}total\0\u{1}free\0\u{3}job_count\0\u{3}active_job_count\0\u{3}task_counts\0\u{3}queue_order\0\u{1}counters\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}sample_time\0\u{3}node_count\0\u{3}up_node_count\0\u{3}rack_count\0\u{3}connected_rack_count\0\u{3}framework_count\0\u{1}total\0\u{1}free\0\u{3}job_count\0\u{3}active_job_count\0\u{3}task_counts\0\u{3}queue_order\0\u{1}counters\0\u{1}term\0\u{3}leader_start_time\0\u{3}store_full\0")
 
   fileprivate class _StorageClass {
     var _sampleTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
@@ -1447,6 +1637,9 @@ nonisolated extension Reeve_Api_V1_Overview: SwiftProtobuf.Message, SwiftProtobu
     var _taskCounts: Reeve_Api_V1_TaskCounts? = nil
     var _queueOrder: Reeve_Api_V1_QueueOrder = .unspecified
     var _counters: Reeve_Api_V1_ClusterCounters? = nil
+    var _term: Int64 = 0
+    var _leaderStartTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+    var _storeFull: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1470,6 +1663,9 @@ nonisolated extension Reeve_Api_V1_Overview: SwiftProtobuf.Message, SwiftProtobu
       _taskCounts = source._taskCounts
       _queueOrder = source._queueOrder
       _counters = source._counters
+      _term = source._term
+      _leaderStartTime = source._leaderStartTime
+      _storeFull = source._storeFull
     }
   }
 
@@ -1501,6 +1697,9 @@ nonisolated extension Reeve_Api_V1_Overview: SwiftProtobuf.Message, SwiftProtobu
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._taskCounts) }()
         case 12: try { try decoder.decodeSingularEnumField(value: &_storage._queueOrder) }()
         case 13: try { try decoder.decodeSingularMessageField(value: &_storage._counters) }()
+        case 14: try { try decoder.decodeSingularInt64Field(value: &_storage._term) }()
+        case 15: try { try decoder.decodeSingularMessageField(value: &_storage._leaderStartTime) }()
+        case 16: try { try decoder.decodeSingularBoolField(value: &_storage._storeFull) }()
         default: break
         }
       }
@@ -1552,6 +1751,15 @@ nonisolated extension Reeve_Api_V1_Overview: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._counters {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 13)
       } }()
+      if _storage._term != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._term, fieldNumber: 14)
+      }
+      try { if let v = _storage._leaderStartTime {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 15)
+      } }()
+      if _storage._storeFull != false {
+        try visitor.visitSingularBoolField(value: _storage._storeFull, fieldNumber: 16)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1574,6 +1782,9 @@ nonisolated extension Reeve_Api_V1_Overview: SwiftProtobuf.Message, SwiftProtobu
         if _storage._taskCounts != rhs_storage._taskCounts {return false}
         if _storage._queueOrder != rhs_storage._queueOrder {return false}
         if _storage._counters != rhs_storage._counters {return false}
+        if _storage._term != rhs_storage._term {return false}
+        if _storage._leaderStartTime != rhs_storage._leaderStartTime {return false}
+        if _storage._storeFull != rhs_storage._storeFull {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1670,7 +1881,7 @@ nonisolated extension Reeve_Api_V1_ReasonCount: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_Api_V1_Policy: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Policy"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}order\0\u{1}backfill\0\u{1}preempt\0\u{1}placement\0\u{1}terms\0\u{3}user_shares\0\u{3}max_reservations\0\u{3}equal_ranks\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}order\0\u{1}backfill\0\u{1}preempt\0\u{1}placement\0\u{1}terms\0\u{3}user_shares\0\u{3}max_reservations\0\u{3}equal_ranks\0\u{3}half_life\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1686,6 +1897,7 @@ nonisolated extension Reeve_Api_V1_Policy: SwiftProtobuf.Message, SwiftProtobuf.
       case 6: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &self.userShares) }()
       case 7: try { try decoder.decodeSingularInt32Field(value: &self._maxReservations) }()
       case 8: try { try decoder.decodeSingularBoolField(value: &self.equalRanks) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._halfLife) }()
       default: break
       }
     }
@@ -1720,6 +1932,9 @@ nonisolated extension Reeve_Api_V1_Policy: SwiftProtobuf.Message, SwiftProtobuf.
     if self.equalRanks != false {
       try visitor.visitSingularBoolField(value: self.equalRanks, fieldNumber: 8)
     }
+    try { if let v = self._halfLife {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1732,6 +1947,7 @@ nonisolated extension Reeve_Api_V1_Policy: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs.userShares != rhs.userShares {return false}
     if lhs._maxReservations != rhs._maxReservations {return false}
     if lhs.equalRanks != rhs.equalRanks {return false}
+    if lhs._halfLife != rhs._halfLife {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2082,7 +2298,133 @@ nonisolated extension Reeve_Api_V1_ShareHistory: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".User"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}used\0\u{1}share\0\u{1}history\0\u{3}used_custom_resources\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}used\0\u{1}share\0\u{1}history\0\u{3}used_custom_resources\0\u{1}limits\0\u{1}disabled\0\u{3}pending_task_count\0\u{3}stored_bytes\0")
+
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _used: Reeve_Api_V1_Resources? = nil
+    var _share: Reeve_Api_V1_Share? = nil
+    var _history: Reeve_Api_V1_ShareHistory? = nil
+    var _usedCustomResources: Dictionary<String,Double> = [:]
+    var _limits: Reeve_Api_V1_UserLimits? = nil
+    var _disabled: Bool = false
+    var _pendingTaskCount: Int64 = 0
+    var _storedBytes: Int64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _used = source._used
+      _share = source._share
+      _history = source._history
+      _usedCustomResources = source._usedCustomResources
+      _limits = source._limits
+      _disabled = source._disabled
+      _pendingTaskCount = source._pendingTaskCount
+      _storedBytes = source._storedBytes
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._used) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._share) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._history) }()
+        case 5: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &_storage._usedCustomResources) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._limits) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._disabled) }()
+        case 8: try { try decoder.decodeSingularInt64Field(value: &_storage._pendingTaskCount) }()
+        case 9: try { try decoder.decodeSingularInt64Field(value: &_storage._storedBytes) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      try { if let v = _storage._used {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._share {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._history {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      if !_storage._usedCustomResources.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: _storage._usedCustomResources, fieldNumber: 5)
+      }
+      try { if let v = _storage._limits {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if _storage._disabled != false {
+        try visitor.visitSingularBoolField(value: _storage._disabled, fieldNumber: 7)
+      }
+      if _storage._pendingTaskCount != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._pendingTaskCount, fieldNumber: 8)
+      }
+      if _storage._storedBytes != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._storedBytes, fieldNumber: 9)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_User, rhs: Reeve_Api_V1_User) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._used != rhs_storage._used {return false}
+        if _storage._share != rhs_storage._share {return false}
+        if _storage._history != rhs_storage._history {return false}
+        if _storage._usedCustomResources != rhs_storage._usedCustomResources {return false}
+        if _storage._limits != rhs_storage._limits {return false}
+        if _storage._disabled != rhs_storage._disabled {return false}
+        if _storage._pendingTaskCount != rhs_storage._pendingTaskCount {return false}
+        if _storage._storedBytes != rhs_storage._storedBytes {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".UserLimits"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}resources\0\u{3}max_pending_tasks\0\u{3}max_stored_bytes\0\u{3}default_time_limit\0\u{3}max_time_limit\0\u{3}max_priority\0\u{1}roles\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2090,11 +2432,13 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._used) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._share) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._history) }()
-      case 5: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &self.usedCustomResources) }()
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._resources) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self._maxPendingTasks) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self._maxStoredBytes) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._defaultTimeLimit) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._maxTimeLimit) }()
+      case 6: try { try decoder.decodeSingularInt32Field(value: &self._maxPriority) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.roles) }()
       default: break
       }
     }
@@ -2105,30 +2449,38 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
-    }
-    try { if let v = self._used {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    try { if let v = self._resources {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
-    try { if let v = self._share {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    try { if let v = self._maxPendingTasks {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 2)
     } }()
-    try { if let v = self._history {
+    try { if let v = self._maxStoredBytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._defaultTimeLimit {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
-    if !self.usedCustomResources.isEmpty {
-      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: self.usedCustomResources, fieldNumber: 5)
+    try { if let v = self._maxTimeLimit {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._maxPriority {
+      try visitor.visitSingularInt32Field(value: v, fieldNumber: 6)
+    } }()
+    if !self.roles.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.roles, fieldNumber: 7)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Reeve_Api_V1_User, rhs: Reeve_Api_V1_User) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs._used != rhs._used {return false}
-    if lhs._share != rhs._share {return false}
-    if lhs._history != rhs._history {return false}
-    if lhs.usedCustomResources != rhs.usedCustomResources {return false}
+  public static func ==(lhs: Reeve_Api_V1_UserLimits, rhs: Reeve_Api_V1_UserLimits) -> Bool {
+    if lhs._resources != rhs._resources {return false}
+    if lhs._maxPendingTasks != rhs._maxPendingTasks {return false}
+    if lhs._maxStoredBytes != rhs._maxStoredBytes {return false}
+    if lhs._defaultTimeLimit != rhs._defaultTimeLimit {return false}
+    if lhs._maxTimeLimit != rhs._maxTimeLimit {return false}
+    if lhs._maxPriority != rhs._maxPriority {return false}
+    if lhs.roles != rhs.roles {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2136,7 +2488,7 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Framework"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{1}user\0\u{1}connected\0\u{3}failover_timeout\0\u{3}remaining_failover\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{3}task_counts\0\u{1}demands\0\u{3}wait_reason\0\u{3}wait_message\0\u{3}used_custom_resources\0\u{3}create_time\0\u{3}job_id\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{3}display_name\0\u{1}role\0\u{1}user\0\u{1}connected\0\u{3}failover_timeout\0\u{3}remaining_failover\0\u{1}used\0\u{1}offered\0\u{1}share\0\u{3}task_counts\0\u{1}demands\0\u{3}wait_reason\0\u{3}wait_message\0\u{3}used_custom_resources\0\u{3}create_time\0\u{3}job_id\0\u{1}history\0\u{3}offer_counts\0")
 
   fileprivate class _StorageClass {
     var _frameworkID: String = String()
@@ -2156,6 +2508,8 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
     var _usedCustomResources: Dictionary<String,Double> = [:]
     var _createTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _jobID: String = String()
+    var _history: Reeve_Api_V1_ShareHistory? = nil
+    var _offerCounts: Reeve_Api_V1_OfferCounts? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2183,6 +2537,8 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
       _usedCustomResources = source._usedCustomResources
       _createTime = source._createTime
       _jobID = source._jobID
+      _history = source._history
+      _offerCounts = source._offerCounts
     }
   }
 
@@ -2218,6 +2574,8 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufDouble>.self, value: &_storage._usedCustomResources) }()
         case 16: try { try decoder.decodeSingularMessageField(value: &_storage._createTime) }()
         case 17: try { try decoder.decodeSingularStringField(value: &_storage._jobID) }()
+        case 18: try { try decoder.decodeSingularMessageField(value: &_storage._history) }()
+        case 19: try { try decoder.decodeSingularMessageField(value: &_storage._offerCounts) }()
         default: break
         }
       }
@@ -2281,6 +2639,12 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
       if !_storage._jobID.isEmpty {
         try visitor.visitSingularStringField(value: _storage._jobID, fieldNumber: 17)
       }
+      try { if let v = _storage._history {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
+      } }()
+      try { if let v = _storage._offerCounts {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2307,10 +2671,57 @@ nonisolated extension Reeve_Api_V1_Framework: SwiftProtobuf.Message, SwiftProtob
         if _storage._usedCustomResources != rhs_storage._usedCustomResources {return false}
         if _storage._createTime != rhs_storage._createTime {return false}
         if _storage._jobID != rhs_storage._jobID {return false}
+        if _storage._history != rhs_storage._history {return false}
+        if _storage._offerCounts != rhs_storage._offerCounts {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_OfferCounts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".OfferCounts"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}accepted\0\u{1}declined\0\u{1}expired\0\u{1}rescinded\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.accepted) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.declined) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.expired) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.rescinded) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.accepted != 0 {
+      try visitor.visitSingularInt64Field(value: self.accepted, fieldNumber: 1)
+    }
+    if self.declined != 0 {
+      try visitor.visitSingularInt64Field(value: self.declined, fieldNumber: 2)
+    }
+    if self.expired != 0 {
+      try visitor.visitSingularInt64Field(value: self.expired, fieldNumber: 3)
+    }
+    if self.rescinded != 0 {
+      try visitor.visitSingularInt64Field(value: self.rescinded, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_OfferCounts, rhs: Reeve_Api_V1_OfferCounts) -> Bool {
+    if lhs.accepted != rhs.accepted {return false}
+    if lhs.declined != rhs.declined {return false}
+    if lhs.expired != rhs.expired {return false}
+    if lhs.rescinded != rhs.rescinded {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -72,6 +72,19 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "GetUsage" metadata.
+        public enum GetUsage: Sendable {
+            /// Request type for "GetUsage".
+            public typealias Input = Reeve_Api_V1_GetUsageRequest
+            /// Response type for "GetUsage".
+            public typealias Output = Reeve_Api_V1_UsageReport
+            /// Descriptor for "GetUsage".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
+                method: "GetUsage",
+                type: .unary
+            )
+        }
         /// Namespace for "GetUsageHistory" metadata.
         public enum GetUsageHistory: Sendable {
             /// Request type for "GetUsageHistory".
@@ -186,6 +199,32 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
             public static let descriptor = GRPCCore.MethodDescriptor(
                 service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
                 method: "ListUsers",
+                type: .unary
+            )
+        }
+        /// Namespace for "GetUser" metadata.
+        public enum GetUser: Sendable {
+            /// Request type for "GetUser".
+            public typealias Input = Reeve_Api_V1_GetUserRequest
+            /// Response type for "GetUser".
+            public typealias Output = Reeve_Api_V1_User
+            /// Descriptor for "GetUser".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
+                method: "GetUser",
+                type: .unary
+            )
+        }
+        /// Namespace for "UpdateUser" metadata.
+        public enum UpdateUser: Sendable {
+            /// Request type for "UpdateUser".
+            public typealias Input = Reeve_Api_V1_UpdateUserRequest
+            /// Response type for "UpdateUser".
+            public typealias Output = Reeve_Api_V1_User
+            /// Descriptor for "UpdateUser".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.ClusterService"),
+                method: "UpdateUser",
                 type: .unary
             )
         }
@@ -377,6 +416,7 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
             GetCaller.descriptor,
             CreateLoginLink.descriptor,
             GetOverview.descriptor,
+            GetUsage.descriptor,
             GetUsageHistory.descriptor,
             WatchTopics.descriptor,
             GetQueue.descriptor,
@@ -386,6 +426,8 @@ public enum Reeve_Api_V1_ClusterService: Sendable {
             UpdateRole.descriptor,
             ResetRole.descriptor,
             ListUsers.descriptor,
+            GetUser.descriptor,
+            UpdateUser.descriptor,
             ListFrameworks.descriptor,
             RemoveFramework.descriptor,
             ListOffers.descriptor,
@@ -516,6 +558,29 @@ extension Reeve_Api_V1_ClusterService {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Overview>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Overview>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetUsage" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the resources that ended attempts requested, used and wasted, by user, role or label.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetUsageRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetUsageRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_UsageReport` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getUsage<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetUsageRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetUsageRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_UsageReport>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_UsageReport>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "GetUsageHistory" method.
@@ -717,7 +782,7 @@ extension Reeve_Api_V1_ClusterService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Lists the users whose tasks hold resources now, with their shares, ordered by name.
+        /// > Lists the users whose tasks hold resources now, and those with own settings, ordered by name.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_ListUsersRequest` message.
@@ -734,6 +799,54 @@ extension Reeve_Api_V1_ClusterService {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListUsersResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListUsersResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetUser" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the share and the limits of a user. An unknown user has the default limits.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetUserRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetUserRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_User` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getUser<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetUserRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetUserRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_User>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_User>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "UpdateUser" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sets limits of a user or the defaults, and returns the user. You can safely repeat the call.
+        /// > 
+        /// > The user can be new. Running tasks continue.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_UpdateUserRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_UpdateUserRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_User` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func updateUser<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_UpdateUserRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_UpdateUserRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_User>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_User>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "ListFrameworks" method.
@@ -1231,6 +1344,40 @@ extension Reeve_Api_V1_ClusterService {
             )
         }
 
+        /// Call the "GetUsage" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the resources that ended attempts requested, used and wasted, by user, role or label.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetUsageRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetUsageRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_UsageReport` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func getUsage<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetUsageRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetUsageRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_UsageReport>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_UsageReport>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_ClusterService.Method.GetUsage.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "GetUsageHistory" method.
         ///
         /// > Source IDL Documentation:
@@ -1516,7 +1663,7 @@ extension Reeve_Api_V1_ClusterService {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Lists the users whose tasks hold resources now, with their shares, ordered by name.
+        /// > Lists the users whose tasks hold resources now, and those with own settings, ordered by name.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_ListUsersRequest` message.
@@ -1539,6 +1686,76 @@ extension Reeve_Api_V1_ClusterService {
             try await self.client.unary(
                 request: request,
                 descriptor: Reeve_Api_V1_ClusterService.Method.ListUsers.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetUser" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the share and the limits of a user. An unknown user has the default limits.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetUserRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetUserRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_User` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func getUser<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetUserRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetUserRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_User>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_User>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_ClusterService.Method.GetUser.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "UpdateUser" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Sets limits of a user or the defaults, and returns the user. You can safely repeat the call.
+        /// > 
+        /// > The user can be new. Running tasks continue.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_UpdateUserRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_UpdateUserRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_User` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func updateUser<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_UpdateUserRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_UpdateUserRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_User>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_User>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_ClusterService.Method.UpdateUser.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -2156,6 +2373,35 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
         )
     }
 
+    /// Call the "GetUsage" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the resources that ended attempts requested, used and wasted, by user, role or label.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_GetUsageRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getUsage<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_GetUsageRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_UsageReport>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getUsage(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_GetUsageRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_UsageReport>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "GetUsageHistory" method.
     ///
     /// > Source IDL Documentation:
@@ -2401,7 +2647,7 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Lists the users whose tasks hold resources now, with their shares, ordered by name.
+    /// > Lists the users whose tasks hold resources now, and those with own settings, ordered by name.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_ListUsersRequest` message.
@@ -2421,6 +2667,66 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ListUsersRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ListUsersResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetUser" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the share and the limits of a user. An unknown user has the default limits.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_GetUserRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getUser<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_GetUserRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_User>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getUser(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_GetUserRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_User>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "UpdateUser" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Sets limits of a user or the defaults, and returns the user. You can safely repeat the call.
+    /// > 
+    /// > The user can be new. Running tasks continue.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_UpdateUserRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func updateUser<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_UpdateUserRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_User>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.updateUser(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_UpdateUserRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_User>(),
             options: options,
             onResponse: handleResponse
         )
@@ -2981,6 +3287,39 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
         )
     }
 
+    /// Call the "GetUsage" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the resources that ended attempts requested, used and wasted, by user, role or label.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getUsage<Result>(
+        _ message: Reeve_Api_V1_GetUsageRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_UsageReport>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_GetUsageRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getUsage(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "GetUsageHistory" method.
     ///
     /// > Source IDL Documentation:
@@ -3258,7 +3597,7 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Lists the users whose tasks hold resources now, with their shares, ordered by name.
+    /// > Lists the users whose tasks hold resources now, and those with own settings, ordered by name.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -3281,6 +3620,74 @@ extension Reeve_Api_V1_ClusterService.ClientProtocol {
             metadata: metadata
         )
         return try await self.listUsers(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetUser" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the share and the limits of a user. An unknown user has the default limits.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getUser<Result>(
+        _ message: Reeve_Api_V1_GetUserRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_User>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_GetUserRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getUser(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "UpdateUser" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Sets limits of a user or the defaults, and returns the user. You can safely repeat the call.
+    /// > 
+    /// > The user can be new. Running tasks continue.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func updateUser<Result>(
+        _ message: Reeve_Api_V1_UpdateUserRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_User>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_UpdateUserRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.updateUser(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -362,6 +362,44 @@ public nonisolated struct Reeve_Api_V1_Mount: Sendable {
   public init() {}
 }
 
+/// Sums over ended attempts. Each resource of an attempt is multiplied by its run time.
+public nonisolated struct Reeve_Api_V1_UsageSum: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The run time.
+  public var runSeconds: Double = 0
+
+  /// The requested CPUs.
+  public var requestedCpuSeconds: Double = 0
+
+  /// The CPU time. That of lost attempts is unknown.
+  public var usedCpuSeconds: Double = 0
+
+  /// The requested CPUs of failed, lost and preempted attempts.
+  public var wastedCpuSeconds: Double = 0
+
+  /// The requested memory.
+  public var requestedMemoryByteSeconds: Double = 0
+
+  /// The peak memory.
+  public var usedMemoryByteSeconds: Double = 0
+
+  /// The requested memory of failed, lost and preempted attempts.
+  public var wastedMemoryByteSeconds: Double = 0
+
+  /// The requested GPUs.
+  public var requestedGpuSeconds: Double = 0
+
+  /// The requested GPUs of failed, lost and preempted attempts.
+  public var wastedGpuSeconds: Double = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
@@ -497,6 +535,76 @@ nonisolated extension Reeve_Api_V1_Mount: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.source != rhs.source {return false}
     if lhs.target != rhs.target {return false}
     if lhs.readOnly != rhs.readOnly {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_UsageSum: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".UsageSum"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}run_seconds\0\u{3}requested_cpu_seconds\0\u{3}used_cpu_seconds\0\u{3}wasted_cpu_seconds\0\u{3}requested_memory_byte_seconds\0\u{3}used_memory_byte_seconds\0\u{3}wasted_memory_byte_seconds\0\u{3}requested_gpu_seconds\0\u{3}wasted_gpu_seconds\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularDoubleField(value: &self.runSeconds) }()
+      case 2: try { try decoder.decodeSingularDoubleField(value: &self.requestedCpuSeconds) }()
+      case 3: try { try decoder.decodeSingularDoubleField(value: &self.usedCpuSeconds) }()
+      case 4: try { try decoder.decodeSingularDoubleField(value: &self.wastedCpuSeconds) }()
+      case 5: try { try decoder.decodeSingularDoubleField(value: &self.requestedMemoryByteSeconds) }()
+      case 6: try { try decoder.decodeSingularDoubleField(value: &self.usedMemoryByteSeconds) }()
+      case 7: try { try decoder.decodeSingularDoubleField(value: &self.wastedMemoryByteSeconds) }()
+      case 8: try { try decoder.decodeSingularDoubleField(value: &self.requestedGpuSeconds) }()
+      case 9: try { try decoder.decodeSingularDoubleField(value: &self.wastedGpuSeconds) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.runSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.runSeconds, fieldNumber: 1)
+    }
+    if self.requestedCpuSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.requestedCpuSeconds, fieldNumber: 2)
+    }
+    if self.usedCpuSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.usedCpuSeconds, fieldNumber: 3)
+    }
+    if self.wastedCpuSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.wastedCpuSeconds, fieldNumber: 4)
+    }
+    if self.requestedMemoryByteSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.requestedMemoryByteSeconds, fieldNumber: 5)
+    }
+    if self.usedMemoryByteSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.usedMemoryByteSeconds, fieldNumber: 6)
+    }
+    if self.wastedMemoryByteSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.wastedMemoryByteSeconds, fieldNumber: 7)
+    }
+    if self.requestedGpuSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.requestedGpuSeconds, fieldNumber: 8)
+    }
+    if self.wastedGpuSeconds.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.wastedGpuSeconds, fieldNumber: 9)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_UsageSum, rhs: Reeve_Api_V1_UsageSum) -> Bool {
+    if lhs.runSeconds != rhs.runSeconds {return false}
+    if lhs.requestedCpuSeconds != rhs.requestedCpuSeconds {return false}
+    if lhs.usedCpuSeconds != rhs.usedCpuSeconds {return false}
+    if lhs.wastedCpuSeconds != rhs.wastedCpuSeconds {return false}
+    if lhs.requestedMemoryByteSeconds != rhs.requestedMemoryByteSeconds {return false}
+    if lhs.usedMemoryByteSeconds != rhs.usedMemoryByteSeconds {return false}
+    if lhs.wastedMemoryByteSeconds != rhs.wastedMemoryByteSeconds {return false}
+    if lhs.requestedGpuSeconds != rhs.requestedGpuSeconds {return false}
+    if lhs.wastedGpuSeconds != rhs.wastedGpuSeconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

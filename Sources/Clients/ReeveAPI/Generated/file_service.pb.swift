@@ -116,6 +116,7 @@ public nonisolated struct Reeve_Api_V1_WriteUploadResponse: Sendable {
   public var receivedBytes: Int64 = 0
 
   /// True if the whole archive is on the disks of two nodes, or of the only node that can take it.
+  /// If no node can, it is in the object storage.
   public var complete: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -276,7 +277,7 @@ public nonisolated struct Reeve_Api_V1_ReadFilesRequest: Sendable {
   /// An attempt of the task, such as "1.17". Default: the latest one that has started.
   public var attemptID: String = String()
 
-  /// Required. The paths of regular files, as ListFiles returns them. At most 1,000. Links aren't followed.
+  /// Required. The paths of regular files, as ListFiles returns them. At most 10,000. Links aren't followed.
   public var paths: [String] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

@@ -291,6 +291,7 @@ public nonisolated struct Reeve_Api_V1_JobSpec: Sendable {
 ///
 /// Reeve replaces these placeholders in the command and in the values of `env`: `%{index}` and `%{value}` in an
 /// array, `%{job}`, `%{task}`, `%{attempt}`, `%{node}`, and `%{TASK.KEY}` for a result of a dependency.
+/// JobService rejects other names. Write `%%{name}` to pass `%{name}` to your program.
 public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -472,6 +473,13 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._inheritedEnv = newValue}
   }
 
+  /// The names of your secrets (JobService.SetSecret) that the task gets as variables. Each attempt gets the values
+  /// at its start. At most 100. They add to those of the defaults.
+  public var secrets: [String] {
+    get {_storage._secrets}
+    set {_uniqueStorage()._secrets = newValue}
+  }
+
   /// The permission bits that new files don't get, from 0 to 511 (octal 777). For example, 18 is octal 022.
   /// Default: the umask of the node's agent.
   public var umask: Int32 {
@@ -548,6 +556,7 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
 
   /// Files that Reeve copies into the sandbox: outputs of other tasks of the job, or "SET:PATH" for a file of an
   /// earlier job or a data set, or "s3://BUCKET/KEY" or "s3://BUCKET/PREFIX/". At most 10,000. Replaces the defaults.
+  /// A pattern such as "part-*.txt" selects among the outputs of the task's dependencies in the same job.
   public var inputs: [String] {
     get {_storage._inputs}
     set {_uniqueStorage()._inputs = newValue}
@@ -555,6 +564,7 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
 
   /// The `sha256` of archives from FileService.WriteUpload, which are unpacked into the sandbox. If the cluster lacks
   /// one, the task fails with FAILURE_REASON_DATA_MISSING. At most 1,000. They add to those of the defaults.
+  /// You can append "#" and a SHA-256 of the files without their times. A resumed job then compares that instead.
   public var uploads: [String] {
     get {_storage._uploads}
     set {_uniqueStorage()._uploads = newValue}
@@ -832,6 +842,7 @@ public nonisolated struct Reeve_Api_V1_Job: @unchecked Sendable {
   // methods supported on all messages.
 
   /// The ID that you chose, or a number that Reeve assigned, such as "42".
+  /// Each user has its own IDs. If the ID alone wouldn't name this job in your requests, it has the form "USER@ID".
   public var jobID: String {
     get {_storage._jobID}
     set {_uniqueStorage()._jobID = newValue}
@@ -971,6 +982,28 @@ public nonisolated struct Reeve_Api_V1_Job: @unchecked Sendable {
   /// Clears the value of `progress`. Subsequent reads from it will return its default value.
   public mutating func clearProgress() {_uniqueStorage()._progress = nil}
 
+  /// The framework that launches the tasks. Empty: the built-in queue.
+  public var frameworkID: String {
+    get {_storage._frameworkID}
+    set {_uniqueStorage()._frameworkID = newValue}
+  }
+
+  /// Only in the response to a request with `resume`: the tasks that are reused, and those that run.
+  public var resumeReport: Reeve_Api_V1_ResumeReport {
+    get {_storage._resumeReport ?? Reeve_Api_V1_ResumeReport()}
+    set {_uniqueStorage()._resumeReport = newValue}
+  }
+  /// Returns true if `resumeReport` has been explicitly set.
+  public var hasResumeReport: Bool {_storage._resumeReport != nil}
+  /// Clears the value of `resumeReport`. Subsequent reads from it will return its default value.
+  public mutating func clearResumeReport() {_uniqueStorage()._resumeReport = nil}
+
+  /// The ID of the latest job that reuses results of this one, which then can't be retried. Empty: none.
+  public var reusedBy: String {
+    get {_storage._reusedBy}
+    set {_uniqueStorage()._reusedBy = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1068,6 +1101,171 @@ public nonisolated struct Reeve_Api_V1_TaskCounts: Sendable {
   public init() {}
 }
 
+/// Lets a new job reuse each completed task that is unchanged, has only reused dependencies, and still has its outputs.
+/// The new job takes over a chosen ID, unless it has another one. The job that had the ID gets a number.
+public nonisolated struct Reeve_Api_V1_ResumeOptions: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. A job of yours that has ended and still has its files.
+  public var jobID: String = String()
+
+  /// IDs of tasks or arrays of the new job that run in any case. Default: none.
+  public var rerun: [String] = []
+
+  /// If true, no job is created, and only `resume_report` of the response has a meaning.
+  public var dryRun: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The result of the comparison of a new job with the job that it resumes.
+public nonisolated struct Reeve_Api_V1_ResumeReport: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The number of tasks that are completed from the start.
+  public var reusedTaskCount: Int64 = 0
+
+  /// The number of all other tasks.
+  public var runTaskCount: Int64 = 0
+
+  /// Only with `dry_run`: the first 10,000 tasks that run.
+  public var reasons: [Reeve_Api_V1_RunReason] = []
+
+  /// Sentences about reused tasks that may depend on changes that Reeve can't notice.
+  public var warnings: [String] = []
+
+  /// The new ID of the job from which this one has taken its ID. Empty: there is none.
+  public var renamedJobID: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// A task that isn't reused.
+public nonisolated struct Reeve_Api_V1_RunReason: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The ID of the task.
+  public var taskID: String = String()
+
+  /// A text for people, such as "command changed".
+  public var reason: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// New resources for tasks. Amounts that aren't set stay as they are.
+public nonisolated struct Reeve_Api_V1_ResourceChange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The number of CPUs, in steps of 0.001.
+  public var cpus: Double {
+    get {_cpus ?? 0}
+    set {_cpus = newValue}
+  }
+  /// Returns true if `cpus` has been explicitly set.
+  public var hasCpus: Bool {self._cpus != nil}
+  /// Clears the value of `cpus`. Subsequent reads from it will return its default value.
+  public mutating func clearCpus() {self._cpus = nil}
+
+  /// The memory in bytes.
+  public var memoryBytes: Int64 {
+    get {_memoryBytes ?? 0}
+    set {_memoryBytes = newValue}
+  }
+  /// Returns true if `memoryBytes` has been explicitly set.
+  public var hasMemoryBytes: Bool {self._memoryBytes != nil}
+  /// Clears the value of `memoryBytes`. Subsequent reads from it will return its default value.
+  public mutating func clearMemoryBytes() {self._memoryBytes = nil}
+
+  /// The disk space in bytes.
+  public var diskBytes: Int64 {
+    get {_diskBytes ?? 0}
+    set {_diskBytes = newValue}
+  }
+  /// Returns true if `diskBytes` has been explicitly set.
+  public var hasDiskBytes: Bool {self._diskBytes != nil}
+  /// Clears the value of `diskBytes`. Subsequent reads from it will return its default value.
+  public mutating func clearDiskBytes() {self._diskBytes = nil}
+
+  /// CPUs to add, instead of `cpus`. Added amounts can be negative. Don't repeat such a call after an error without
+  /// checking the task.
+  public var addedCpus: Double {
+    get {_addedCpus ?? 0}
+    set {_addedCpus = newValue}
+  }
+  /// Returns true if `addedCpus` has been explicitly set.
+  public var hasAddedCpus: Bool {self._addedCpus != nil}
+  /// Clears the value of `addedCpus`. Subsequent reads from it will return its default value.
+  public mutating func clearAddedCpus() {self._addedCpus = nil}
+
+  /// Bytes of memory to add, instead of `memory_bytes`.
+  public var addedMemoryBytes: Int64 {
+    get {_addedMemoryBytes ?? 0}
+    set {_addedMemoryBytes = newValue}
+  }
+  /// Returns true if `addedMemoryBytes` has been explicitly set.
+  public var hasAddedMemoryBytes: Bool {self._addedMemoryBytes != nil}
+  /// Clears the value of `addedMemoryBytes`. Subsequent reads from it will return its default value.
+  public mutating func clearAddedMemoryBytes() {self._addedMemoryBytes = nil}
+
+  /// Bytes of disk space to add, instead of `disk_bytes`.
+  public var addedDiskBytes: Int64 {
+    get {_addedDiskBytes ?? 0}
+    set {_addedDiskBytes = newValue}
+  }
+  /// Returns true if `addedDiskBytes` has been explicitly set.
+  public var hasAddedDiskBytes: Bool {self._addedDiskBytes != nil}
+  /// Clears the value of `addedDiskBytes`. Subsequent reads from it will return its default value.
+  public mutating func clearAddedDiskBytes() {self._addedDiskBytes = nil}
+
+  /// The time limit of each attempt, counted from its start. More than 0, and at most ten years.
+  public var timeLimit: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_timeLimit ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_timeLimit = newValue}
+  }
+  /// Returns true if `timeLimit` has been explicitly set.
+  public var hasTimeLimit: Bool {self._timeLimit != nil}
+  /// Clears the value of `timeLimit`. Subsequent reads from it will return its default value.
+  public mutating func clearTimeLimit() {self._timeLimit = nil}
+
+  /// Time to add, instead of `time_limit`. The task must have a limit.
+  public var addedTimeLimit: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_addedTimeLimit ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_addedTimeLimit = newValue}
+  }
+  /// Returns true if `addedTimeLimit` has been explicitly set.
+  public var hasAddedTimeLimit: Bool {self._addedTimeLimit != nil}
+  /// Clears the value of `addedTimeLimit`. Subsequent reads from it will return its default value.
+  public mutating func clearAddedTimeLimit() {self._addedTimeLimit = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _cpus: Double? = nil
+  fileprivate var _memoryBytes: Int64? = nil
+  fileprivate var _diskBytes: Int64? = nil
+  fileprivate var _addedCpus: Double? = nil
+  fileprivate var _addedMemoryBytes: Int64? = nil
+  fileprivate var _addedDiskBytes: Int64? = nil
+  fileprivate var _timeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _addedTimeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
@@ -1159,7 +1357,7 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{1}umask\0\u{3}stream_stdin\0\u{1}uploads\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{1}umask\0\u{3}stream_stdin\0\u{1}uploads\0\u{2}\u{11}secrets\0")
 
   fileprivate class _StorageClass {
     var _taskID: String = String()
@@ -1182,6 +1380,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
     var _onNodeLoss: Reeve_Api_V1_NodeLossAction = .unspecified
     var _env: Dictionary<String,String> = [:]
     var _inheritedEnv: Dictionary<String,String> = [:]
+    var _secrets: [String] = []
     var _umask: Int32? = nil
     var _directory: String? = nil
     var _stdin: Data? = nil
@@ -1235,6 +1434,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       _onNodeLoss = source._onNodeLoss
       _env = source._env
       _inheritedEnv = source._inheritedEnv
+      _secrets = source._secrets
       _umask = source._umask
       _directory = source._directory
       _stdin = source._stdin
@@ -1319,6 +1519,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         case 41: try { try decoder.decodeSingularInt32Field(value: &_storage._umask) }()
         case 42: try { try decoder.decodeSingularBoolField(value: &_storage._streamStdin) }()
         case 43: try { try decoder.decodeRepeatedStringField(value: &_storage._uploads) }()
+        case 60: try { try decoder.decodeRepeatedStringField(value: &_storage._secrets) }()
         default: break
         }
       }
@@ -1460,6 +1661,9 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._uploads.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._uploads, fieldNumber: 43)
       }
+      if !_storage._secrets.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._secrets, fieldNumber: 60)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1489,6 +1693,7 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._onNodeLoss != rhs_storage._onNodeLoss {return false}
         if _storage._env != rhs_storage._env {return false}
         if _storage._inheritedEnv != rhs_storage._inheritedEnv {return false}
+        if _storage._secrets != rhs_storage._secrets {return false}
         if _storage._umask != rhs_storage._umask {return false}
         if _storage._directory != rhs_storage._directory {return false}
         if _storage._stdin != rhs_storage._stdin {return false}
@@ -1745,7 +1950,7 @@ nonisolated extension Reeve_Api_V1_CheckpointPolicy: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Job"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{4}\u{b}resume_report\0\u{3}reused_by\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -1766,6 +1971,9 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _stopped: Bool = false
     var _powerCutTaskCount: Int32 = 0
     var _progress: Reeve_Api_V1_JobProgress? = nil
+    var _frameworkID: String = String()
+    var _resumeReport: Reeve_Api_V1_ResumeReport? = nil
+    var _reusedBy: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1794,6 +2002,9 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       _stopped = source._stopped
       _powerCutTaskCount = source._powerCutTaskCount
       _progress = source._progress
+      _frameworkID = source._frameworkID
+      _resumeReport = source._resumeReport
+      _reusedBy = source._reusedBy
     }
   }
 
@@ -1830,6 +2041,9 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 16: try { try decoder.decodeSingularBoolField(value: &_storage._stopped) }()
         case 17: try { try decoder.decodeSingularInt32Field(value: &_storage._powerCutTaskCount) }()
         case 18: try { try decoder.decodeSingularMessageField(value: &_storage._progress) }()
+        case 19: try { try decoder.decodeSingularStringField(value: &_storage._frameworkID) }()
+        case 30: try { try decoder.decodeSingularMessageField(value: &_storage._resumeReport) }()
+        case 31: try { try decoder.decodeSingularStringField(value: &_storage._reusedBy) }()
         default: break
         }
       }
@@ -1896,6 +2110,15 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._progress {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 18)
       } }()
+      if !_storage._frameworkID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._frameworkID, fieldNumber: 19)
+      }
+      try { if let v = _storage._resumeReport {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
+      } }()
+      if !_storage._reusedBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._reusedBy, fieldNumber: 31)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1923,6 +2146,9 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._stopped != rhs_storage._stopped {return false}
         if _storage._powerCutTaskCount != rhs_storage._powerCutTaskCount {return false}
         if _storage._progress != rhs_storage._progress {return false}
+        if _storage._frameworkID != rhs_storage._frameworkID {return false}
+        if _storage._resumeReport != rhs_storage._resumeReport {return false}
+        if _storage._reusedBy != rhs_storage._reusedBy {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2097,6 +2323,200 @@ nonisolated extension Reeve_Api_V1_TaskCounts: SwiftProtobuf.Message, SwiftProto
     if lhs.dependencyFailed != rhs.dependencyFailed {return false}
     if lhs.notNeeded != rhs.notNeeded {return false}
     if lhs.queued != rhs.queued {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ResumeOptions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ResumeOptions"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}rerun\0\u{3}dry_run\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.rerun) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.dryRun) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.jobID.isEmpty {
+      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 1)
+    }
+    if !self.rerun.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.rerun, fieldNumber: 2)
+    }
+    if self.dryRun != false {
+      try visitor.visitSingularBoolField(value: self.dryRun, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ResumeOptions, rhs: Reeve_Api_V1_ResumeOptions) -> Bool {
+    if lhs.jobID != rhs.jobID {return false}
+    if lhs.rerun != rhs.rerun {return false}
+    if lhs.dryRun != rhs.dryRun {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ResumeReport: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ResumeReport"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}reused_task_count\0\u{3}run_task_count\0\u{1}reasons\0\u{1}warnings\0\u{3}renamed_job_id\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt64Field(value: &self.reusedTaskCount) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.runTaskCount) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.reasons) }()
+      case 4: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.renamedJobID) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.reusedTaskCount != 0 {
+      try visitor.visitSingularInt64Field(value: self.reusedTaskCount, fieldNumber: 1)
+    }
+    if self.runTaskCount != 0 {
+      try visitor.visitSingularInt64Field(value: self.runTaskCount, fieldNumber: 2)
+    }
+    if !self.reasons.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.reasons, fieldNumber: 3)
+    }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 4)
+    }
+    if !self.renamedJobID.isEmpty {
+      try visitor.visitSingularStringField(value: self.renamedJobID, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ResumeReport, rhs: Reeve_Api_V1_ResumeReport) -> Bool {
+    if lhs.reusedTaskCount != rhs.reusedTaskCount {return false}
+    if lhs.runTaskCount != rhs.runTaskCount {return false}
+    if lhs.reasons != rhs.reasons {return false}
+    if lhs.warnings != rhs.warnings {return false}
+    if lhs.renamedJobID != rhs.renamedJobID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_RunReason: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RunReason"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}reason\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.reason) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 1)
+    }
+    if !self.reason.isEmpty {
+      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_RunReason, rhs: Reeve_Api_V1_RunReason) -> Bool {
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ResourceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ResourceChange"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}disk_bytes\0\u{3}added_cpus\0\u{3}added_memory_bytes\0\u{3}added_disk_bytes\0\u{3}time_limit\0\u{3}added_time_limit\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularDoubleField(value: &self._cpus) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self._memoryBytes) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self._diskBytes) }()
+      case 4: try { try decoder.decodeSingularDoubleField(value: &self._addedCpus) }()
+      case 5: try { try decoder.decodeSingularInt64Field(value: &self._addedMemoryBytes) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self._addedDiskBytes) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._timeLimit) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._addedTimeLimit) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._cpus {
+      try visitor.visitSingularDoubleField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._memoryBytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._diskBytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._addedCpus {
+      try visitor.visitSingularDoubleField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._addedMemoryBytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._addedDiskBytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._timeLimit {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._addedTimeLimit {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ResourceChange, rhs: Reeve_Api_V1_ResourceChange) -> Bool {
+    if lhs._cpus != rhs._cpus {return false}
+    if lhs._memoryBytes != rhs._memoryBytes {return false}
+    if lhs._diskBytes != rhs._diskBytes {return false}
+    if lhs._addedCpus != rhs._addedCpus {return false}
+    if lhs._addedMemoryBytes != rhs._addedMemoryBytes {return false}
+    if lhs._addedDiskBytes != rhs._addedDiskBytes {return false}
+    if lhs._timeLimit != rhs._timeLimit {return false}
+    if lhs._addedTimeLimit != rhs._addedTimeLimit {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -111,6 +111,71 @@ public enum Reeve_Api_V1_JobService: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "GetJobFailures" metadata.
+        public enum GetJobFailures: Sendable {
+            /// Request type for "GetJobFailures".
+            public typealias Input = Reeve_Api_V1_GetJobRequest
+            /// Response type for "GetJobFailures".
+            public typealias Output = Reeve_Api_V1_JobFailures
+            /// Descriptor for "GetJobFailures".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "GetJobFailures",
+                type: .unary
+            )
+        }
+        /// Namespace for "GetJobTimeline" metadata.
+        public enum GetJobTimeline: Sendable {
+            /// Request type for "GetJobTimeline".
+            public typealias Input = Reeve_Api_V1_GetJobTimelineRequest
+            /// Response type for "GetJobTimeline".
+            public typealias Output = Reeve_Api_V1_JobTimeline
+            /// Descriptor for "GetJobTimeline".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "GetJobTimeline",
+                type: .unary
+            )
+        }
+        /// Namespace for "GetJobUsage" metadata.
+        public enum GetJobUsage: Sendable {
+            /// Request type for "GetJobUsage".
+            public typealias Input = Reeve_Api_V1_GetJobRequest
+            /// Response type for "GetJobUsage".
+            public typealias Output = Reeve_Api_V1_JobUsage
+            /// Descriptor for "GetJobUsage".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "GetJobUsage",
+                type: .unary
+            )
+        }
+        /// Namespace for "GetJobSpec" metadata.
+        public enum GetJobSpec: Sendable {
+            /// Request type for "GetJobSpec".
+            public typealias Input = Reeve_Api_V1_GetJobRequest
+            /// Response type for "GetJobSpec".
+            public typealias Output = Reeve_Api_V1_GetJobSpecResponse
+            /// Descriptor for "GetJobSpec".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "GetJobSpec",
+                type: .unary
+            )
+        }
+        /// Namespace for "ExplainJobs" metadata.
+        public enum ExplainJobs: Sendable {
+            /// Request type for "ExplainJobs".
+            public typealias Input = Reeve_Api_V1_ExplainJobsRequest
+            /// Response type for "ExplainJobs".
+            public typealias Output = Reeve_Api_V1_ExplainJobsResponse
+            /// Descriptor for "ExplainJobs".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "ExplainJobs",
+                type: .unary
+            )
+        }
         /// Namespace for "ListJobs" metadata.
         public enum ListJobs: Sendable {
             /// Request type for "ListJobs".
@@ -257,7 +322,7 @@ public enum Reeve_Api_V1_JobService: Sendable {
         /// Namespace for "BatchDeleteJobs" metadata.
         public enum BatchDeleteJobs: Sendable {
             /// Request type for "BatchDeleteJobs".
-            public typealias Input = Reeve_Api_V1_BatchJobsRequest
+            public typealias Input = Reeve_Api_V1_BatchDeleteJobsRequest
             /// Response type for "BatchDeleteJobs".
             public typealias Output = Reeve_Api_V1_ChangeJobsResponse
             /// Descriptor for "BatchDeleteJobs".
@@ -265,6 +330,58 @@ public enum Reeve_Api_V1_JobService: Sendable {
                 service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
                 method: "BatchDeleteJobs",
                 type: .unary
+            )
+        }
+        /// Namespace for "SetSecret" metadata.
+        public enum SetSecret: Sendable {
+            /// Request type for "SetSecret".
+            public typealias Input = Reeve_Api_V1_SetSecretRequest
+            /// Response type for "SetSecret".
+            public typealias Output = Reeve_Api_V1_Secret
+            /// Descriptor for "SetSecret".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "SetSecret",
+                type: .unary
+            )
+        }
+        /// Namespace for "ListSecrets" metadata.
+        public enum ListSecrets: Sendable {
+            /// Request type for "ListSecrets".
+            public typealias Input = Reeve_Api_V1_ListSecretsRequest
+            /// Response type for "ListSecrets".
+            public typealias Output = Reeve_Api_V1_ListSecretsResponse
+            /// Descriptor for "ListSecrets".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "ListSecrets",
+                type: .unary
+            )
+        }
+        /// Namespace for "DeleteSecret" metadata.
+        public enum DeleteSecret: Sendable {
+            /// Request type for "DeleteSecret".
+            public typealias Input = Reeve_Api_V1_DeleteSecretRequest
+            /// Response type for "DeleteSecret".
+            public typealias Output = Reeve_Api_V1_Secret
+            /// Descriptor for "DeleteSecret".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "DeleteSecret",
+                type: .unary
+            )
+        }
+        /// Namespace for "RunJobs" metadata.
+        public enum RunJobs: Sendable {
+            /// Request type for "RunJobs".
+            public typealias Input = Reeve_Api_V1_CreateJobRequest
+            /// Response type for "RunJobs".
+            public typealias Output = Reeve_Api_V1_Job
+            /// Descriptor for "RunJobs".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.JobService"),
+                method: "RunJobs",
+                type: .bidirectionalStreaming
             )
         }
         /// Descriptors for all methods in the "reeve.api.v1.JobService" service.
@@ -276,6 +393,11 @@ public enum Reeve_Api_V1_JobService: Sendable {
             BatchGetJobs.descriptor,
             GetJobGraph.descriptor,
             GetJobStateMap.descriptor,
+            GetJobFailures.descriptor,
+            GetJobTimeline.descriptor,
+            GetJobUsage.descriptor,
+            GetJobSpec.descriptor,
+            ExplainJobs.descriptor,
             ListJobs.descriptor,
             WatchJob.descriptor,
             WatchJobs.descriptor,
@@ -287,7 +409,11 @@ public enum Reeve_Api_V1_JobService: Sendable {
             CloseJob.descriptor,
             DeleteJob.descriptor,
             BatchCloseJobs.descriptor,
-            BatchDeleteJobs.descriptor
+            BatchDeleteJobs.descriptor,
+            SetSecret.descriptor,
+            ListSecrets.descriptor,
+            DeleteSecret.descriptor,
+            RunJobs.descriptor
         ]
     }
 }
@@ -493,11 +619,128 @@ extension Reeve_Api_V1_JobService {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobStateMap>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
+        /// Call the "GetJobFailures" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Groups the failed tasks of a job by their cause.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetJobRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetJobRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_JobFailures` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getJobFailures<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetJobRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_JobFailures>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobFailures>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetJobTimeline" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns when the tasks of a job waited and ran. The call reads all tasks, so repeat it rarely for large jobs.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetJobTimelineRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetJobTimelineRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_JobTimeline` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getJobTimeline<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobTimelineRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetJobTimelineRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_JobTimeline>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobTimeline>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetJobUsage" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Compares the requested and the used resources of each step. The call reads all ended tasks.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetJobRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetJobRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_JobUsage` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getJobUsage<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetJobRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_JobUsage>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobUsage>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "GetJobSpec" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the description of a job to its owner and to operators. Only the owner gets `inherited_env`.
+        /// > 
+        /// > The call fails if the description has more than 3 MiB. An array takes as much space as one task.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetJobRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetJobRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_GetJobSpecResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func getJobSpec<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetJobRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_GetJobSpecResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_GetJobSpecResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ExplainJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the jobs with pending tasks, and says why each of them waits.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ExplainJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ExplainJobsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ExplainJobsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func explainJobs<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ExplainJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ExplainJobsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ExplainJobsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ExplainJobsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
         /// Call the "ListJobs" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Lists jobs, by default the newest first.
+        /// > Lists jobs, by default the newest first. The list includes archived jobs.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_ListJobsRequest` message.
@@ -707,7 +950,7 @@ extension Reeve_Api_V1_JobService {
         /// > Source IDL Documentation:
         /// >
         /// > Deletes the output, files and data of an ended job on all nodes. The job and the results of its tasks stay in
-        /// > the lists, and its ID stays in use. Returns NOT_FOUND if no node has files of the job.
+        /// > the lists, and its ID stays in use, unless you set `forget`. Returns NOT_FOUND if only a lost node can have files.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_DeleteJobRequest` message.
@@ -756,8 +999,8 @@ extension Reeve_Api_V1_JobService {
         /// > Like DeleteJob for several jobs. If one still needs its files, nothing is deleted.
         ///
         /// - Parameters:
-        ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
-        ///   - serializer: A serializer for `Reeve_Api_V1_BatchJobsRequest` messages.
+        ///   - request: A request containing a single `Reeve_Api_V1_BatchDeleteJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_BatchDeleteJobsRequest` messages.
         ///   - deserializer: A deserializer for `Reeve_Api_V1_ChangeJobsResponse` messages.
         ///   - options: Options to apply to this RPC.
         ///   - handleResponse: A closure which handles the response and returns its result to
@@ -765,11 +1008,109 @@ extension Reeve_Api_V1_JobService {
         ///       already finished.
         /// - Returns: The result of `handleResponse`.
         func batchDeleteJobs<Result>(
-            request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_BatchJobsRequest>,
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchDeleteJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_BatchDeleteJobsRequest>,
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ChangeJobsResponse>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "SetSecret" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stores a value for `TaskSpec.secrets`, or replaces it. Each user has separate secrets, at most 100.
+        /// > 
+        /// > The value is stored encrypted, and no method returns it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_SetSecretRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_SetSecretRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Secret` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func setSecret<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_SetSecretRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SetSecretRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Secret>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Secret>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListSecrets" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists your secrets without their values.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListSecretsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListSecretsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListSecretsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listSecrets<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListSecretsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListSecretsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListSecretsResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListSecretsResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "DeleteSecret" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes one of your secrets. Running tasks keep the value. Pending tasks that need it fail at their start.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_DeleteSecretRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_DeleteSecretRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Secret` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func deleteSecret<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_DeleteSecretRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_DeleteSecretRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Secret>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Secret>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "RunJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Runs one job after the other, and answers each request when its job has ended. If you keep the stream open, a
+        /// > short job takes half as long as with CreateJob and WatchJob. To run jobs at the same time, open several streams.
+        /// > 
+        /// > A rejected request ends the stream with the error of CreateJob. If the stream breaks, the job continues. Repeat
+        /// > its request with the same `request_id` to wait again.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Reeve_Api_V1_CreateJobRequest` messages.
+        ///   - serializer: A serializer for `Reeve_Api_V1_CreateJobRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Job` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func runJobs<Result>(
+            request: GRPCCore.StreamingClientRequest<Reeve_Api_V1_CreateJobRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_CreateJobRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Job>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_Job>) async throws -> Result
         ) async throws -> Result where Result: Sendable
     }
 
@@ -1052,11 +1393,183 @@ extension Reeve_Api_V1_JobService {
             )
         }
 
+        /// Call the "GetJobFailures" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Groups the failed tasks of a job by their cause.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetJobRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetJobRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_JobFailures` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func getJobFailures<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetJobRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_JobFailures>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobFailures>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.GetJobFailures.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetJobTimeline" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns when the tasks of a job waited and ran. The call reads all tasks, so repeat it rarely for large jobs.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetJobTimelineRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetJobTimelineRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_JobTimeline` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func getJobTimeline<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobTimelineRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetJobTimelineRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_JobTimeline>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobTimeline>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.GetJobTimeline.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetJobUsage" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Compares the requested and the used resources of each step. The call reads all ended tasks.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetJobRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetJobRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_JobUsage` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func getJobUsage<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetJobRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_JobUsage>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobUsage>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.GetJobUsage.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "GetJobSpec" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the description of a job to its owner and to operators. Only the owner gets `inherited_env`.
+        /// > 
+        /// > The call fails if the description has more than 3 MiB. An array takes as much space as one task.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_GetJobRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_GetJobRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_GetJobSpecResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func getJobSpec<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_GetJobRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_GetJobSpecResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_GetJobSpecResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.GetJobSpec.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ExplainJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists the jobs with pending tasks, and says why each of them waits.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ExplainJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ExplainJobsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ExplainJobsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func explainJobs<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ExplainJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ExplainJobsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ExplainJobsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ExplainJobsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.ExplainJobs.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "ListJobs" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Lists jobs, by default the newest first.
+        /// > Lists jobs, by default the newest first. The list includes archived jobs.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_ListJobsRequest` message.
@@ -1361,7 +1874,7 @@ extension Reeve_Api_V1_JobService {
         /// > Source IDL Documentation:
         /// >
         /// > Deletes the output, files and data of an ended job on all nodes. The job and the results of its tasks stay in
-        /// > the lists, and its ID stays in use. Returns NOT_FOUND if no node has files of the job.
+        /// > the lists, and its ID stays in use, unless you set `forget`. Returns NOT_FOUND if only a lost node can have files.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_Api_V1_DeleteJobRequest` message.
@@ -1432,8 +1945,8 @@ extension Reeve_Api_V1_JobService {
         /// > Like DeleteJob for several jobs. If one still needs its files, nothing is deleted.
         ///
         /// - Parameters:
-        ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
-        ///   - serializer: A serializer for `Reeve_Api_V1_BatchJobsRequest` messages.
+        ///   - request: A request containing a single `Reeve_Api_V1_BatchDeleteJobsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_BatchDeleteJobsRequest` messages.
         ///   - deserializer: A deserializer for `Reeve_Api_V1_ChangeJobsResponse` messages.
         ///   - options: Options to apply to this RPC.
         ///   - handleResponse: A closure which handles the response and returns its result to
@@ -1441,8 +1954,8 @@ extension Reeve_Api_V1_JobService {
         ///       already finished.
         /// - Returns: The result of `handleResponse`.
         public func batchDeleteJobs<Result>(
-            request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_BatchJobsRequest>,
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchDeleteJobsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_BatchDeleteJobsRequest>,
             deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ChangeJobsResponse>,
             options: GRPCCore.CallOptions = .defaults,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result = { response in
@@ -1452,6 +1965,146 @@ extension Reeve_Api_V1_JobService {
             try await self.client.unary(
                 request: request,
                 descriptor: Reeve_Api_V1_JobService.Method.BatchDeleteJobs.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "SetSecret" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Stores a value for `TaskSpec.secrets`, or replaces it. Each user has separate secrets, at most 100.
+        /// > 
+        /// > The value is stored encrypted, and no method returns it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_SetSecretRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_SetSecretRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Secret` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func setSecret<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_SetSecretRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_SetSecretRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Secret>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Secret>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.SetSecret.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ListSecrets" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists your secrets without their values.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_ListSecretsRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ListSecretsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ListSecretsResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func listSecrets<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ListSecretsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ListSecretsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ListSecretsResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListSecretsResponse>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.ListSecrets.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "DeleteSecret" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Deletes one of your secrets. Running tasks keep the value. Pending tasks that need it fail at their start.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_Api_V1_DeleteSecretRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_DeleteSecretRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Secret` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func deleteSecret<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_DeleteSecretRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_DeleteSecretRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Secret>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Secret>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.DeleteSecret.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "RunJobs" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Runs one job after the other, and answers each request when its job has ended. If you keep the stream open, a
+        /// > short job takes half as long as with CreateJob and WatchJob. To run jobs at the same time, open several streams.
+        /// > 
+        /// > A rejected request ends the stream with the error of CreateJob. If the stream breaks, the job continues. Repeat
+        /// > its request with the same `request_id` to wait again.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Reeve_Api_V1_CreateJobRequest` messages.
+        ///   - serializer: A serializer for `Reeve_Api_V1_CreateJobRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_Job` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func runJobs<Result>(
+            request: GRPCCore.StreamingClientRequest<Reeve_Api_V1_CreateJobRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_CreateJobRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_Job>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_Job>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.bidirectionalStreaming(
+                request: request,
+                descriptor: Reeve_Api_V1_JobService.Method.RunJobs.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -1674,11 +2327,158 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
         )
     }
 
+    /// Call the "GetJobFailures" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Groups the failed tasks of a job by their cause.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_GetJobRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getJobFailures<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobFailures>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getJobFailures(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_GetJobRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_JobFailures>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetJobTimeline" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns when the tasks of a job waited and ran. The call reads all tasks, so repeat it rarely for large jobs.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_GetJobTimelineRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getJobTimeline<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobTimelineRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobTimeline>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getJobTimeline(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_GetJobTimelineRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_JobTimeline>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetJobUsage" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Compares the requested and the used resources of each step. The call reads all ended tasks.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_GetJobRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getJobUsage<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobUsage>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getJobUsage(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_GetJobRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_JobUsage>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetJobSpec" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the description of a job to its owner and to operators. Only the owner gets `inherited_env`.
+    /// > 
+    /// > The call fails if the description has more than 3 MiB. An array takes as much space as one task.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_GetJobRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getJobSpec<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_GetJobRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_GetJobSpecResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.getJobSpec(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_GetJobRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_GetJobSpecResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ExplainJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the jobs with pending tasks, and says why each of them waits.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ExplainJobsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func explainJobs<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ExplainJobsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ExplainJobsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.explainJobs(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ExplainJobsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ExplainJobsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "ListJobs" method.
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Lists jobs, by default the newest first.
+    /// > Lists jobs, by default the newest first. The list includes archived jobs.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_ListJobsRequest` message.
@@ -1938,7 +2738,7 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     /// > Source IDL Documentation:
     /// >
     /// > Deletes the output, files and data of an ended job on all nodes. The job and the results of its tasks stay in
-    /// > the lists, and its ID stays in use. Returns NOT_FOUND if no node has files of the job.
+    /// > the lists, and its ID stays in use, unless you set `forget`. Returns NOT_FOUND if only a lost node can have files.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_Api_V1_DeleteJobRequest` message.
@@ -1999,14 +2799,14 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     /// > Like DeleteJob for several jobs. If one still needs its files, nothing is deleted.
     ///
     /// - Parameters:
-    ///   - request: A request containing a single `Reeve_Api_V1_BatchJobsRequest` message.
+    ///   - request: A request containing a single `Reeve_Api_V1_BatchDeleteJobsRequest` message.
     ///   - options: Options to apply to this RPC.
     ///   - handleResponse: A closure which handles the response and returns its result to
     ///       the caller. Returning from the closure will cancel the RPC if it hasn't
     ///       already finished.
     /// - Returns: The result of `handleResponse`.
     public func batchDeleteJobs<Result>(
-        request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>,
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_BatchDeleteJobsRequest>,
         options: GRPCCore.CallOptions = .defaults,
         onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result = { response in
             try response.message
@@ -2014,8 +2814,128 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     ) async throws -> Result where Result: Sendable {
         try await self.batchDeleteJobs(
             request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_BatchJobsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_BatchDeleteJobsRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ChangeJobsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SetSecret" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Stores a value for `TaskSpec.secrets`, or replaces it. Each user has separate secrets, at most 100.
+    /// > 
+    /// > The value is stored encrypted, and no method returns it.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_SetSecretRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func setSecret<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_SetSecretRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Secret>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.setSecret(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_SetSecretRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Secret>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListSecrets" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists your secrets without their values.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_ListSecretsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listSecrets<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ListSecretsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListSecretsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.listSecrets(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ListSecretsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ListSecretsResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteSecret" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Deletes one of your secrets. Running tasks keep the value. Pending tasks that need it fail at their start.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_Api_V1_DeleteSecretRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func deleteSecret<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_DeleteSecretRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Secret>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.deleteSecret(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_DeleteSecretRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Secret>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RunJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Runs one job after the other, and answers each request when its job has ended. If you keep the stream open, a
+    /// > short job takes half as long as with CreateJob and WatchJob. To run jobs at the same time, open several streams.
+    /// > 
+    /// > A rejected request ends the stream with the error of CreateJob. If the stream breaks, the job continues. Repeat
+    /// > its request with the same `request_id` to wait again.
+    ///
+    /// - Parameters:
+    ///   - request: A streaming request producing `Reeve_Api_V1_CreateJobRequest` messages.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func runJobs<Result>(
+        request: GRPCCore.StreamingClientRequest<Reeve_Api_V1_CreateJobRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_Job>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.runJobs(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_CreateJobRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_Job>(),
             options: options,
             onResponse: handleResponse
         )
@@ -2264,11 +3184,178 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
         )
     }
 
+    /// Call the "GetJobFailures" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Groups the failed tasks of a job by their cause.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getJobFailures<Result>(
+        _ message: Reeve_Api_V1_GetJobRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobFailures>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_GetJobRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getJobFailures(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetJobTimeline" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns when the tasks of a job waited and ran. The call reads all tasks, so repeat it rarely for large jobs.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getJobTimeline<Result>(
+        _ message: Reeve_Api_V1_GetJobTimelineRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobTimeline>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_GetJobTimelineRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getJobTimeline(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetJobUsage" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Compares the requested and the used resources of each step. The call reads all ended tasks.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getJobUsage<Result>(
+        _ message: Reeve_Api_V1_GetJobRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_JobUsage>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_GetJobRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getJobUsage(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "GetJobSpec" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the description of a job to its owner and to operators. Only the owner gets `inherited_env`.
+    /// > 
+    /// > The call fails if the description has more than 3 MiB. An array takes as much space as one task.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func getJobSpec<Result>(
+        _ message: Reeve_Api_V1_GetJobRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_GetJobSpecResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_GetJobRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.getJobSpec(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ExplainJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists the jobs with pending tasks, and says why each of them waits.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func explainJobs<Result>(
+        _ message: Reeve_Api_V1_ExplainJobsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ExplainJobsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ExplainJobsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.explainJobs(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "ListJobs" method.
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Lists jobs, by default the newest first.
+    /// > Lists jobs, by default the newest first. The list includes archived jobs.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -2564,7 +3651,7 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     /// > Source IDL Documentation:
     /// >
     /// > Deletes the output, files and data of an ended job on all nodes. The job and the results of its tasks stay in
-    /// > the lists, and its ID stays in use. Returns NOT_FOUND if no node has files of the job.
+    /// > the lists, and its ID stays in use, unless you set `forget`. Returns NOT_FOUND if only a lost node can have files.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -2641,18 +3728,155 @@ extension Reeve_Api_V1_JobService.ClientProtocol {
     ///       already finished.
     /// - Returns: The result of `handleResponse`.
     public func batchDeleteJobs<Result>(
-        _ message: Reeve_Api_V1_BatchJobsRequest,
+        _ message: Reeve_Api_V1_BatchDeleteJobsRequest,
         metadata: GRPCCore.Metadata = [:],
         options: GRPCCore.CallOptions = .defaults,
         onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ChangeJobsResponse>) async throws -> Result = { response in
             try response.message
         }
     ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_Api_V1_BatchJobsRequest>(
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_BatchDeleteJobsRequest>(
             message: message,
             metadata: metadata
         )
         return try await self.batchDeleteJobs(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "SetSecret" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Stores a value for `TaskSpec.secrets`, or replaces it. Each user has separate secrets, at most 100.
+    /// > 
+    /// > The value is stored encrypted, and no method returns it.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func setSecret<Result>(
+        _ message: Reeve_Api_V1_SetSecretRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Secret>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_SetSecretRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.setSecret(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListSecrets" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists your secrets without their values.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func listSecrets<Result>(
+        _ message: Reeve_Api_V1_ListSecretsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ListSecretsResponse>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ListSecretsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listSecrets(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "DeleteSecret" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Deletes one of your secrets. Running tasks keep the value. Pending tasks that need it fail at their start.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func deleteSecret<Result>(
+        _ message: Reeve_Api_V1_DeleteSecretRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Secret>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_DeleteSecretRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.deleteSecret(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "RunJobs" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Runs one job after the other, and answers each request when its job has ended. If you keep the stream open, a
+    /// > short job takes half as long as with CreateJob and WatchJob. To run jobs at the same time, open several streams.
+    /// > 
+    /// > A rejected request ends the stream with the error of CreateJob. If the stream breaks, the job continues. Repeat
+    /// > its request with the same `request_id` to wait again.
+    ///
+    /// - Parameters:
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - producer: A closure producing request messages to send to the server. Returning
+    ///       from the closure closes the request stream.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func runJobs<Result>(
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        requestProducer producer: @Sendable @escaping (GRPCCore.RPCWriter<Reeve_Api_V1_CreateJobRequest>) async throws -> Void,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_Job>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.StreamingClientRequest<Reeve_Api_V1_CreateJobRequest>(
+            metadata: metadata,
+            producer: producer
+        )
+        return try await self.runJobs(
             request: request,
             options: options,
             onResponse: handleResponse

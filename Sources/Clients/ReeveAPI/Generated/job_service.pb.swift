@@ -21,50 +21,124 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
 }
 
 /// The request of JobService.CreateJob. Set either `spec` or `job_file`.
-public nonisolated struct Reeve_Api_V1_CreateJobRequest: Sendable {
+public nonisolated struct Reeve_Api_V1_CreateJobRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// The job to run.
   public var spec: Reeve_Api_V1_JobSpec {
-    get {_spec ?? Reeve_Api_V1_JobSpec()}
-    set {_spec = newValue}
+    get {_storage._spec ?? Reeve_Api_V1_JobSpec()}
+    set {_uniqueStorage()._spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {self._spec != nil}
+  public var hasSpec: Bool {_storage._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {self._spec = nil}
+  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
 
   /// The text of a job file in YAML or JSON, as for `reeve submit`. Without `submitter`, tasks start in their sandbox.
-  public var jobFile: String = String()
+  public var jobFile: String {
+    get {_storage._jobFile}
+    set {_uniqueStorage()._jobFile = newValue}
+  }
 
   /// An ID of your choice: 1 to 64 letters, digits, "-", "_" and ".", but no number. If a job has this ID already,
   /// it is returned if it has the same spec, and otherwise you get ALREADY_EXISTS. If that job belongs to another
   /// user, you get PERMISSION_DENIED. Default: the ID in the job file, or else Reeve assigns a number.
-  public var jobID: String = String()
+  public var jobID: String {
+    get {_storage._jobID}
+    set {_uniqueStorage()._jobID = newValue}
+  }
 
   /// A unique text of at most 128 bytes, such as a UUID. If you repeat the call with it, you get the job of the first
   /// call, also after a restart of the master. With another spec or another `job_id`, you get ALREADY_EXISTS.
   /// Default: each call without a `job_id` creates a job.
-  public var requestID: String = String()
+  public var requestID: String {
+    get {_storage._requestID}
+    set {_uniqueStorage()._requestID = newValue}
+  }
 
   /// Only with `job_file`: the directory and variables that tasks take over, as with `reeve submit`. Default: none.
   public var submitter: Reeve_Api_V1_Submitter {
-    get {_submitter ?? Reeve_Api_V1_Submitter()}
-    set {_submitter = newValue}
+    get {_storage._submitter ?? Reeve_Api_V1_Submitter()}
+    set {_uniqueStorage()._submitter = newValue}
   }
   /// Returns true if `submitter` has been explicitly set.
-  public var hasSubmitter: Bool {self._submitter != nil}
+  public var hasSubmitter: Bool {_storage._submitter != nil}
   /// Clears the value of `submitter`. Subsequent reads from it will return its default value.
-  public mutating func clearSubmitter() {self._submitter = nil}
+  public mutating func clearSubmitter() {_uniqueStorage()._submitter = nil}
+
+  /// Only with `job_file`: parameters, and settings for all its tasks. Default: none.
+  public var fileOptions: Reeve_Api_V1_JobFileOptions {
+    get {_storage._fileOptions ?? Reeve_Api_V1_JobFileOptions()}
+    set {_uniqueStorage()._fileOptions = newValue}
+  }
+  /// Returns true if `fileOptions` has been explicitly set.
+  public var hasFileOptions: Bool {_storage._fileOptions != nil}
+  /// Clears the value of `fileOptions`. Subsequent reads from it will return its default value.
+  public mutating func clearFileOptions() {_uniqueStorage()._fileOptions = nil}
+
+  /// Reuses the results of an earlier job. Default: all tasks run.
+  public var resume: Reeve_Api_V1_ResumeOptions {
+    get {_storage._resume ?? Reeve_Api_V1_ResumeOptions()}
+    set {_uniqueStorage()._resume = newValue}
+  }
+  /// Returns true if `resume` has been explicitly set.
+  public var hasResume: Bool {_storage._resume != nil}
+  /// Clears the value of `resume`. Subsequent reads from it will return its default value.
+  public mutating func clearResume() {_uniqueStorage()._resume = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _spec: Reeve_Api_V1_JobSpec? = nil
-  fileprivate var _submitter: Reeve_Api_V1_Submitter? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// Values that take precedence over those in a job file.
+public nonisolated struct Reeve_Api_V1_JobFileOptions: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Values for the file's `params`. Write a list in JSON, or with commas. Default: the values in the file.
+  public var params: Dictionary<String,String> = [:]
+
+  /// Variables for all tasks, like TaskSpec.env. Default: none.
+  public var env: Dictionary<String,String> = [:]
+
+  /// More secrets for all tasks, like TaskSpec.secrets. Default: none.
+  public var secrets: [String] = []
+
+  /// The priority of all tasks, like TaskSpec.priority. Default: as in the file.
+  public var priority: Int32 {
+    get {_priority ?? 0}
+    set {_priority = newValue}
+  }
+  /// Returns true if `priority` has been explicitly set.
+  public var hasPriority: Bool {self._priority != nil}
+  /// Clears the value of `priority`. Subsequent reads from it will return its default value.
+  public mutating func clearPriority() {self._priority = nil}
+
+  /// The earliest start of all tasks, like TaskSpec.begin_time. Default: as in the file.
+  public var beginTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_beginTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_beginTime = newValue}
+  }
+  /// Returns true if `beginTime` has been explicitly set.
+  public var hasBeginTime: Bool {self._beginTime != nil}
+  /// Clears the value of `beginTime`. Subsequent reads from it will return its default value.
+  public mutating func clearBeginTime() {self._beginTime = nil}
+
+  /// Other jobs, or their tasks, that the first tasks of the file wait for. Default: none.
+  public var dependencies: [Reeve_Api_V1_Dependency] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _priority: Int32? = nil
+  fileprivate var _beginTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// The properties of your process that the tasks of a job file take over.
@@ -128,11 +202,22 @@ public nonisolated struct Reeve_Api_V1_CreateJobFromStreamRequest: Sendable {
   /// Set it in the last message. A stream that ends without it creates nothing.
   public var last: Bool = false
 
+  /// Only in the first message. See CreateJobRequest.resume.
+  public var resume: Reeve_Api_V1_ResumeOptions {
+    get {_resume ?? Reeve_Api_V1_ResumeOptions()}
+    set {_resume = newValue}
+  }
+  /// Returns true if `resume` has been explicitly set.
+  public var hasResume: Bool {self._resume != nil}
+  /// Clears the value of `resume`. Subsequent reads from it will return its default value.
+  public mutating func clearResume() {self._resume = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _spec: Reeve_Api_V1_JobSpec? = nil
+  fileprivate var _resume: Reeve_Api_V1_ResumeOptions? = nil
 }
 
 /// The request of JobService.AddTasks. Set either `tasks` or `job_file`.
@@ -170,11 +255,22 @@ public nonisolated struct Reeve_Api_V1_AddTasksRequest: Sendable {
   /// the tasks are added only once. Default: a random text.
   public var requestID: String = String()
 
+  /// Only with `job_file`: parameters, and settings for all its tasks. Default: none.
+  public var fileOptions: Reeve_Api_V1_JobFileOptions {
+    get {_fileOptions ?? Reeve_Api_V1_JobFileOptions()}
+    set {_fileOptions = newValue}
+  }
+  /// Returns true if `fileOptions` has been explicitly set.
+  public var hasFileOptions: Bool {self._fileOptions != nil}
+  /// Clears the value of `fileOptions`. Subsequent reads from it will return its default value.
+  public mutating func clearFileOptions() {self._fileOptions = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _defaults: Reeve_Api_V1_TaskSpec? = nil
+  fileprivate var _fileOptions: Reeve_Api_V1_JobFileOptions? = nil
 }
 
 /// The response of JobService.AddTasks.
@@ -203,7 +299,7 @@ public nonisolated struct Reeve_Api_V1_AddTasksResponse: Sendable {
   fileprivate var _job: Reeve_Api_V1_Job? = nil
 }
 
-/// The request of JobService.GetJob.
+/// The request of JobService.GetJob, GetJobFailures, GetJobUsage and GetJobSpec.
 public nonisolated struct Reeve_Api_V1_GetJobRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -361,6 +457,9 @@ public nonisolated struct Reeve_Api_V1_ListJobsRequest: Sendable {
   /// If true, jobs that ended more than an hour ago are left out.
   public var recent: Bool = false
 
+  /// Only jobs in which a task has ended for one of these reasons, even if it was retried since. Default: all jobs.
+  public var reasons: [Reeve_Api_V1_FailureReason] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -430,9 +529,25 @@ public nonisolated struct Reeve_Api_V1_RetryJobRequest: Sendable {
   /// again. The leader remembers your last 1,000 IDs until it stops. Default: each call retries.
   public var requestID: String = String()
 
+  /// If true, completed tasks run again, too. Their declared outputs are deleted first.
+  public var includeCompleted: Bool = false
+
+  /// New resources for the retried tasks, except those that never ran because of a dependency. If a task would fit on
+  /// no node, the call changes nothing. Default: unchanged.
+  public var change: Reeve_Api_V1_ResourceChange {
+    get {_change ?? Reeve_Api_V1_ResourceChange()}
+    set {_change = newValue}
+  }
+  /// Returns true if `change` has been explicitly set.
+  public var hasChange: Bool {self._change != nil}
+  /// Clears the value of `change`. Subsequent reads from it will return its default value.
+  public mutating func clearChange() {self._change = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _change: Reeve_Api_V1_ResourceChange? = nil
 }
 
 /// The request of JobService.HoldJob.
@@ -512,6 +627,26 @@ public nonisolated struct Reeve_Api_V1_DeleteJobRequest: Sendable {
   /// Required. The ID of a job that has ended.
   public var jobID: String = String()
 
+  /// If true, the job and the results of its tasks are removed, too, even if it has no files. Its ID is then free.
+  public var forget: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The request of JobService.BatchDeleteJobs.
+public nonisolated struct Reeve_Api_V1_BatchDeleteJobsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The IDs of at most 100,000 jobs that have ended.
+  public var jobIds: [String] = []
+
+  /// See DeleteJobRequest.forget.
+  public var forget: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -554,6 +689,94 @@ public nonisolated struct Reeve_Api_V1_ChangeJobsResponse: Sendable {
   /// The number of tasks in these jobs.
   public var taskCount: Int64 = 0
 
+  /// After a deletion, a sentence for each job whose files stay because another job reuses them.
+  public var warnings: [String] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// A secret of the caller, without its value.
+public nonisolated struct Reeve_Api_V1_Secret: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The name of the secret, and of the variable in tasks.
+  public var name: String = String()
+
+  /// When the value was set.
+  public var updateTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_updateTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_updateTime = newValue}
+  }
+  /// Returns true if `updateTime` has been explicitly set.
+  public var hasUpdateTime: Bool {self._updateTime != nil}
+  /// Clears the value of `updateTime`. Subsequent reads from it will return its default value.
+  public mutating func clearUpdateTime() {self._updateTime = nil}
+
+  /// True if the value can't be decrypted, because the cluster's token was replaced. Set it again.
+  public var unreadable: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _updateTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
+}
+
+/// The request of JobService.SetSecret.
+public nonisolated struct Reeve_Api_V1_SetSecretRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. Up to 128 letters, digits and '_'. It can't start with a digit or with "REEVE_".
+  public var name: String = String()
+
+  /// Required. At most 16 KiB, without a NUL character.
+  public var value: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The request of JobService.ListSecrets.
+public nonisolated struct Reeve_Api_V1_ListSecretsRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The response of JobService.ListSecrets.
+public nonisolated struct Reeve_Api_V1_ListSecretsResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// All your secrets, ordered by name.
+  public var secrets: [Reeve_Api_V1_Secret] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The request of JobService.DeleteSecret.
+public nonisolated struct Reeve_Api_V1_DeleteSecretRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The name of the secret.
+  public var name: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -565,7 +788,119 @@ fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
 
 nonisolated extension Reeve_Api_V1_CreateJobRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CreateJobRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{3}job_file\0\u{3}job_id\0\u{3}request_id\0\u{1}submitter\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{3}job_file\0\u{3}job_id\0\u{3}request_id\0\u{1}submitter\0\u{4}\u{5}file_options\0\u{2}\u{a}resume\0")
+
+  fileprivate class _StorageClass {
+    var _spec: Reeve_Api_V1_JobSpec? = nil
+    var _jobFile: String = String()
+    var _jobID: String = String()
+    var _requestID: String = String()
+    var _submitter: Reeve_Api_V1_Submitter? = nil
+    var _fileOptions: Reeve_Api_V1_JobFileOptions? = nil
+    var _resume: Reeve_Api_V1_ResumeOptions? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _spec = source._spec
+      _jobFile = source._jobFile
+      _jobID = source._jobID
+      _requestID = source._requestID
+      _submitter = source._submitter
+      _fileOptions = source._fileOptions
+      _resume = source._resume
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._jobFile) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._jobID) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._requestID) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._submitter) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._fileOptions) }()
+        case 20: try { try decoder.decodeSingularMessageField(value: &_storage._resume) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._spec {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._jobFile.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._jobFile, fieldNumber: 2)
+      }
+      if !_storage._jobID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._jobID, fieldNumber: 3)
+      }
+      if !_storage._requestID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestID, fieldNumber: 4)
+      }
+      try { if let v = _storage._submitter {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._fileOptions {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      try { if let v = _storage._resume {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_CreateJobRequest, rhs: Reeve_Api_V1_CreateJobRequest) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._spec != rhs_storage._spec {return false}
+        if _storage._jobFile != rhs_storage._jobFile {return false}
+        if _storage._jobID != rhs_storage._jobID {return false}
+        if _storage._requestID != rhs_storage._requestID {return false}
+        if _storage._submitter != rhs_storage._submitter {return false}
+        if _storage._fileOptions != rhs_storage._fileOptions {return false}
+        if _storage._resume != rhs_storage._resume {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_JobFileOptions: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".JobFileOptions"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}params\0\u{1}env\0\u{1}secrets\0\u{1}priority\0\u{3}begin_time\0\u{1}dependencies\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -573,11 +908,12 @@ nonisolated extension Reeve_Api_V1_CreateJobRequest: SwiftProtobuf.Message, Swif
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.jobFile) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._submitter) }()
+      case 1: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.params) }()
+      case 2: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.env) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.secrets) }()
+      case 4: try { try decoder.decodeSingularInt32Field(value: &self._priority) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._beginTime) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.dependencies) }()
       default: break
       }
     }
@@ -588,30 +924,34 @@ nonisolated extension Reeve_Api_V1_CreateJobRequest: SwiftProtobuf.Message, Swif
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._spec {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    if !self.params.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.params, fieldNumber: 1)
+    }
+    if !self.env.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: self.env, fieldNumber: 2)
+    }
+    if !self.secrets.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.secrets, fieldNumber: 3)
+    }
+    try { if let v = self._priority {
+      try visitor.visitSingularInt32Field(value: v, fieldNumber: 4)
     } }()
-    if !self.jobFile.isEmpty {
-      try visitor.visitSingularStringField(value: self.jobFile, fieldNumber: 2)
-    }
-    if !self.jobID.isEmpty {
-      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 3)
-    }
-    if !self.requestID.isEmpty {
-      try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 4)
-    }
-    try { if let v = self._submitter {
+    try { if let v = self._beginTime {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
+    if !self.dependencies.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.dependencies, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Reeve_Api_V1_CreateJobRequest, rhs: Reeve_Api_V1_CreateJobRequest) -> Bool {
-    if lhs._spec != rhs._spec {return false}
-    if lhs.jobFile != rhs.jobFile {return false}
-    if lhs.jobID != rhs.jobID {return false}
-    if lhs.requestID != rhs.requestID {return false}
-    if lhs._submitter != rhs._submitter {return false}
+  public static func ==(lhs: Reeve_Api_V1_JobFileOptions, rhs: Reeve_Api_V1_JobFileOptions) -> Bool {
+    if lhs.params != rhs.params {return false}
+    if lhs.env != rhs.env {return false}
+    if lhs.secrets != rhs.secrets {return false}
+    if lhs._priority != rhs._priority {return false}
+    if lhs._beginTime != rhs._beginTime {return false}
+    if lhs.dependencies != rhs.dependencies {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -668,7 +1008,7 @@ nonisolated extension Reeve_Api_V1_Submitter: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_CreateJobFromStreamRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CreateJobFromStreamRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}tasks\0\u{3}job_id\0\u{3}request_id\0\u{1}last\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}tasks\0\u{3}job_id\0\u{3}request_id\0\u{1}last\0\u{2}\u{f}resume\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -681,6 +1021,7 @@ nonisolated extension Reeve_Api_V1_CreateJobFromStreamRequest: SwiftProtobuf.Mes
       case 3: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.last) }()
+      case 20: try { try decoder.decodeSingularMessageField(value: &self._resume) }()
       default: break
       }
     }
@@ -706,6 +1047,9 @@ nonisolated extension Reeve_Api_V1_CreateJobFromStreamRequest: SwiftProtobuf.Mes
     if self.last != false {
       try visitor.visitSingularBoolField(value: self.last, fieldNumber: 5)
     }
+    try { if let v = self._resume {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 20)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -715,6 +1059,7 @@ nonisolated extension Reeve_Api_V1_CreateJobFromStreamRequest: SwiftProtobuf.Mes
     if lhs.jobID != rhs.jobID {return false}
     if lhs.requestID != rhs.requestID {return false}
     if lhs.last != rhs.last {return false}
+    if lhs._resume != rhs._resume {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -722,7 +1067,7 @@ nonisolated extension Reeve_Api_V1_CreateJobFromStreamRequest: SwiftProtobuf.Mes
 
 nonisolated extension Reeve_Api_V1_AddTasksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".AddTasksRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}tasks\0\u{1}defaults\0\u{1}hold\0\u{3}allow_pending\0\u{3}job_file\0\u{3}request_id\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}tasks\0\u{1}defaults\0\u{1}hold\0\u{3}allow_pending\0\u{3}job_file\0\u{3}request_id\0\u{4}\u{3}file_options\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -737,6 +1082,7 @@ nonisolated extension Reeve_Api_V1_AddTasksRequest: SwiftProtobuf.Message, Swift
       case 5: try { try decoder.decodeSingularBoolField(value: &self.allowPending) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.jobFile) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._fileOptions) }()
       default: break
       }
     }
@@ -768,6 +1114,9 @@ nonisolated extension Reeve_Api_V1_AddTasksRequest: SwiftProtobuf.Message, Swift
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 7)
     }
+    try { if let v = self._fileOptions {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -779,6 +1128,7 @@ nonisolated extension Reeve_Api_V1_AddTasksRequest: SwiftProtobuf.Message, Swift
     if lhs.allowPending != rhs.allowPending {return false}
     if lhs.jobFile != rhs.jobFile {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs._fileOptions != rhs._fileOptions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1040,7 +1390,7 @@ nonisolated extension Reeve_Api_V1_JobStateMap: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_Api_V1_ListJobsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ListJobsRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0\u{3}order_by\0\u{1}states\0\u{1}user\0\u{1}label\0\u{1}text\0\u{1}since\0\u{1}until\0\u{1}recent\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0\u{3}order_by\0\u{1}states\0\u{1}user\0\u{1}label\0\u{1}text\0\u{1}since\0\u{1}until\0\u{1}recent\0\u{1}reasons\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1058,6 +1408,7 @@ nonisolated extension Reeve_Api_V1_ListJobsRequest: SwiftProtobuf.Message, Swift
       case 8: try { try decoder.decodeSingularMessageField(value: &self._since) }()
       case 9: try { try decoder.decodeSingularMessageField(value: &self._until) }()
       case 10: try { try decoder.decodeSingularBoolField(value: &self.recent) }()
+      case 11: try { try decoder.decodeRepeatedEnumField(value: &self.reasons) }()
       default: break
       }
     }
@@ -1098,6 +1449,9 @@ nonisolated extension Reeve_Api_V1_ListJobsRequest: SwiftProtobuf.Message, Swift
     if self.recent != false {
       try visitor.visitSingularBoolField(value: self.recent, fieldNumber: 10)
     }
+    if !self.reasons.isEmpty {
+      try visitor.visitPackedEnumField(value: self.reasons, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1112,6 +1466,7 @@ nonisolated extension Reeve_Api_V1_ListJobsRequest: SwiftProtobuf.Message, Swift
     if lhs._since != rhs._since {return false}
     if lhs._until != rhs._until {return false}
     if lhs.recent != rhs.recent {return false}
+    if lhs.reasons != rhs.reasons {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1214,7 +1569,7 @@ nonisolated extension Reeve_Api_V1_CancelJobRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_RetryJobRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".RetryJobRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}include_cancelled\0\u{3}request_id\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}include_cancelled\0\u{3}request_id\0\u{3}include_completed\0\u{1}change\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1225,12 +1580,18 @@ nonisolated extension Reeve_Api_V1_RetryJobRequest: SwiftProtobuf.Message, Swift
       case 1: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.includeCancelled) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.includeCompleted) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._change) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.jobID.isEmpty {
       try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 1)
     }
@@ -1240,6 +1601,12 @@ nonisolated extension Reeve_Api_V1_RetryJobRequest: SwiftProtobuf.Message, Swift
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
     }
+    if self.includeCompleted != false {
+      try visitor.visitSingularBoolField(value: self.includeCompleted, fieldNumber: 4)
+    }
+    try { if let v = self._change {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1247,6 +1614,8 @@ nonisolated extension Reeve_Api_V1_RetryJobRequest: SwiftProtobuf.Message, Swift
     if lhs.jobID != rhs.jobID {return false}
     if lhs.includeCancelled != rhs.includeCancelled {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs.includeCompleted != rhs.includeCompleted {return false}
+    if lhs._change != rhs._change {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1383,7 +1752,7 @@ nonisolated extension Reeve_Api_V1_CloseJobRequest: SwiftProtobuf.Message, Swift
 
 nonisolated extension Reeve_Api_V1_DeleteJobRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DeleteJobRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}forget\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1392,6 +1761,7 @@ nonisolated extension Reeve_Api_V1_DeleteJobRequest: SwiftProtobuf.Message, Swif
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.forget) }()
       default: break
       }
     }
@@ -1401,11 +1771,50 @@ nonisolated extension Reeve_Api_V1_DeleteJobRequest: SwiftProtobuf.Message, Swif
     if !self.jobID.isEmpty {
       try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 1)
     }
+    if self.forget != false {
+      try visitor.visitSingularBoolField(value: self.forget, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_DeleteJobRequest, rhs: Reeve_Api_V1_DeleteJobRequest) -> Bool {
     if lhs.jobID != rhs.jobID {return false}
+    if lhs.forget != rhs.forget {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_BatchDeleteJobsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".BatchDeleteJobsRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_ids\0\u{1}forget\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.jobIds) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.forget) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.jobIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.jobIds, fieldNumber: 1)
+    }
+    if self.forget != false {
+      try visitor.visitSingularBoolField(value: self.forget, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_BatchDeleteJobsRequest, rhs: Reeve_Api_V1_BatchDeleteJobsRequest) -> Bool {
+    if lhs.jobIds != rhs.jobIds {return false}
+    if lhs.forget != rhs.forget {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1473,7 +1882,7 @@ nonisolated extension Reeve_Api_V1_BatchGetJobsResponse: SwiftProtobuf.Message, 
 
 nonisolated extension Reeve_Api_V1_ChangeJobsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ChangeJobsResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_count\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_count\0\u{1}warnings\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1482,6 +1891,7 @@ nonisolated extension Reeve_Api_V1_ChangeJobsResponse: SwiftProtobuf.Message, Sw
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularInt64Field(value: &self.taskCount) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.warnings) }()
       default: break
       }
     }
@@ -1491,11 +1901,173 @@ nonisolated extension Reeve_Api_V1_ChangeJobsResponse: SwiftProtobuf.Message, Sw
     if self.taskCount != 0 {
       try visitor.visitSingularInt64Field(value: self.taskCount, fieldNumber: 1)
     }
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.warnings, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_ChangeJobsResponse, rhs: Reeve_Api_V1_ChangeJobsResponse) -> Bool {
     if lhs.taskCount != rhs.taskCount {return false}
+    if lhs.warnings != rhs.warnings {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_Secret: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Secret"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}update_time\0\u{1}unreadable\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._updateTime) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.unreadable) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try { if let v = self._updateTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    if self.unreadable != false {
+      try visitor.visitSingularBoolField(value: self.unreadable, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_Secret, rhs: Reeve_Api_V1_Secret) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs._updateTime != rhs._updateTime {return false}
+    if lhs.unreadable != rhs.unreadable {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_SetSecretRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".SetSecretRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}value\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.value) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.value.isEmpty {
+      try visitor.visitSingularStringField(value: self.value, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_SetSecretRequest, rhs: Reeve_Api_V1_SetSecretRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.value != rhs.value {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ListSecretsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ListSecretsRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ListSecretsRequest, rhs: Reeve_Api_V1_ListSecretsRequest) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ListSecretsResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ListSecretsResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}secrets\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.secrets) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.secrets.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.secrets, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ListSecretsResponse, rhs: Reeve_Api_V1_ListSecretsResponse) -> Bool {
+    if lhs.secrets != rhs.secrets {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_DeleteSecretRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".DeleteSecretRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_DeleteSecretRequest, rhs: Reeve_Api_V1_DeleteSecretRequest) -> Bool {
+    if lhs.name != rhs.name {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -282,11 +282,40 @@ public nonisolated struct Reeve_Api_V1_Node: @unchecked Sendable {
     set {_uniqueStorage()._freeGpus = newValue}
   }
 
+  /// The running tasks by framework and user. Only set with `ListNodesRequest.loads`.
+  public var loads: [Reeve_Api_V1_NodeLoad] {
+    get {_storage._loads}
+    set {_uniqueStorage()._loads = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The running tasks of one framework and one user on a node.
+public nonisolated struct Reeve_Api_V1_NodeLoad: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The ID of the framework. The queue is "batch".
+  public var frameworkID: String = String()
+
+  /// The owner of the tasks.
+  public var user: String = String()
+
+  /// The number of tasks.
+  public var taskCount: Int32 = 0
+
+  /// The CPUs that they have requested.
+  public var cpus: Double = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 /// The recent load of a whole machine, including processes outside Reeve.
@@ -444,6 +473,9 @@ public nonisolated struct Reeve_Api_V1_ListNodesRequest: Sendable {
 
   /// Only nodes in the rack with this name. Empty: all racks.
   public var rack: String = String()
+
+  /// If true, each node has `loads` instead of `attributes`, `address`, `usage` and `data`.
+  public var loads: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -780,7 +812,7 @@ nonisolated extension Reeve_Api_V1_RackState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Node"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}problem\0\u{1}drained\0\u{3}drain_deadline_time\0\u{3}running_task_count\0\u{1}total\0\u{1}free\0\u{1}attributes\0\u{1}address\0\u{1}usage\0\u{1}data\0\u{3}custom_resources\0\u{3}free_custom_resources\0\u{3}free_gpus\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}problem\0\u{1}drained\0\u{3}drain_deadline_time\0\u{3}running_task_count\0\u{1}total\0\u{1}free\0\u{1}attributes\0\u{1}address\0\u{1}usage\0\u{1}data\0\u{3}custom_resources\0\u{3}free_custom_resources\0\u{3}free_gpus\0\u{1}loads\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -799,6 +831,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
     var _customResources: Dictionary<String,Int64> = [:]
     var _freeCustomResources: Dictionary<String,Int64> = [:]
     var _freeGpus: Double = 0
+    var _loads: [Reeve_Api_V1_NodeLoad] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -825,6 +858,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
       _customResources = source._customResources
       _freeCustomResources = source._freeCustomResources
       _freeGpus = source._freeGpus
+      _loads = source._loads
     }
   }
 
@@ -859,6 +893,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
         case 14: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &_storage._customResources) }()
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &_storage._freeCustomResources) }()
         case 16: try { try decoder.decodeSingularDoubleField(value: &_storage._freeGpus) }()
+        case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._loads) }()
         default: break
         }
       }
@@ -919,6 +954,9 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
       if _storage._freeGpus.bitPattern != 0 {
         try visitor.visitSingularDoubleField(value: _storage._freeGpus, fieldNumber: 16)
       }
+      if !_storage._loads.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._loads, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -944,10 +982,56 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._customResources != rhs_storage._customResources {return false}
         if _storage._freeCustomResources != rhs_storage._freeCustomResources {return false}
         if _storage._freeGpus != rhs_storage._freeGpus {return false}
+        if _storage._loads != rhs_storage._loads {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_NodeLoad: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".NodeLoad"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}framework_id\0\u{1}user\0\u{3}task_count\0\u{1}cpus\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.frameworkID) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 3: try { try decoder.decodeSingularInt32Field(value: &self.taskCount) }()
+      case 4: try { try decoder.decodeSingularDoubleField(value: &self.cpus) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.frameworkID.isEmpty {
+      try visitor.visitSingularStringField(value: self.frameworkID, fieldNumber: 1)
+    }
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 2)
+    }
+    if self.taskCount != 0 {
+      try visitor.visitSingularInt32Field(value: self.taskCount, fieldNumber: 3)
+    }
+    if self.cpus.bitPattern != 0 {
+      try visitor.visitSingularDoubleField(value: self.cpus, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_NodeLoad, rhs: Reeve_Api_V1_NodeLoad) -> Bool {
+    if lhs.frameworkID != rhs.frameworkID {return false}
+    if lhs.user != rhs.user {return false}
+    if lhs.taskCount != rhs.taskCount {return false}
+    if lhs.cpus != rhs.cpus {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1179,7 +1263,7 @@ nonisolated extension Reeve_Api_V1_GetNodeRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Reeve_Api_V1_ListNodesRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ListNodesRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0\u{3}order_by\0\u{1}states\0\u{1}rack\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}page_size\0\u{3}page_token\0\u{3}order_by\0\u{1}states\0\u{1}rack\0\u{1}loads\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1192,6 +1276,7 @@ nonisolated extension Reeve_Api_V1_ListNodesRequest: SwiftProtobuf.Message, Swif
       case 3: try { try decoder.decodeSingularStringField(value: &self.orderBy) }()
       case 4: try { try decoder.decodeRepeatedEnumField(value: &self.states) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.rack) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.loads) }()
       default: break
       }
     }
@@ -1213,6 +1298,9 @@ nonisolated extension Reeve_Api_V1_ListNodesRequest: SwiftProtobuf.Message, Swif
     if !self.rack.isEmpty {
       try visitor.visitSingularStringField(value: self.rack, fieldNumber: 5)
     }
+    if self.loads != false {
+      try visitor.visitSingularBoolField(value: self.loads, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1222,6 +1310,7 @@ nonisolated extension Reeve_Api_V1_ListNodesRequest: SwiftProtobuf.Message, Swif
     if lhs.orderBy != rhs.orderBy {return false}
     if lhs.states != rhs.states {return false}
     if lhs.rack != rhs.rack {return false}
+    if lhs.loads != rhs.loads {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

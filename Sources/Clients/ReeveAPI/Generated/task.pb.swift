@@ -215,7 +215,7 @@ public nonisolated enum Reeve_Api_V1_ExplanationCode: SwiftProtobuf.Enum, Swift.
   /// The task is next, and its reserved node still has to become free.
   case gathering // = 19
 
-  /// The task's role has reached its limit.
+  /// The task's role or user has reached a limit, or the user is disabled.
   case limit // = 20
 
   /// The resources are reserved for a larger task or for a framework.
@@ -539,6 +539,12 @@ public nonisolated struct Reeve_Api_V1_Task: @unchecked Sendable {
     set {_uniqueStorage()._arrayValuePreview = newValue}
   }
 
+  /// The task of an earlier job that gave this one its result, as "JOB/TASK". Empty: the task isn't reused.
+  public var reusedFrom: String {
+    get {_storage._reusedFrom}
+    set {_uniqueStorage()._reusedFrom = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -660,6 +666,12 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
   public var env: Dictionary<String,String> {
     get {_storage._env}
     set {_uniqueStorage()._env = newValue}
+  }
+
+  /// Private. The names of the secrets that the task gets as variables.
+  public var secrets: [String] {
+    get {_storage._secrets}
+    set {_uniqueStorage()._secrets = newValue}
   }
 
   /// Private. The value of the task in its array. Not set if it has none.
@@ -926,6 +938,12 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
   public var failureHint: String {
     get {_storage._failureHint}
     set {_uniqueStorage()._failureHint = newValue}
+  }
+
+  /// Private. Says to people why Reeve repeats the completed task, or did. Empty: it never did. The wording can change.
+  public var rerunMessage: String {
+    get {_storage._rerunMessage}
+    set {_uniqueStorage()._rerunMessage = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1224,7 +1242,7 @@ nonisolated extension Reeve_Api_V1_ExplanationCode: SwiftProtobuf._ProtoNameProv
 
 nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Task"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0\u{3}awaits_node\0\u{3}array_value_preview\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0\u{3}awaits_node\0\u{3}array_value_preview\0\u{4}\u{6}reused_from\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -1251,6 +1269,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
     var _powerCut: Bool = false
     var _awaitsNode: Bool = false
     var _arrayValuePreview: String = String()
+    var _reusedFrom: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1285,6 +1304,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       _powerCut = source._powerCut
       _awaitsNode = source._awaitsNode
       _arrayValuePreview = source._arrayValuePreview
+      _reusedFrom = source._reusedFrom
     }
   }
 
@@ -1327,6 +1347,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         case 22: try { try decoder.decodeSingularBoolField(value: &_storage._powerCut) }()
         case 23: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsNode) }()
         case 24: try { try decoder.decodeSingularStringField(value: &_storage._arrayValuePreview) }()
+        case 30: try { try decoder.decodeSingularStringField(value: &_storage._reusedFrom) }()
         default: break
         }
       }
@@ -1411,6 +1432,9 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._arrayValuePreview.isEmpty {
         try visitor.visitSingularStringField(value: _storage._arrayValuePreview, fieldNumber: 24)
       }
+      if !_storage._reusedFrom.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._reusedFrom, fieldNumber: 30)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1444,6 +1468,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._powerCut != rhs_storage._powerCut {return false}
         if _storage._awaitsNode != rhs_storage._awaitsNode {return false}
         if _storage._arrayValuePreview != rhs_storage._arrayValuePreview {return false}
+        if _storage._reusedFrom != rhs_storage._reusedFrom {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1593,12 +1618,13 @@ nonisolated extension Reeve_Api_V1_CheckpointStatus: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{2}#image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{2}#image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0\u{4}\u{e}rerun_message\0\u{2}\u{14}secrets\0")
 
   fileprivate class _StorageClass {
     var _redacted: Bool = false
     var _command: [String] = []
     var _env: Dictionary<String,String> = [:]
+    var _secrets: [String] = []
     var _arrayValue: String? = nil
     var _results: Dictionary<String,String> = [:]
     var _message: String = String()
@@ -1638,6 +1664,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
     var _commitTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _queueTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _failureHint: String = String()
+    var _rerunMessage: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1651,6 +1678,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       _redacted = source._redacted
       _command = source._command
       _env = source._env
+      _secrets = source._secrets
       _arrayValue = source._arrayValue
       _results = source._results
       _message = source._message
@@ -1690,6 +1718,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       _commitTime = source._commitTime
       _queueTime = source._queueTime
       _failureHint = source._failureHint
+      _rerunMessage = source._rerunMessage
     }
   }
 
@@ -1750,6 +1779,8 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         case 74: try { try decoder.decodeSingularMessageField(value: &_storage._commitTime) }()
         case 75: try { try decoder.decodeSingularMessageField(value: &_storage._queueTime) }()
         case 76: try { try decoder.decodeSingularStringField(value: &_storage._failureHint) }()
+        case 90: try { try decoder.decodeSingularStringField(value: &_storage._rerunMessage) }()
+        case 110: try { try decoder.decodeRepeatedStringField(value: &_storage._secrets) }()
         default: break
         }
       }
@@ -1888,6 +1919,12 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       if !_storage._failureHint.isEmpty {
         try visitor.visitSingularStringField(value: _storage._failureHint, fieldNumber: 76)
       }
+      if !_storage._rerunMessage.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._rerunMessage, fieldNumber: 90)
+      }
+      if !_storage._secrets.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._secrets, fieldNumber: 110)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1900,6 +1937,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         if _storage._redacted != rhs_storage._redacted {return false}
         if _storage._command != rhs_storage._command {return false}
         if _storage._env != rhs_storage._env {return false}
+        if _storage._secrets != rhs_storage._secrets {return false}
         if _storage._arrayValue != rhs_storage._arrayValue {return false}
         if _storage._results != rhs_storage._results {return false}
         if _storage._message != rhs_storage._message {return false}
@@ -1939,6 +1977,7 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         if _storage._commitTime != rhs_storage._commitTime {return false}
         if _storage._queueTime != rhs_storage._queueTime {return false}
         if _storage._failureHint != rhs_storage._failureHint {return false}
+        if _storage._rerunMessage != rhs_storage._rerunMessage {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -98,16 +98,16 @@ public enum Reeve_Api_V1_TaskService: Sendable {
                 type: .unary
             )
         }
-        /// Namespace for "ResizeTask" metadata.
-        public enum ResizeTask: Sendable {
-            /// Request type for "ResizeTask".
-            public typealias Input = Reeve_Api_V1_ResizeTaskRequest
-            /// Response type for "ResizeTask".
-            public typealias Output = Reeve_Api_V1_ResizeTaskResponse
-            /// Descriptor for "ResizeTask".
+        /// Namespace for "ResizeTasks" metadata.
+        public enum ResizeTasks: Sendable {
+            /// Request type for "ResizeTasks".
+            public typealias Input = Reeve_Api_V1_ResizeTasksRequest
+            /// Response type for "ResizeTasks".
+            public typealias Output = Reeve_Api_V1_ResizeTasksResponse
+            /// Descriptor for "ResizeTasks".
             public static let descriptor = GRPCCore.MethodDescriptor(
                 service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.TaskService"),
-                method: "ResizeTask",
+                method: "ResizeTasks",
                 type: .unary
             )
         }
@@ -184,7 +184,7 @@ public enum Reeve_Api_V1_TaskService: Sendable {
             WatchTasks.descriptor,
             StreamLogs.descriptor,
             ExplainTask.descriptor,
-            ResizeTask.descriptor,
+            ResizeTasks.descriptor,
             CancelTasks.descriptor,
             RetryTasks.descriptor,
             HoldTasks.descriptor,
@@ -358,29 +358,30 @@ extension Reeve_Api_V1_TaskService {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_Explanation>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
-        /// Call the "ResizeTask" method.
+        /// Call the "ResizeTasks" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Changes the resources of a running task, if its node has them free. The next attempt starts with the original
-        /// > request again. You get UNAVAILABLE if the node has too little free now, and FAILED_PRECONDITION if the task
-        /// > would be larger than the whole node.
+        /// > Changes the resources or the time limit of the selected tasks that are pending or running. Pending tasks change
+        /// > first, all or none. A running task gets only free resources of its node, and its next attempt keeps only the new
+        /// > time limit. You get UNAVAILABLE if that node has too little free now, and FAILED_PRECONDITION if a task would be
+        /// > too large, or if all selected tasks have ended.
         ///
         /// - Parameters:
-        ///   - request: A request containing a single `Reeve_Api_V1_ResizeTaskRequest` message.
-        ///   - serializer: A serializer for `Reeve_Api_V1_ResizeTaskRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_Api_V1_ResizeTaskResponse` messages.
+        ///   - request: A request containing a single `Reeve_Api_V1_ResizeTasksRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ResizeTasksRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ResizeTasksResponse` messages.
         ///   - options: Options to apply to this RPC.
         ///   - handleResponse: A closure which handles the response and returns its result to
         ///       the caller. Returning from the closure will cancel the RPC if it hasn't
         ///       already finished.
         /// - Returns: The result of `handleResponse`.
-        func resizeTask<Result>(
-            request: GRPCCore.ClientRequest<Reeve_Api_V1_ResizeTaskRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ResizeTaskRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ResizeTaskResponse>,
+        func resizeTasks<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ResizeTasksRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ResizeTasksRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ResizeTasksResponse>,
             options: GRPCCore.CallOptions,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ResizeTaskResponse>) async throws -> Result
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ResizeTasksResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "CancelTasks" method.
@@ -724,35 +725,36 @@ extension Reeve_Api_V1_TaskService {
             )
         }
 
-        /// Call the "ResizeTask" method.
+        /// Call the "ResizeTasks" method.
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > Changes the resources of a running task, if its node has them free. The next attempt starts with the original
-        /// > request again. You get UNAVAILABLE if the node has too little free now, and FAILED_PRECONDITION if the task
-        /// > would be larger than the whole node.
+        /// > Changes the resources or the time limit of the selected tasks that are pending or running. Pending tasks change
+        /// > first, all or none. A running task gets only free resources of its node, and its next attempt keeps only the new
+        /// > time limit. You get UNAVAILABLE if that node has too little free now, and FAILED_PRECONDITION if a task would be
+        /// > too large, or if all selected tasks have ended.
         ///
         /// - Parameters:
-        ///   - request: A request containing a single `Reeve_Api_V1_ResizeTaskRequest` message.
-        ///   - serializer: A serializer for `Reeve_Api_V1_ResizeTaskRequest` messages.
-        ///   - deserializer: A deserializer for `Reeve_Api_V1_ResizeTaskResponse` messages.
+        ///   - request: A request containing a single `Reeve_Api_V1_ResizeTasksRequest` message.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ResizeTasksRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ResizeTasksResponse` messages.
         ///   - options: Options to apply to this RPC.
         ///   - handleResponse: A closure which handles the response and returns its result to
         ///       the caller. Returning from the closure will cancel the RPC if it hasn't
         ///       already finished.
         /// - Returns: The result of `handleResponse`.
-        public func resizeTask<Result>(
-            request: GRPCCore.ClientRequest<Reeve_Api_V1_ResizeTaskRequest>,
-            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ResizeTaskRequest>,
-            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ResizeTaskResponse>,
+        public func resizeTasks<Result>(
+            request: GRPCCore.ClientRequest<Reeve_Api_V1_ResizeTasksRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ResizeTasksRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ResizeTasksResponse>,
             options: GRPCCore.CallOptions = .defaults,
-            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ResizeTaskResponse>) async throws -> Result = { response in
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ResizeTasksResponse>) async throws -> Result = { response in
                 try response.message
             }
         ) async throws -> Result where Result: Sendable {
             try await self.client.unary(
                 request: request,
-                descriptor: Reeve_Api_V1_TaskService.Method.ResizeTask.descriptor,
+                descriptor: Reeve_Api_V1_TaskService.Method.ResizeTasks.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -1107,32 +1109,33 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
         )
     }
 
-    /// Call the "ResizeTask" method.
+    /// Call the "ResizeTasks" method.
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Changes the resources of a running task, if its node has them free. The next attempt starts with the original
-    /// > request again. You get UNAVAILABLE if the node has too little free now, and FAILED_PRECONDITION if the task
-    /// > would be larger than the whole node.
+    /// > Changes the resources or the time limit of the selected tasks that are pending or running. Pending tasks change
+    /// > first, all or none. A running task gets only free resources of its node, and its next attempt keeps only the new
+    /// > time limit. You get UNAVAILABLE if that node has too little free now, and FAILED_PRECONDITION if a task would be
+    /// > too large, or if all selected tasks have ended.
     ///
     /// - Parameters:
-    ///   - request: A request containing a single `Reeve_Api_V1_ResizeTaskRequest` message.
+    ///   - request: A request containing a single `Reeve_Api_V1_ResizeTasksRequest` message.
     ///   - options: Options to apply to this RPC.
     ///   - handleResponse: A closure which handles the response and returns its result to
     ///       the caller. Returning from the closure will cancel the RPC if it hasn't
     ///       already finished.
     /// - Returns: The result of `handleResponse`.
-    public func resizeTask<Result>(
-        request: GRPCCore.ClientRequest<Reeve_Api_V1_ResizeTaskRequest>,
+    public func resizeTasks<Result>(
+        request: GRPCCore.ClientRequest<Reeve_Api_V1_ResizeTasksRequest>,
         options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ResizeTaskResponse>) async throws -> Result = { response in
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ResizeTasksResponse>) async throws -> Result = { response in
             try response.message
         }
     ) async throws -> Result where Result: Sendable {
-        try await self.resizeTask(
+        try await self.resizeTasks(
             request: request,
-            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ResizeTaskRequest>(),
-            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ResizeTaskResponse>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ResizeTasksRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ResizeTasksResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -1483,13 +1486,14 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
         )
     }
 
-    /// Call the "ResizeTask" method.
+    /// Call the "ResizeTasks" method.
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Changes the resources of a running task, if its node has them free. The next attempt starts with the original
-    /// > request again. You get UNAVAILABLE if the node has too little free now, and FAILED_PRECONDITION if the task
-    /// > would be larger than the whole node.
+    /// > Changes the resources or the time limit of the selected tasks that are pending or running. Pending tasks change
+    /// > first, all or none. A running task gets only free resources of its node, and its next attempt keeps only the new
+    /// > time limit. You get UNAVAILABLE if that node has too little free now, and FAILED_PRECONDITION if a task would be
+    /// > too large, or if all selected tasks have ended.
     ///
     /// - Parameters:
     ///   - message: request message to send.
@@ -1499,19 +1503,19 @@ extension Reeve_Api_V1_TaskService.ClientProtocol {
     ///       the caller. Returning from the closure will cancel the RPC if it hasn't
     ///       already finished.
     /// - Returns: The result of `handleResponse`.
-    public func resizeTask<Result>(
-        _ message: Reeve_Api_V1_ResizeTaskRequest,
+    public func resizeTasks<Result>(
+        _ message: Reeve_Api_V1_ResizeTasksRequest,
         metadata: GRPCCore.Metadata = [:],
         options: GRPCCore.CallOptions = .defaults,
-        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ResizeTaskResponse>) async throws -> Result = { response in
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_Api_V1_ResizeTasksResponse>) async throws -> Result = { response in
             try response.message
         }
     ) async throws -> Result where Result: Sendable {
-        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ResizeTaskRequest>(
+        let request = GRPCCore.ClientRequest<Reeve_Api_V1_ResizeTasksRequest>(
             message: message,
             metadata: metadata
         )
-        return try await self.resizeTask(
+        return try await self.resizeTasks(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -170,7 +170,8 @@ public nonisolated struct Reeve_Api_V1_ListTasksRequest: @unchecked Sendable {
 
   /// "create_time", "start_time" or "end_time", optionally followed by " desc". Tasks without that time count as the
   /// latest. Other orders than the default read all tasks for each page, so the filters must leave at most 1,000,000.
-  /// Default: "create_time".
+  /// You can also sort by "state", and by the "run_time", "cpu_time" or "peak_memory" of ended tasks. Other tasks count
+  /// as 0 there. Default: "create_time".
   public var orderBy: String {
     get {_storage._orderBy}
     set {_uniqueStorage()._orderBy = newValue}
@@ -370,98 +371,50 @@ public nonisolated struct Reeve_Api_V1_ExplainTaskRequest: Sendable {
   public init() {}
 }
 
-/// The request of TaskService.ResizeTask. Set at least one amount. The others stay as they are.
-public nonisolated struct Reeve_Api_V1_ResizeTaskRequest: Sendable {
+/// The request of TaskService.ResizeTasks.
+public nonisolated struct Reeve_Api_V1_ResizeTasksRequest: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// Required. The ID of the job.
-  public var jobID: String = String()
-
-  /// Required. The ID of one running task.
-  public var taskID: String = String()
-
-  /// The number of CPUs, in steps of 0.001.
-  public var cpus: Double {
-    get {_cpus ?? 0}
-    set {_cpus = newValue}
+  /// Required. The tasks to change. At most 1,000 of them may be running or starting.
+  public var selector: Reeve_Api_V1_TaskSelector {
+    get {_selector ?? Reeve_Api_V1_TaskSelector()}
+    set {_selector = newValue}
   }
-  /// Returns true if `cpus` has been explicitly set.
-  public var hasCpus: Bool {self._cpus != nil}
-  /// Clears the value of `cpus`. Subsequent reads from it will return its default value.
-  public mutating func clearCpus() {self._cpus = nil}
+  /// Returns true if `selector` has been explicitly set.
+  public var hasSelector: Bool {self._selector != nil}
+  /// Clears the value of `selector`. Subsequent reads from it will return its default value.
+  public mutating func clearSelector() {self._selector = nil}
 
-  /// The memory in bytes.
-  public var memoryBytes: Int64 {
-    get {_memoryBytes ?? 0}
-    set {_memoryBytes = newValue}
+  /// Required. Set at least one amount.
+  public var change: Reeve_Api_V1_ResourceChange {
+    get {_change ?? Reeve_Api_V1_ResourceChange()}
+    set {_change = newValue}
   }
-  /// Returns true if `memoryBytes` has been explicitly set.
-  public var hasMemoryBytes: Bool {self._memoryBytes != nil}
-  /// Clears the value of `memoryBytes`. Subsequent reads from it will return its default value.
-  public mutating func clearMemoryBytes() {self._memoryBytes = nil}
-
-  /// The disk space in bytes.
-  public var diskBytes: Int64 {
-    get {_diskBytes ?? 0}
-    set {_diskBytes = newValue}
-  }
-  /// Returns true if `diskBytes` has been explicitly set.
-  public var hasDiskBytes: Bool {self._diskBytes != nil}
-  /// Clears the value of `diskBytes`. Subsequent reads from it will return its default value.
-  public mutating func clearDiskBytes() {self._diskBytes = nil}
-
-  /// CPUs to add, instead of `cpus`. Added amounts can be negative. Don't repeat such a call after an error without
-  /// checking the task.
-  public var addedCpus: Double {
-    get {_addedCpus ?? 0}
-    set {_addedCpus = newValue}
-  }
-  /// Returns true if `addedCpus` has been explicitly set.
-  public var hasAddedCpus: Bool {self._addedCpus != nil}
-  /// Clears the value of `addedCpus`. Subsequent reads from it will return its default value.
-  public mutating func clearAddedCpus() {self._addedCpus = nil}
-
-  /// Bytes of memory to add, instead of `memory_bytes`.
-  public var addedMemoryBytes: Int64 {
-    get {_addedMemoryBytes ?? 0}
-    set {_addedMemoryBytes = newValue}
-  }
-  /// Returns true if `addedMemoryBytes` has been explicitly set.
-  public var hasAddedMemoryBytes: Bool {self._addedMemoryBytes != nil}
-  /// Clears the value of `addedMemoryBytes`. Subsequent reads from it will return its default value.
-  public mutating func clearAddedMemoryBytes() {self._addedMemoryBytes = nil}
-
-  /// Bytes of disk space to add, instead of `disk_bytes`.
-  public var addedDiskBytes: Int64 {
-    get {_addedDiskBytes ?? 0}
-    set {_addedDiskBytes = newValue}
-  }
-  /// Returns true if `addedDiskBytes` has been explicitly set.
-  public var hasAddedDiskBytes: Bool {self._addedDiskBytes != nil}
-  /// Clears the value of `addedDiskBytes`. Subsequent reads from it will return its default value.
-  public mutating func clearAddedDiskBytes() {self._addedDiskBytes = nil}
+  /// Returns true if `change` has been explicitly set.
+  public var hasChange: Bool {self._change != nil}
+  /// Clears the value of `change`. Subsequent reads from it will return its default value.
+  public mutating func clearChange() {self._change = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _cpus: Double? = nil
-  fileprivate var _memoryBytes: Int64? = nil
-  fileprivate var _diskBytes: Int64? = nil
-  fileprivate var _addedCpus: Double? = nil
-  fileprivate var _addedMemoryBytes: Int64? = nil
-  fileprivate var _addedDiskBytes: Int64? = nil
+  fileprivate var _selector: Reeve_Api_V1_TaskSelector? = nil
+  fileprivate var _change: Reeve_Api_V1_ResourceChange? = nil
 }
 
-/// The response of TaskService.ResizeTask.
-public nonisolated struct Reeve_Api_V1_ResizeTaskResponse: Sendable {
+/// The response of TaskService.ResizeTasks.
+public nonisolated struct Reeve_Api_V1_ResizeTasksResponse: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// The resources that the task has now.
+  /// The number of changed tasks.
+  public var changedCount: Int32 = 0
+
+  /// The resources that the task has now. Only set if the selector matches exactly one task.
   public var resources: Reeve_Api_V1_Resources {
     get {_resources ?? Reeve_Api_V1_Resources()}
     set {_resources = newValue}
@@ -471,11 +424,22 @@ public nonisolated struct Reeve_Api_V1_ResizeTaskResponse: Sendable {
   /// Clears the value of `resources`. Subsequent reads from it will return its default value.
   public mutating func clearResources() {self._resources = nil}
 
+  /// The time limit of that task. Not set: unlimited.
+  public var timeLimit: SwiftProtobuf.Google_Protobuf_Duration {
+    get {_timeLimit ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_timeLimit = newValue}
+  }
+  /// Returns true if `timeLimit` has been explicitly set.
+  public var hasTimeLimit: Bool {self._timeLimit != nil}
+  /// Clears the value of `timeLimit`. Subsequent reads from it will return its default value.
+  public mutating func clearTimeLimit() {self._timeLimit = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _resources: Reeve_Api_V1_Resources? = nil
+  fileprivate var _timeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
 }
 
 /// Selects the tasks that match all fields that are set. Set at least one field.
@@ -538,9 +502,25 @@ public nonisolated struct Reeve_Api_V1_RetryTasksRequest: Sendable {
   /// See RetryJobRequest.request_id.
   public var requestID: String = String()
 
+  /// If true, completed tasks run again, too. Their declared outputs are deleted first.
+  public var includeCompleted: Bool = false
+
+  /// New resources for the retried tasks, except those that never ran because of a dependency. If a task would fit on
+  /// no node, the call changes nothing. Default: unchanged.
+  public var change: Reeve_Api_V1_ResourceChange {
+    get {_change ?? Reeve_Api_V1_ResourceChange()}
+    set {_change = newValue}
+  }
+  /// Returns true if `change` has been explicitly set.
+  public var hasChange: Bool {self._change != nil}
+  /// Clears the value of `change`. Subsequent reads from it will return its default value.
+  public mutating func clearChange() {self._change = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _change: Reeve_Api_V1_ResourceChange? = nil
 }
 
 /// The request of TaskService.HoldTasks.
@@ -1106,9 +1086,9 @@ nonisolated extension Reeve_Api_V1_ExplainTaskRequest: SwiftProtobuf.Message, Sw
   }
 }
 
-nonisolated extension Reeve_Api_V1_ResizeTaskRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  public static let protoMessageName: String = _protobuf_package + ".ResizeTaskRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}disk_bytes\0\u{3}added_cpus\0\u{3}added_memory_bytes\0\u{3}added_disk_bytes\0")
+nonisolated extension Reeve_Api_V1_ResizeTasksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ResizeTasksRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}selector\0\u{1}change\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1116,14 +1096,8 @@ nonisolated extension Reeve_Api_V1_ResizeTaskRequest: SwiftProtobuf.Message, Swi
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
-      case 3: try { try decoder.decodeSingularDoubleField(value: &self._cpus) }()
-      case 4: try { try decoder.decodeSingularInt64Field(value: &self._memoryBytes) }()
-      case 5: try { try decoder.decodeSingularInt64Field(value: &self._diskBytes) }()
-      case 6: try { try decoder.decodeSingularDoubleField(value: &self._addedCpus) }()
-      case 7: try { try decoder.decodeSingularInt64Field(value: &self._addedMemoryBytes) }()
-      case 8: try { try decoder.decodeSingularInt64Field(value: &self._addedDiskBytes) }()
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._selector) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._change) }()
       default: break
       }
     }
@@ -1134,50 +1108,26 @@ nonisolated extension Reeve_Api_V1_ResizeTaskRequest: SwiftProtobuf.Message, Swi
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.jobID.isEmpty {
-      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 1)
-    }
-    if !self.taskID.isEmpty {
-      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 2)
-    }
-    try { if let v = self._cpus {
-      try visitor.visitSingularDoubleField(value: v, fieldNumber: 3)
+    try { if let v = self._selector {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
-    try { if let v = self._memoryBytes {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 4)
-    } }()
-    try { if let v = self._diskBytes {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._addedCpus {
-      try visitor.visitSingularDoubleField(value: v, fieldNumber: 6)
-    } }()
-    try { if let v = self._addedMemoryBytes {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 7)
-    } }()
-    try { if let v = self._addedDiskBytes {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 8)
+    try { if let v = self._change {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Reeve_Api_V1_ResizeTaskRequest, rhs: Reeve_Api_V1_ResizeTaskRequest) -> Bool {
-    if lhs.jobID != rhs.jobID {return false}
-    if lhs.taskID != rhs.taskID {return false}
-    if lhs._cpus != rhs._cpus {return false}
-    if lhs._memoryBytes != rhs._memoryBytes {return false}
-    if lhs._diskBytes != rhs._diskBytes {return false}
-    if lhs._addedCpus != rhs._addedCpus {return false}
-    if lhs._addedMemoryBytes != rhs._addedMemoryBytes {return false}
-    if lhs._addedDiskBytes != rhs._addedDiskBytes {return false}
+  public static func ==(lhs: Reeve_Api_V1_ResizeTasksRequest, rhs: Reeve_Api_V1_ResizeTasksRequest) -> Bool {
+    if lhs._selector != rhs._selector {return false}
+    if lhs._change != rhs._change {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
 }
 
-nonisolated extension Reeve_Api_V1_ResizeTaskResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  public static let protoMessageName: String = _protobuf_package + ".ResizeTaskResponse"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}resources\0")
+nonisolated extension Reeve_Api_V1_ResizeTasksResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ResizeTasksResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}changed_count\0\u{1}resources\0\u{3}time_limit\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1185,7 +1135,9 @@ nonisolated extension Reeve_Api_V1_ResizeTaskResponse: SwiftProtobuf.Message, Sw
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._resources) }()
+      case 1: try { try decoder.decodeSingularInt32Field(value: &self.changedCount) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._resources) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._timeLimit) }()
       default: break
       }
     }
@@ -1196,14 +1148,22 @@ nonisolated extension Reeve_Api_V1_ResizeTaskResponse: SwiftProtobuf.Message, Sw
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
+    if self.changedCount != 0 {
+      try visitor.visitSingularInt32Field(value: self.changedCount, fieldNumber: 1)
+    }
     try { if let v = self._resources {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._timeLimit {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: Reeve_Api_V1_ResizeTaskResponse, rhs: Reeve_Api_V1_ResizeTaskResponse) -> Bool {
+  public static func ==(lhs: Reeve_Api_V1_ResizeTasksResponse, rhs: Reeve_Api_V1_ResizeTasksResponse) -> Bool {
+    if lhs.changedCount != rhs.changedCount {return false}
     if lhs._resources != rhs._resources {return false}
+    if lhs._timeLimit != rhs._timeLimit {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1291,7 +1251,7 @@ nonisolated extension Reeve_Api_V1_CancelTasksRequest: SwiftProtobuf.Message, Sw
 
 nonisolated extension Reeve_Api_V1_RetryTasksRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".RetryTasksRequest"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}selectors\0\u{3}include_cancelled\0\u{3}request_id\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}selectors\0\u{3}include_cancelled\0\u{3}request_id\0\u{3}include_completed\0\u{1}change\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1302,12 +1262,18 @@ nonisolated extension Reeve_Api_V1_RetryTasksRequest: SwiftProtobuf.Message, Swi
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.selectors) }()
       case 2: try { try decoder.decodeSingularBoolField(value: &self.includeCancelled) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.requestID) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.includeCompleted) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._change) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.selectors.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.selectors, fieldNumber: 1)
     }
@@ -1317,6 +1283,12 @@ nonisolated extension Reeve_Api_V1_RetryTasksRequest: SwiftProtobuf.Message, Swi
     if !self.requestID.isEmpty {
       try visitor.visitSingularStringField(value: self.requestID, fieldNumber: 3)
     }
+    if self.includeCompleted != false {
+      try visitor.visitSingularBoolField(value: self.includeCompleted, fieldNumber: 4)
+    }
+    try { if let v = self._change {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1324,6 +1296,8 @@ nonisolated extension Reeve_Api_V1_RetryTasksRequest: SwiftProtobuf.Message, Swi
     if lhs.selectors != rhs.selectors {return false}
     if lhs.includeCancelled != rhs.includeCancelled {return false}
     if lhs.requestID != rhs.requestID {return false}
+    if lhs.includeCompleted != rhs.includeCompleted {return false}
+    if lhs._change != rhs._change {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

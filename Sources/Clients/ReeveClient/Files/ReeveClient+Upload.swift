@@ -10,6 +10,8 @@ import SwiftProtobuf
 package struct PackedArchive: Sendable {
   package let bytes: [UInt8]
   package let checksum: DataChecksum
+  /// Identifies the files of the whole directory without their times. `nil`: the archive has no times.
+  package var digest: DataChecksum?
 
   package init(_ tar: consuming TarArchive) {
     tar.finish()
@@ -19,7 +21,8 @@ package struct PackedArchive: Sendable {
 }
 
 extension ReeveClient {
-  private static var uploadPartBytes: Int { 1 << 20 }
+  /// Each part costs a round trip. On a slow link, a small one loses less time if the connection breaks.
+  private static var uploadPartBytes: (slow: Int, fast: Int) { (1 << 20, 4 << 20) }
   /// Answers without progress, such as while the nodes that keep an archive change.
   private static var idleAnswersMax: Int { 20 }
 
@@ -34,6 +37,7 @@ extension ReeveClient {
         ($0.sha256, $0.sizeBytes) = (archive.checksum.description, Int64(archive.bytes.count))
         ($0.offset, $0.data) = (Int64(part.lowerBound), Data(archive.bytes[part]))
       }
+      let start = BootClock.boot()
       let reply = try await callOnConnection { connection in
         try await connection.callFileService { try await $0.writeUpload(request, options: callOptions) }
       }.get()
@@ -43,7 +47,9 @@ extension ReeveClient {
       guard idleAnswers < Self.idleAnswersMax, (0...archive.bytes.count).contains(received) else {
         throw Refusal(.unavailable, "the nodes didn't accept the uploaded files", hint: "try again later")
       }
-      part = received..<min(received + Self.uploadPartBytes, archive.bytes.count)
+      let isFast = !part.isEmpty && BootClock.boot() - start < TimeSpan.seconds(1)
+      let partBytes = isFast ? Self.uploadPartBytes.fast : Self.uploadPartBytes.slow
+      part = received..<min(received + partBytes, archive.bytes.count)
     }
   }
 }

@@ -1,5 +1,6 @@
 import Foundation
-package import ReeveModel
+import ReeveModel
+import ReeveRuntime
 
 /// A directory whose files are sent with a job.
 package struct UploadDirectory {
@@ -7,8 +8,8 @@ package struct UploadDirectory {
   private let path: String
   /// The option or parameter that errors name, such as `--upload`.
   private let option: String
-  /// Whether Git chooses the files.
-  private let hasGit: Bool
+  /// The top of the Git repository that contains the directory. Empty: there is none.
+  private let repository: String
 
   /// More files would take longer to unpack than to share in another way.
   private static let filesMax = 100_000
@@ -53,7 +54,7 @@ package struct UploadDirectory {
     while !parent.isEmpty, access("\(parent)/.git", F_OK) != 0 {
       parent = parent[..<(parent.lastIndex(of: "/") ?? parent.startIndex)]
     }
-    (self.path, hasGit) = (path, !parent.isEmpty)
+    (self.path, repository) = (path, String(parent))
   }
 
   /// Returns a part of a hint if it is for the command line.
@@ -78,17 +79,65 @@ package struct UploadDirectory {
 
   // MARK: Files
 
+  /// Reads the files into archives.
+  /// - Parameter jobFile: a file with this content is left out. Otherwise each edit of a step would change all steps.
+  /// - Returns: the archives, and a warning for each kind of file that tasks won't find as it is here.
+  /// - Throws: `invalid` if there are no files or too many.
+  package func pack(jobFile: [UInt8]? = nil) throws -> (archives: [PackedArchive], warnings: [String]) {
+    var choice = try choose()
+    let others = try choice.files.filter { _, file in
+      guard let jobFile, file.size > 0, file.size == Int64(jobFile.count) else { return true }
+      return try read("\(path)/\(file.path)") != jobFile
+    }
+    if !others.isEmpty { choice.files = others }
+    let files = try checked(choice.files)
+    var listing = ""
+    var archives = try files.dividedIntoArchives().map { files in
+      var tar = TarArchive()
+      for var file in files {
+        let content = file.target == nil && !file.isDirectory ? try read("\(path)/\(file.path)") : []
+        // The file may have changed since it was listed.
+        file.size = Int64(content.count)
+        tar.add(file, content)
+        // The Python client computes the same digest.
+        listing +=
+          "\(file.path)\0\(file.isExecutable ? 1 : 0)\0\(file.target ?? "")\0\(DataChecksum.sha256(of: content))"
+      }
+      return PackedArchive(tar)
+    }
+    let digest = DataChecksum.sha256(of: Array(listing.utf8))
+    for i in archives.indices { archives[i].digest = digest }
+    let links = files.filter { !reachesTarget($0, in: choice) }.map(\.path)
+    let problems = [
+      (choice.special.sorted(), "isn't sent, because it is a pipe, a socket or a device"),
+      (links, "is a link to a file that isn't sent"),
+      (choice.usesGitignore ? [] : files.map(\.path), "is sent, although .gitignore excludes all files"),
+    ]
+    let warnings = problems.filter { !$0.0.isEmpty }.map { paths, problem in
+      "\(option): \(paths[0].quoted) \(problem)" + (paths.count > 1 ? " (and \(paths.count - 1) more)" : "")
+    }
+    return (archives, warnings)
+  }
+
+  /// Whether a link leads to the same in a task's copy as here.
+  private func reachesTarget(_ file: UploadedFile, in choice: Choice) -> Bool {
+    guard let target = file.target else { return true }
+    guard !target.hasPrefix("/") else { return false }
+    var names = file.path.rawPathParts.dropLast()
+    for name in target.rawPathParts where name != "." && !name.isEmpty {
+      if name != ".." { names.append(name) } else if names.popLast() == nil { return false }
+      if choice.ignored.contains(names.joined(separator: "/")) { return false }
+    }
+    return true
+  }
+
   /// Returns the files, sorted by path.
-  /// - Throws: `invalid` if there are none or too many.
-  package func files() throws -> [UploadedFile] {
-    // The keys are bytes, because Swift treats different encodings of an accented letter as one string.
-    var files: [[UInt8]: UploadedFile] = [:]
-    try collect("", into: &files)
+  private func checked(_ files: [[UInt8]: UploadedFile]) throws -> [UploadedFile] {
     let largest = files.values.max { ($0.size, $1.path) < ($1.size, $0.path) }
     guard let largest else {
       throw Refusal(
         .invalid,
-        "\(option): \(path.quoted) has no files\(hasGit ? " that Git doesn't ignore" : "")",
+        "\(option): \(path.quoted) has no files to send",
         hint: "name another directory\(withOption)"
       )
     }
@@ -112,18 +161,6 @@ package struct UploadDirectory {
     return files.sorted { $0.key.lexicographicallyPrecedes($1.key) }.map(\.value)
   }
 
-  /// Reads some of the files into an archive.
-  package func pack(_ files: [UploadedFile]) throws -> PackedArchive {
-    var tar = TarArchive()
-    for var file in files {
-      let content = file.target == nil ? try read("\(path)/\(file.path)") : []
-      // The file may have changed since it was listed.
-      file.size = Int64(content.count)
-      tar.add(file, content)
-    }
-    return PackedArchive(tar)
-  }
-
   private func read(_ path: String) throws -> [UInt8] {
     let file = fopen(path, "re")
     defer { if let file { fclose(file) } }
@@ -144,17 +181,82 @@ package struct UploadDirectory {
   }
 
   /// How to leave a file out, as the start of a sentence.
-  private var advice: String {
-    hasGit ? "add it to .gitignore" : "choose a smaller directory\(withOption)"
+  private var advice: String { "add it to .reeveignore" }
+
+  // MARK: Choice
+
+  private struct Choice {
+    var usesGitignore = true
+    /// The keys are bytes, because Swift treats different encodings of an accented letter as one string.
+    var files: [[UInt8]: UploadedFile] = [:]
+    var ignored: Set<String> = []
+    /// Pipes, sockets and devices.
+    var special: [String] = []
   }
 
-  /// Adds the files below a directory. Repositories in it have their own rules.
-  private func collect(_ prefix: String, into files: inout [[UInt8]: UploadedFile]) throws {
-    for name in try hasGit ? namesFromGit(in: prefix) : names(in: prefix) {
-      let name = prefix + (name.hasSuffix("/") ? String(name.dropLast()) : name)
+  /// The rules for the files of a directory, in the order of their precedence.
+  private struct Rules {
+    var own = IgnoreRules()
+    /// Absolute paths. `nil`: no repository decides.
+    var ignoredByGit: Set<String>?
+    var gitignore = IgnoreRules()
+  }
+
+  private func choose() throws -> Choice {
+    var (choice, rules) = (Choice(), Rules())
+    // The user has named the directory, so it is sent even if its repository ignores it.
+    let isInside = !repository.isEmpty && repository != path
+    if repository == path || isInside && Self.git("check-ignore -q \(path.shellWord)", in: repository) == nil
+    {
+      rules.ignoredByGit = try ignoredByGit(in: path, of: repository)
+    }
+    try collect("", rules, into: &choice)
+    // Files such as .gitkeep only keep an ignored directory in its repository.
+    let isEmpty = choice.files.values.allSatisfy { $0.isDirectory || isInside && $0.path.hasPrefix(".git") }
+    guard isEmpty, !choice.ignored.isEmpty else { return choice }
+    choice = Choice(usesGitignore: false)
+    try collect("", Rules(), into: &choice)
+    return choice
+  }
+
+  /// Adds the rules of a directory to those of its parent. Repositories in it have their own.
+  private func rules(in prefix: String, below parent: Rules, usesGitignore: Bool) throws -> Rules {
+    var rules = parent
+    let (directory, depth) = ("\(path)/\(prefix)", prefix.rawPathParts.count - 1)
+    func has(_ name: String) -> Bool { access(directory + name, F_OK) == 0 }
+    if has(".reeveignore") { rules.own.add(try read(directory + ".reeveignore"), depth: depth) }
+    if rules.ignoredByGit == nil {
+      if usesGitignore, has(".gitignore") {
+        rules.gitignore.add(try read(directory + ".gitignore"), depth: depth)
+      }
+    } else if depth > 0, has(".git") {
+      rules.ignoredByGit = try ignoredByGit(in: directory, of: String(directory.dropLast()))
+    }
+    return rules
+  }
+
+  /// Adds the files below a directory.
+  private func collect(_ prefix: String, _ parent: Rules, into choice: inout Choice) throws {
+    let rules = try rules(in: prefix, below: parent, usesGitignore: choice.usesGitignore)
+    for entry in try names(in: prefix) where entry.text != ".git" {
+      let name = prefix + String(decoding: entry.bytes, as: UTF8.self)
+      let isDirectory = Self.status(of: "\(path)/\(name)").map { $0.st_mode & S_IFMT == S_IFDIR } ?? true
+      let verdict =
+        rules.own.ignores(name, isDirectory: isDirectory) ?? rules.ignoredByGit?.contains("\(path)/\(name)")
+      if (verdict ?? rules.gitignore.ignores(name, isDirectory: isDirectory)) == true {
+        choice.ignored.insert(name)
+        continue
+      }
+      guard entry.text != nil else {
+        throw Refusal(
+          .invalid,
+          "\(option): the name \(entry.quoted) isn't UTF-8",
+          hint: "\(advice), or rename the file"
+        )
+      }
       guard let fileStatus = Self.status(of: "\(path)/\(name)") else {
-        // Git also names files that were deleted.
-        if errno == ENOENT || errno == ENOTDIR { continue }
+        // The file was deleted meanwhile.
+        if errno == ENOENT { continue }
         throw Refusal(
           .invalid,
           "\(option): can't read \(name.quoted): \(String(cString: strerror(errno)))",
@@ -165,7 +267,7 @@ package struct UploadDirectory {
       switch fileStatus.st_mode & S_IFMT {
       case S_IFREG:
         let isExecutable = fileStatus.st_mode & S_IXUSR != 0
-        files[Array(name.utf8)] = UploadedFile(
+        choice.files[Array(name.utf8)] = UploadedFile(
           path: name,
           size: Int64(fileStatus.st_size),
           modified: modified,
@@ -173,64 +275,72 @@ package struct UploadDirectory {
         )
       case S_IFLNK:
         let target = try FileManager.default.destinationOfSymbolicLink(atPath: "\(path)/\(name)")
-        files[Array(name.utf8)] = UploadedFile(path: name, size: 0, modified: modified, target: target)
+        choice.files[Array(name.utf8)] = UploadedFile(path: name, size: 0, modified: modified, target: target)
       case S_IFDIR:
-        // A submodule that wasn't checked out is empty.
-        if !hasGit || access("\(path)/\(name)/.git", F_OK) == 0 { try collect("\(name)/", into: &files) }
-      default: break
+        if try names(in: name).isEmpty {
+          choice.files[Array("\(name)/".utf8)] = UploadedFile(
+            path: "\(name)/",
+            size: 0,
+            modified: modified,
+            isExecutable: true
+          )
+        } else {
+          try collect("\(name)/", rules, into: &choice)
+        }
+      default: choice.special.append(name)
       }
-      guard files.count <= Self.filesMax else {
+      guard choice.files.count <= Self.filesMax else {
         throw Refusal(
           .invalid,
           "\(option): \(path.quoted) has more than \(Amounts.count(Self.filesMax)) files",
-          hint: "choose a smaller directory\(withOption)"
+          hint: "add some to .reeveignore, or choose a smaller directory\(withOption)"
         )
       }
     }
   }
 
-  private func names(in directory: String) throws -> [String] {
+  private func names(in directory: String) throws -> [ForeignText] {
     guard let stream = opendir("\(path)/\(directory)") else {
       let name = "\(path)/\(directory)".quoted
       throw Refusal(
         .invalid,
         "\(option): can't read the directory \(name)",
-        hint: "change its permissions, or choose another directory"
+        hint: "\(advice), or change its permissions"
       )
     }
     defer { closedir(stream) }
-    var names: [String] = []
+    var names: [ForeignText] = []
     while let entry = readdir(stream) {
       let name = withUnsafeBytes(of: &entry.pointee.d_name) { ForeignText($0.prefix { $0 != 0 }) }
-      names.append(try text(of: name))
+      names.append(name)
     }
-    return names.filter { $0 != "." && $0 != ".." }
+    return names.filter { $0.text != "." && $0.text != ".." }
   }
 
-  private func text(of name: ForeignText) throws -> String {
-    if let text = name.text { return text }
-    throw Refusal(
-      .invalid,
-      "\(option): the name \(name.quoted) isn't UTF-8",
-      hint: "\(advice), or rename the file"
-    )
-  }
-
-  /// Lists the tracked files, and the new ones that aren't ignored.
-  private func namesFromGit(in directory: String) throws -> [String] {
-    let quotedPath = "\(path)/\(directory)".shellWord
-    let line = "git -C \(quotedPath) ls-files --cached --others --exclude-standard -z"
-    guard let output = popen(line, "re") else {
-      throw Refusal(.invalid, "\(option): can't start git: \(String(cString: strerror(errno)))")
-    }
-    let bytes = Self.readToEnd(output)
-    guard pclose(output) == 0 else {
+  /// Asks Git, which also knows the tracked files and the user's global rules.
+  private func ignoredByGit(in directory: String, of repository: String) throws -> Set<String> {
+    let words = "status --porcelain -z --no-renames --ignored=matching -unormal --ignore-submodules ."
+    guard let bytes = Self.git(words, in: directory) else {
       throw Refusal(
         .invalid,
-        "\(option): git can't list the files of \(path.quoted)",
+        "\(option): git can't list the files of \(directory.quoted)",
         hint: "check the repository with `git status`"
       )
     }
-    return try bytes.split(separator: 0).map { try text(of: ForeignText($0)) }
+    return Set(
+      bytes.split(separator: 0).filter { $0.starts(with: "!! ".utf8) }.map { line in
+        let name = line.dropFirst(3).dropLast(line.last == UInt8(ascii: "/") ? 1 : 0)
+        return "\(repository)/\(String(decoding: name, as: UTF8.self))"
+      }
+    )
+  }
+
+  /// The output of a command. `nil`: it has failed.
+  private static func git(_ words: String, in directory: String) -> [UInt8]? {
+    guard let output = popen("git --no-optional-locks -C \(directory.shellWord) \(words)", "re") else {
+      return nil
+    }
+    let bytes = readToEnd(output)
+    return pclose(output) == 0 ? bytes : nil
   }
 }

@@ -1,3 +1,4 @@
+import Foundation
 public import ReeveAPI
 import ReeveModel
 
@@ -12,20 +13,31 @@ public struct Download: Hashable, Sendable {
 }
 
 extension ClusterClient {
-  /// Sends the files of a directory that Git doesn't ignore, like `reeve submit --upload`. Unchanged parts are skipped.
+  /// Sends the files of a directory by the rules of `reeve submit --upload`. Unchanged parts are skipped.
+  /// - Parameters:
+  ///   - directory: Its path. `.gitignore` and `.reeveignore` exclude files.
+  ///   - jobFile: The text of a job file to leave out. `nil`: none.
+  ///   - onWarning: Learns of files that can't arrive intact, such as pipes. `nil`: warnings go to standard error.
   /// - Returns: The value for `uploads` of a task or of a job's defaults.
   /// - Throws: `invalid` if the directory is unreadable or empty, contains your home directory, or has more than
   ///   100 MiB or 100,000 files. `unavailable` if no node can store the files.
-  @concurrent public func upload(_ directory: String) async throws -> [String] {
+  @concurrent public func upload(
+    _ directory: String,
+    jobFile: String? = nil,
+    onWarning: (@Sendable (String) -> Void)? = nil
+  ) async throws -> [String] {
     do {
       let source = try UploadDirectory(directory, option: "upload")
-      var checksums: [String] = []
-      for files in try source.files().dividedIntoArchives() {
-        let archive = try source.pack(files)
-        try await connection.upload(archive)
-        checksums.append(archive.checksum.description)
+      let (archives, warnings) = try source.pack(jobFile: jobFile.map { Array($0.utf8) })
+      for warning in warnings {
+        if let onWarning {
+          onWarning(warning)
+        } else {
+          try? FileHandle.standardError.write(contentsOf: Data("reeve: \(warning)\n".utf8))
+        }
       }
-      return checksums
+      for archive in archives { try await connection.upload(archive) }
+      return archives.map { "\($0.checksum)#\($0.digest ?? $0.checksum)" }
     } catch { throw converted(error) }
   }
 

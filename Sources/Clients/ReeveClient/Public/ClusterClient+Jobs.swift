@@ -3,10 +3,13 @@ import GRPCCore
 public import ReeveAPI
 import ReeveModel
 import SwiftProtobuf
+import Synchronization
 
 extension ClusterClient {
   /// The number of tasks per message. Larger jobs are sent as a stream.
   private static let chunkTasks = 1_000
+  /// The streams that `run` keeps open. Each counts against the user's limit of calls.
+  private static let idleStreamsMax = 16
 
   /// Submits a job, and returns when it is on disk. A repeated call after an outage creates no second job.
   ///
@@ -15,7 +18,7 @@ extension ClusterClient {
   /// - Parameters:
   ///   - spec: The tasks and their settings.
   ///   - id: The ID of the job. Empty: Reeve assigns a number.
-  ///   - directory: A directory to send with `upload(_:)`. Each task starts in a copy of it. `nil`: none.
+  ///   - directory: A directory to send with `upload`. Each task starts in a copy of it. `nil`: none.
   /// - Returns: The new job.
   /// - Throws: `invalid` with the wrong field, or `conflict` if another job has the ID.
   @concurrent public func submit(
@@ -58,17 +61,52 @@ extension ClusterClient {
     }
   }
 
+  /// Submits a job like `submit`, and waits until it has ended. If you cancel the calling task, the job continues.
+  ///
+  /// Use it for many short jobs. It reuses an open stream, which is faster than `submit` and `wait`.
+  /// - Returns: The ended job. Check its `state`, because a failed job isn't an error.
+  /// - Throws: `invalid` with the wrong field, or `conflict` if another job has the ID.
+  @concurrent public func run(_ spec: Reeve_Api_V1_JobSpec, id: String = "") async throws -> Reeve_Api_V1_Job
+  {
+    guard spec.tasks.count <= Self.chunkTasks else { return try await wait(for: submit(spec, id: id).jobID) }
+    var (spec, defaults) = (spec, spec.defaults)
+    prepare(&spec.tasks, &defaults)
+    spec.defaults = defaults
+    let request = Reeve_Api_V1_CreateJobRequest.with {
+      ($0.spec, $0.jobID, $0.requestID) = (spec, id, UUID().uuidString)
+    }
+    return try await stream { [self] services, onResponse in
+      let idleStream = idleStreams.withLock { streams in
+        streams.removeAll { $0.channel !== services.channel }
+        return streams.popLast()
+      }
+      let jobs = idleStream ?? JobStream(services)
+      let start = ContinuousClock.now
+      // An outage is over if a master has kept the stream open. One that can't accept jobs ends it at once.
+      defer { if jobs.isAccepted, ContinuousClock.now - start > .seconds(10) { onResponse() } }
+      guard let job = try await jobs.run(request) else { return nil }
+      idleStreams.withLock { if $0.count < Self.idleStreamsMax { $0.append(jobs) } }
+      return job
+    }
+  }
+
   /// Submits the text of a job file in YAML or JSON, like `reeve submit -f`.
   ///
+  /// `options` has values for its `params`, and settings for all its tasks.
   /// The other parameters and the errors are those of `submit(_:id:upload:)`.
   /// - Throws: `syntax`, `unknown-key` or `invalid` with the place in the text, or `conflict` if another job has the
   ///   ID.
-  @concurrent public func submit(jobFile: String, id: String = "", upload directory: String? = nil)
+  @concurrent public func submit(
+    jobFile: String,
+    options: Reeve_Api_V1_JobFileOptions = .init(),
+    id: String = "",
+    upload directory: String? = nil
+  )
     async throws -> Reeve_Api_V1_Job
   {
-    let uploads: [String] = if let directory { try await upload(directory) } else { [] }
+    let uploads: [String] = if let directory { try await upload(directory, jobFile: jobFile) } else { [] }
     let request = Reeve_Api_V1_CreateJobRequest.with {
-      $0.submitter.uploads = uploads
+      ($0.submitter.uploads, $0.fileOptions) = (uploads, options)
       ($0.jobFile, $0.jobID, $0.requestID) = (jobFile, id, UUID().uuidString)
       ($0.submitter.directory, $0.submitter.env) = (FileManager.default.currentDirectoryPath, inherited)
     }
@@ -93,6 +131,12 @@ extension ClusterClient {
   /// - Throws: `not-found` for an unknown job.
   @concurrent public func job(_ id: String) async throws -> Reeve_Api_V1_Job {
     try await call { try await $0.jobs.getJob(.with { $0.jobID = id }, options: $0.options) }
+  }
+
+  /// Returns the failed tasks of a job, grouped by their cause.
+  /// - Throws: `notFound` if the job doesn't exist.
+  @concurrent public func failures(of job: String) async throws -> Reeve_Api_V1_JobFailures {
+    try await call { try await $0.jobs.getJobFailures(.with { $0.jobID = job }, options: $0.options) }
   }
 
   /// Returns all pages of the jobs that match a filter, by default the newest first.
@@ -139,13 +183,21 @@ extension ClusterClient {
   }
 
   /// Runs the failed tasks again, and the tasks that never ran because of them.
+  ///
+  /// `change` gives the failed tasks other resources. It is rejected if a task would then fit on no node.
   /// - Throws: `not-found` for an unknown job, or `denied` if you may not change it.
   @discardableResult
-  @concurrent public func retry(_ job: String, includeCancelled: Bool = false) async throws
+  @concurrent public func retry(
+    _ job: String,
+    includeCancelled: Bool = false,
+    includeCompleted: Bool = false,
+    change: Reeve_Api_V1_ResourceChange = Reeve_Api_V1_ResourceChange()
+  ) async throws
     -> Reeve_Api_V1_Job
   {
     let request = Reeve_Api_V1_RetryJobRequest.with {
       ($0.jobID, $0.includeCancelled, $0.requestID) = (job, includeCancelled, UUID().uuidString)
+      ($0.includeCompleted, $0.change) = (includeCompleted, change)
     }
     return try await call { try await $0.jobs.retryJob(request, options: $0.options) }
   }
@@ -176,11 +228,15 @@ extension ClusterClient {
     try await call { try await $0.jobs.closeJob(.with { $0.jobID = job }, options: $0.options) }
   }
 
-  /// Deletes the output, files and data of an ended job.
+  /// Deletes the output, files and data of an ended job. With `forget`, the job also leaves all lists.
   /// - Throws: `conflict` if the job hasn't ended or other tasks need its data, `not-found` if it is unknown or has
   ///   no files, or `denied` if you may not change it.
-  @discardableResult @concurrent public func delete(_ job: String) async throws -> Reeve_Api_V1_Job {
-    try await call { try await $0.jobs.deleteJob(.with { $0.jobID = job }, options: $0.options) }
+  @discardableResult @concurrent public func delete(_ job: String, forget: Bool = false) async throws
+    -> Reeve_Api_V1_Job
+  {
+    try await call {
+      try await $0.jobs.deleteJob(.with { ($0.jobID, $0.forget) = (job, forget) }, options: $0.options)
+    }
   }
 
   /// Requests pages until the last. `page` gets a token, and returns the items and the next token.

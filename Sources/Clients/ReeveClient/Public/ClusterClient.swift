@@ -4,6 +4,7 @@ import GRPCNIOTransportHTTP2
 public import ReeveAPI
 package import ReeveModel
 package import ReeveRuntime
+import Synchronization
 
 /// Submits and follows jobs through the public API.
 ///
@@ -49,6 +50,8 @@ public final class ClusterClient: Sendable {
   let outagePolicy: OutagePolicy
   /// The variables that tasks take over.
   let inherited: [String: String]
+  /// The open streams of `run` that have no job.
+  let idleStreams = Mutex<[JobStream]>([])
 
   /// Finds a cluster as the command line does. The first call opens the connection.
   /// - Parameters:

@@ -9,7 +9,7 @@ import pytest
 from reeve_scheduler import ReeveError
 from reeve_scheduler._api import file_service_pb2 as pb
 from reeve_scheduler.client.connection import Connection
-from reeve_scheduler.client.files import Sandbox
+from reeve_scheduler.client.files import _PATHS_MAX, Sandbox
 
 
 class FakeNode:
@@ -22,7 +22,7 @@ class FakeNode:
         if method == "FileService/ListFiles":
             yield from 2 * [pb.ListFilesResponse(files=self.files, attempt_id="1.7")]
             return
-        assert request().attempt_id == "1.7" and len(request().paths) <= 1_000
+        assert request().attempt_id == "1.7" and len(request().paths) <= 10
         for path in request().paths:
             yield pb.ReadFilesResponse(path=path, data=b"before the outage")
             if path == "lost":
@@ -56,8 +56,10 @@ def test_nothing_is_written_through_a_link(tmp_path: Path) -> None:
         assert [each.name for each in tmp_path.iterdir()] == ["a"]
 
 
-def test_many_files_arrive_once_despite_outages(tmp_path: Path) -> None:
-    names = [str(i) for i in range(1_001)]
+def test_many_files_arrive_once_despite_outages(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    assert _PATHS_MAX <= 10_000, "the limit of ReadFilesRequest.paths"
+    monkeypatch.setattr("reeve_scheduler.client.files._PATHS_MAX", 10)
+    names = [str(i) for i in range(21)]
     assert [each.read_text() for each in download(tmp_path, *map(file, names))] == names
 
 

@@ -7,7 +7,8 @@ enum ForeignWords {
     "sbatch": "reeve submit", "srun": "reeve run", "squeue": "reeve ps", "sacct": "reeve ps --all",
     "scancel": "reeve cancel", "sinfo": "reeve nodes", "exec": "reeve run", "cat": "reeve logs",
     "rm": "reeve delete", "start": "reeve up", "workers": "reeve nodes", "dashboard": "reeve ui",
-    "rerun": "reeve retry", "why": "reeve explain", "apply": "reeve submit -f FILE",
+    "sreport": "reeve usage", "seff": "reeve usage JOB", "rerun": "reeve retry", "why": "reeve explain",
+    "apply": "reeve submit -f FILE",
     "join": "reeve nodes invite", "nodes add": "reeve nodes invite", "nodes cordon": "reeve nodes drain",
     "nodes uncordon": "reeve nodes resume", "nodes undrain": "reeve nodes resume",
     "clusters add": "reeve login FILE", "images": "reeve nodes images",
@@ -28,8 +29,6 @@ enum ForeignWords {
     case ("run", "-f"), ("run", "--file"): "use `reeve submit --wait -f FILE`"
     case ("ps", "--failed"), ("ps", "--pending"), ("ps", "--running"): "use --state \(name.dropFirst(2))"
     case ("retry", "--wait"): "run `reeve wait JOB` after `reeve retry JOB`"
-    case ("retry", "--memory"), ("retry", "--cpus"), ("retry", "--time"):
-      "a retry keeps its request; to change it, submit the job again with \(name)"
     case ("cancel", "--all"): "name the jobs, which `reeve ps -o name` lists"
     default: nil
     }

@@ -22,31 +22,13 @@ struct LikelyMistake {
     )
   }
 
-  /// Finds a placeholder that won't be replaced in a command.
+  /// Finds the placeholder of `xargs` in a command that doesn't use its value.
   static func placeholder(in command: [String], _ arrayOptions: ArrayOptions) -> LikelyMistake? {
-    let words = command.filter { $0.utf8.contains(UInt8(ascii: "{")) }
-    func has(_ text: String) -> Bool { words.contains { $0.contains(text) } }
-    guard arrayOptions.eachLine != nil || arrayOptions.fromJson != nil else {
-      if has("%{value}") {
-        return LikelyMistake(
-          message: "%{value} isn't replaced, because the job has no values",
-          hint: "add --each-line FILE, or --each-line - for the lines of standard input"
-        )
-      }
-      guard arrayOptions.array == nil, has("%{index}") else { return nil }
-      return LikelyMistake(
-        message: "%{index} isn't replaced, because the job isn't an array",
-        hint: "add indices, such as --array 1-10"
-      )
-    }
-    guard !has("%{value}"), !command.contains(where: { $0.contains("REEVE_ARRAY_VALUE") }) else { return nil }
-    let validPlaceholders = ["%{index}", "%{job}", "%{task}", "%{attempt}", "%{node}"]
-    let placeholders = words.flatMap { $0.matches(of: /%\{\w{1,32}\}|\{\}/).map { String($0.output) } }
-    guard let other = placeholders.first(where: { !validPlaceholders.contains($0) }) else { return nil }
-    return LikelyMistake(
-      message: "\(other) isn't replaced",
-      hint: "write %{value} for the value of each task"
-    )
+    func has(_ text: String) -> Bool { command.contains { $0.contains(text) } }
+    guard arrayOptions.eachLine != nil || arrayOptions.fromJson != nil, has("{}"), !has("%{value}"),
+      !has("REEVE_ARRAY_VALUE")
+    else { return nil }
+    return LikelyMistake(message: "{} isn't replaced", hint: "write %{value} for the value of each task")
   }
 
   /// Finds a command such as `docker run`, whose container Reeve can't control.

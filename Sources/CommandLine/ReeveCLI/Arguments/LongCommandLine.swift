@@ -83,7 +83,7 @@ enum LongCommandLine {
 private struct TaskWords {
   /// The options of `TaskOptions` that can be repeated. `unpack` unpacks them.
   private static let repeatableOptions: Set<Substring> = [
-    "--after", "--constraint", "--env", "--input", "--label", "--mount", "--output", "--resource",
+    "--after", "--constraint", "--env", "--input", "--label", "--mount", "--output", "--resource", "--secret",
   ]
 
   private var others: [String] = []
@@ -143,6 +143,7 @@ extension TaskOptions {
     labels = labels.unpacked
     mounts = mounts.unpacked
     outputs = outputs.unpacked
+    secrets = secrets.unpacked
     units = units.unpacked
   }
 }

@@ -179,7 +179,8 @@ struct AgentRole: Command {
     options.allowedInputs = buckets.allowInput
     options.interruptions = spot.options
     options.onReady = { Readiness.report() }
-    try await metrics.serve { [options] in try await runAgent(options) }
+    try await metrics.start()
+    try await runAgent(options)
   }
 
   @concurrent private func runVirtualNodes(_ attributes: [[TaskTemplate.Variable]]) async throws {
@@ -206,7 +207,8 @@ struct AgentRole: Command {
       seed: virtual.seed ?? 1
     )
     Readiness.report()
-    try await metrics.serve { try await runVirtualAgents(options) }
+    try await metrics.start()
+    try await runVirtualAgents(options)
   }
 
   /// The machine's resources, unless options replace them.

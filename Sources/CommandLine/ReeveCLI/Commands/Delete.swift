@@ -11,14 +11,15 @@ struct Delete: Command {
     commandName: "delete",
     abstract: "Delete the output and the files of finished jobs",
     discussion: """
-      Example:
-        reeve delete nightly  Free the disk space of this job
+      Examples:
+        reeve delete nightly           Free the disk space of this job
+        reeve delete --forget nightly  Also remove it from all lists
 
-      Reeve does this by itself 30 days after the end of a job. See --keep-finished of `reeve up` and \
+      Reeve deletes the files by itself 30 days after the end of a job. See --keep-finished of `reeve up` and \
       `reeve server`.
 
-      Published files are deleted, too. The files of --stdout and --stderr stay, and so does the job in \
-      `reeve ps`. `reeve logs` still prints the last lines of failed tasks.
+      Published files are deleted, too. The files of --stdout and --stderr stay. Without --forget, \
+      the job stays in `reeve ps`, and `reeve logs` still prints the last lines of failed tasks.
       """
   )
 
@@ -27,6 +28,14 @@ struct Delete: Command {
   )
   var jobs: [Selector]
 
+  @Flag(
+    help: ArgumentHelp(
+      "Also remove the jobs and their results",
+      discussion: "You can then use their IDs again. They still count in `reeve usage`."
+    )
+  )
+  var forget = false
+
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
@@ -34,15 +43,22 @@ struct Delete: Command {
 
   @concurrent func perform() async throws -> Int32 {
     for job in jobs.unpacked { try job.checkWholeJob("delete") }
-    let count = try await connection.with { client in
+    let response = try await connection.with { client in
       let ids = try await jobs.resolve(client).map(\.job)
       return try await client.change {
-        Int(try await $0.jobs.batchDeleteJobs(.with { $0.jobIds = ids }, options: $0.options).taskCount)
+        try await $0.jobs.batchDeleteJobs(
+          .with { ($0.jobIds, $0.forget) = (ids, forget) },
+          options: $0.options
+        )
       }
     }
+    let count = Int(response.taskCount)
+    for warning in response.warnings { StandardError.notice(warning) }
+    let verb = response.warnings.isEmpty ? "deleted" : "released"
     output.report(
       [Field("ordered", .integer(count))],
-      line: "deleted the files of \(Amounts.count(count, "task"))"
+      line:
+        "\(verb) the files \(forget ? "and records " : "")of \(Amounts.count(count, "task"))"
     )
     return ExitStatus.done
   }

@@ -40,6 +40,7 @@ struct Explain: Command {
       let first = try await client.firstTasks(2, of: selector)
       guard first.count > 1 else {
         show(try await client.explain(first[0].taskID, in: first[0].jobID))
+        self.selector.noticeSkippedArchive()
         if self.selector.isWholeJob, !output.json {
           try await client.job(first[0].jobID).reportFrameworkFailure()
         }

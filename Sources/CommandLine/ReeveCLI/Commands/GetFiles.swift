@@ -40,8 +40,8 @@ struct GetFiles: Command {
   @OptionGroup var output: JSONOption
   @OptionGroup var connection: ConnectionOptions
 
-  /// Tasks whose files are copied at the same time.
-  private static let parallelMax = 8
+  /// Tasks whose files are copied at the same time. Each one needs two round trips.
+  private static let parallelMax = 64
   /// Tasks per page.
   private static let tasksPerPage = 1_000
 
@@ -73,7 +73,9 @@ struct GetFiles: Command {
       } else {
         try await fetchAll(selector, with: fetch, client)
       }
-      return report(try fetch.end())
+      let result = try fetch.end()
+      self.selector.noticeSkippedArchive()
+      return report(result)
     }
   }
 

@@ -42,7 +42,8 @@ struct InstallLogin: Command {
 
   @concurrent func perform() async throws -> Int32 {
     let login = try ClusterLogin(parsing: try read(), from: file == "-" ? "standard input" : file)
-    let cluster = ClusterAddress(addresses: login.addresses, credentials: Credentials(login))
+    var cluster = ClusterAddress(addresses: login.addresses, credentials: Credentials(login))
+    cluster.directory = ClusterAddress.configurationDirectory()
     _ = try await ClusterClient.with(cluster, outagePolicy: try connection.outagePolicy) {
       try await $0.racks()
     }

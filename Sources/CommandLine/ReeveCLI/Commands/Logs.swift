@@ -63,6 +63,7 @@ struct Logs: Command {
     var format = LogLines.Format()
     format.tail = tail
     format.pattern = try grep.map { text throws(Refusal) in try LinePattern(text, field: "--grep") }
+    selector.noticeSkippedArchive()
     return try await connection.with { [format] client in
       var reader = LogReader(
         client: client,

@@ -43,6 +43,7 @@ struct MasterRole: Command {
   @OptionGroup var retention: RetentionOptions
   @OptionGroup var storage: StorageOption
   @OptionGroup var web: WebOptions
+  @OptionGroup var metrics: MetricsOption
   @OptionGroup var local: LocalAccessOption
   @OptionGroup var listening: ListenOption
   @OptionGroup var role: RoleOptions
@@ -64,6 +65,7 @@ struct MasterRole: Command {
         data: data ?? ClusterAddress.dataDirectory(),
         localAccess: local.level,
         http: web.http,
+        metrics: metrics.metrics,
         web: try web.settings(),
         store: try store.url,
         snapshotBytes: snapshots.every,
@@ -71,6 +73,8 @@ struct MasterRole: Command {
         nodeTimeout: losses.nodeTimeout,
         nodeLosses: losses.nodeLosses,
         keepFinished: retention.time,
+        keepHistory: retention.historyTime,
+        archiveAfter: retention.archiveAfter,
         storage: storage.url
       )
     }

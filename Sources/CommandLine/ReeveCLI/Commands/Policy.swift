@@ -62,6 +62,9 @@ struct Policy: Command {
   )
   var reservations: Int?
 
+  @Option(help: ArgumentHelp("Count past usage towards shares, halved after this time", valueName: "time"))
+  var halfLife: String?
+
   @Flag(
     help: ArgumentHelp(
       "Stop and requeue less urgent tasks to make room",
@@ -107,9 +110,9 @@ struct Policy: Command {
       )
     }
     guard let policy else {
-      guard criteria == nil, reservations == nil, !backfill, !preempt else {
+      guard criteria == nil, reservations == nil, halfLife == nil, !backfill, !preempt else {
         throw UsageError(
-          "--criteria, --reservations, --backfill and --preempt need a policy",
+          "--criteria, --reservations, --half-life, --backfill and --preempt need a policy",
           hint: "name it, as in `reeve policy set priority --backfill`"
         )
       }
@@ -131,6 +134,8 @@ struct Policy: Command {
     setting.placement = placement
     setting.reservationsMax = reservations
     try setting.validateReservations(field: "--reservations")
+    if let halfLife { setting.halfLife = try Quantity.duration(halfLife, field: "--half-life") }
+    try setting.validateHalfLife(field: "--half-life")
     try setting.criteria.validate()
     var message = Reeve_Api_V1_Policy(setting)
     if placement == nil { message.placement = .unspecified }

@@ -15,6 +15,7 @@ struct Ps: Command {
       Examples:
         reeve ps                         List current jobs
         reeve ps -a -u ada               List all jobs of a user
+        reeve ps --since 7d --name tile  Search the jobs of the last week
         reeve ps nightly --state failed  List the failed tasks of a job
 
       Without --all, you see jobs that haven't ended, and jobs that ended within the last hour. DONE \
@@ -49,6 +50,7 @@ struct Ps: Command {
   @Flag(name: .shortAndLong, help: "Update the list until you press Ctrl-C")
   var watch = false
 
+  @OptionGroup(title: "Search") var search: SearchOptions
   @OptionGroup var list: ListOptions
   @OptionGroup var connection: ConnectionOptions
 
@@ -57,6 +59,16 @@ struct Ps: Command {
     // The API takes an empty name for all.
     if user == "" { throw UsageError("--user is empty", hint: "name a user, or leave the option out") }
     guard limit > 0 else { throw UsageError.outOfRange("--limit", limit, use: "1 or more") }
+    if queue, let option = search.firstOption {
+      throw UsageError.conflict("--queue", option, hint: "list waiting jobs with `reeve ps --state pending`")
+    }
+    if search.name != nil, selector != nil || node != nil {
+      throw UsageError.conflict(
+        "--name",
+        node == nil ? "a job" : "--node",
+        hint: "leave out --name: it selects jobs, not tasks"
+      )
+    }
     if queue, node != nil {
       throw UsageError.conflict("--queue", "--node", hint: "leave out --node: queued tasks have no node yet")
     }
@@ -70,7 +82,15 @@ struct Ps: Command {
   }
 
   @concurrent func perform() async throws -> Int32 {
-    try await connection.with { client in
+    if node == nil {
+      selector?.noticeSkippedArchive(state: state)
+    } else if all || search.since != nil || search.until != nil {
+      StandardError.notice(
+        "--node lists only running and starting tasks",
+        hint: "see the nodes of ended tasks with `reeve ps JOB`"
+      )
+    }
+    return try await connection.with { client in
       if watch { try await Screen().refreshContinuously(client) { _ in try await show(client) } }
       try await show(client)
       return ExitStatus.done
@@ -97,6 +117,7 @@ struct Ps: Command {
     let filter = Reeve_Api_V1_ListJobsRequest.with {
       ($0.user, $0.recent) = (user ?? "", !all)
       $0.states = Reeve_Api_V1_JobState.allCases.filter { $0.shown == state?.rawValue }
+      search.apply(to: &$0)
     }
     let jobs = try await client.jobs(filter, limit: limit)
     let output = ListOutput<JobRow>(list.format)
@@ -120,9 +141,10 @@ struct Ps: Command {
     if let node { try TaskName.validate(node, of: "node", field: "node") }
     var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: Self.tasksPerPage)
     (request.node, request.includeSettings) = (node ?? "", showsSettings)
+    search.apply(to: &request)
     // With a node, the API rejects the states of ended tasks. Here, they give an empty list.
     if node != nil { request.states = [] }
-    try await client.tasks(request) { page in
+    try await readPages(request, client) { page in
       let tasks = state == nil ? page : page.filter { $0.state.shown == state?.rawValue }
       if showsSettings { try await labels.look(up: Set(tasks.lazy.map(\.jobID)), client) }
       let jobLabels = labels.cached
@@ -134,6 +156,29 @@ struct Ps: Command {
       StandardOutput.flush()
       StandardError.write("hint: see why a task is pending with `reeve explain \(name.shellWord)`\n")
     }
+  }
+
+  /// Tries the caller's own job first, so that only the job of another user costs more calls.
+  private func readPages(
+    _ request: Reeve_Api_V1_ListTasksRequest,
+    _ client: ClusterClient,
+    onPage: @escaping @Sendable ([Reeve_Api_V1_Task]) async throws -> Void
+  ) async throws {
+    let (id, caller) = (request.jobID, client.connection.user)
+    let arrayJob = TaskSelector.indexed(id)?.name
+    guard !watch, !JobID(arrayJob ?? id).isAbsolute else {
+      return try await client.tasks(request, onPage: onPage)
+    }
+    var own = request
+    own.jobID = JobID(id).qualified(by: caller).text
+    do {
+      return try await client.tasks(own, onPage: onPage)
+    } catch let refusal as Refusal where refusal.code == .notFound || refusal.code == .invalid {
+      try await client.tasks(request, onPage: onPage)
+    }
+    var job = try? await client.job(id)
+    if job == nil, let arrayJob { job = try? await client.job(arrayJob) }
+    if let notice = job?.ownerNotice(for: caller) { StandardError.notice(notice) }
   }
 
   private var showsSettings: Bool { list.format != .table && list.format != .name }

@@ -57,7 +57,8 @@ struct RackRole: Command {
       locality: locality.locality ?? .prefer,
       localityWait: locality.localityWait ?? LocalityOptions.defaultWait
     )
-    try await metrics.serve { try await runRack(options) }
+    try await metrics.start()
+    try await runRack(options)
     return ExitStatus.done
   }
 }

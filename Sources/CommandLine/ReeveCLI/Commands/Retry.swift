@@ -11,15 +11,16 @@ struct Retry: Command {
     abstract: "Run failed tasks again",
     discussion: """
       Examples:
-        reeve retry nightly              Run the failed tasks of a job again
-        reeve retry --cancelled nightly  Also run its cancelled tasks
+        reeve retry nightly                Run the failed tasks of a job again
+        reeve retry nightly --memory 8GiB  Give them more memory
+        reeve retry --cancelled nightly    Also run its cancelled tasks
 
-      Tasks that never ran because of the failures run, too. Completed tasks run again only if a \
-      power cut may have destroyed their files. A retried task keeps its ID, waits for its dependencies \
+      Tasks that never ran because of the failures run, too, with their own resources. So do completed tasks \
+      if a power cut may have destroyed their files. A retried task keeps its ID, waits for its dependencies \
       again, and gets its full number of retries.
 
-      The command and the settings stay as you submitted them, and so does the text of a submitted script. To \
-      change them, submit a new job.
+      The command stays as you submitted it, and so does the text of a submitted script. To change it, \
+      use `reeve submit --resume`.
       """
   )
 
@@ -29,17 +30,22 @@ struct Retry: Command {
   @Flag(help: "Also retry cancelled tasks, and those of a stopped job")
   var cancelled = false
 
+  @Flag(help: "Also repeat completed tasks, and replace their outputs")
+  var completed = false
+
+  @OptionGroup var request: RequestOptions
   @OptionGroup var selection: SelectionOptions
   @OptionGroup var output: JSONOption
 
   @concurrent func perform() async throws -> Int32 {
-    let command = TaskChange.retry(alsoCancelled: cancelled)
+    for selector in selection.selectors.unpacked { selector.noticeSkippedArchive() }
+    let command = TaskChange.retry(alsoCancelled: cancelled, alsoCompleted: completed, change: request.change)
     return try await selection.execute(
       command,
       output,
       nothing: "nothing to retry: no selected task has failed"
     ) {
-      "running again: \($0) (same command and settings)"
+      "running again: \($0) (same command\(request.change.isEmpty ? " and settings" : ", new resources"))"
     }
   }
 }

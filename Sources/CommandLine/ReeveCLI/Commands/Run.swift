@@ -17,7 +17,7 @@ struct Run: Command {
       Standard input is passed on. Ctrl-C, SIGTERM and SIGHUP cancel the command, unless you use --keep.
 
       The exit code is that of the command, or 128 + n if signal n ended it. It is 127 or 126 if the \
-      command can't be started, and 125 if it didn't run to its end for another reason.
+      command can't be started, and 125 if it didn't run to its end or its output is incomplete.
       """
   )
 
@@ -46,6 +46,7 @@ struct Run: Command {
     let input = ignoresInput ? StandardInput.InputHead() : try StandardInput.head()
     job.templates[0].standardInput = input.isWhole ? TaskInput(input.bytes) : .stream
     try job.validate()
+    try job.validatePlaceholders()
     try upload?.add(to: &job)
     LikelyMistake.engine(in: job)?.report()
     return try await connection.with { [job] client in

@@ -10,7 +10,7 @@ import SwiftProtobuf
 /// The reason why `reeve run` ends before its task.
 enum RunInterruption {
   case signal(Int32)
-  case outputLost(LostOutput)
+  case outputLost(OutputError)
   /// Standard input can't be sent. The text is the reason.
   case inputLost(String)
 
@@ -59,9 +59,11 @@ struct RunSession: Sendable {
   private let keepsJob: Bool
   private let client: ClusterClient
   private let events = Outbox<Event>()
+  /// Whether the node has discarded output before it was read.
+  private let isCut = LatestValue<Bool>()
 
   /// How long an interrupted process waits for the answer to its submission. The job may run already.
-  private static let submissionTimeout = Duration.seconds(2)
+  private static let submissionTimeout = Duration.seconds(5)
   /// How long a job can wait for its start without a notice.
   private static let silentQueueTime = Duration.seconds(1)
 
@@ -87,7 +89,7 @@ struct RunSession: Sendable {
           if let earlierJob = try await client.earlierJob(submitted, job) {
             StandardError.write("reeve: \(earlierJob.line)\n")
           }
-          if job.givesPriorities { await client.noticeIgnoredPriorities() }
+          if let priority = job.highestGivenPriority { await client.noticeIgnoredPriorities(upTo: priority) }
           if keepsJob {
             Interruption.explain("the job continues", hint: "follow it with `reeve logs -f \(submitted.id)`")
           }
@@ -178,10 +180,11 @@ struct RunSession: Sendable {
     return try await client.logs(logRequest, outagePolicy: outagePolicy) { piece in
       guard isLost.value == nil else { return }
       if let notice = piece.cutNotice(of: id.text) {
+        isCut.value = true
         StandardOutput.flush()
         StandardError.write(notice)
       }
-      do throws(LostOutput) { try TaskOutput.write(piece.bytes, isStderr: piece.isStderr) } catch {
+      do throws(OutputError) { try TaskOutput.write(piece.bytes, isStderr: piece.isStderr) } catch {
         isLost.value = true
         events.post(.interrupted(.outputLost(error)))
       }
@@ -218,7 +221,16 @@ struct RunSession: Sendable {
       return interruption.status
     }
     explain(task)
-    return ExitStatus.of(task: task.failure.outcome, reason: task.failure, status: task.status)
+    let status = ExitStatus.of(task: task.failure.outcome, reason: task.failure, status: task.status)
+    // A task may remove a file of `--stdout`, or name one that can't be read.
+    let isMissing =
+      end.missing.map { $0.code == .unavailable || job.templates[0].outputFiles == .none } ?? false
+    guard isMissing || isCut.value == true, !task.failure.precedesStart, status != ExitStatus.reeveFailed
+    else {
+      return status
+    }
+    StandardError.write("reeve: the command ended with exit code \(status), but its output is incomplete\n")
+    return ExitStatus.reeveFailed
   }
 
   /// Prints the reason of an end that the exit code alone doesn't explain.

@@ -36,6 +36,7 @@ struct ServerRole: Command {
   @OptionGroup var retention: RetentionOptions
   @OptionGroup var storage: StorageOption
   @OptionGroup var web: WebOptions
+  @OptionGroup var metrics: MetricsOption
   @OptionGroup var local: LocalAccessOption
   @OptionGroup var locality: LocalityOptions
   @OptionGroup var log: LogOption
@@ -59,14 +60,14 @@ struct ServerRole: Command {
   }
 
   @concurrent func perform() async throws -> Int32 {
-    store.pass()
+    try store.pass(for: self.data)
     Readiness.begin(awaiting: "the master")
     let dataPath = data ?? ClusterAddress.dataDirectory()
     try makeDirectory(dataPath)
     let data = try wholePath(dataPath)
     let cluster = ClusterAddress(addresses: [address], token: try Token.readOrCreate("\(data)/token"))
     let roles = RoleSupervisor(logs: nil, parentDeathPipe: try ParentDeathPipe())
-    roles.add("master", masterArguments(data))
+    roles.add("master", masterArguments(data) + metrics.arguments)
     do {
       try await waitForMaster(of: cluster, roles)
       if !roles.isEnding {

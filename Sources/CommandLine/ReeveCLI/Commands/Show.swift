@@ -54,15 +54,17 @@ struct Show: Command {
       if timeline {
         let steps = Timeline(try await client.task(selector, details: true))
         StandardOutput.write(isJSON ? JSON.line(.object(steps.fields)) + "\n" : steps.text)
+        self.selector.noticeSkippedArchive()
         return ExitStatus.done
       }
       let jobs = selector.task == nil && selector.label == nil ? try await self.jobs(selector, client) : []
       // People who ask for a job with a single command want to see that command.
       if let job = jobs.first, !isSummary || job.taskCounts.total != 1 || job.open {
-        show(job)
+        try await show(job, client)
       } else {
         let task = try await client.task(selector, details: true)
         show(task, of: try await client.job(task.jobID))
+        self.selector.noticeSkippedArchive()
       }
       return ExitStatus.done
     }
@@ -79,9 +81,10 @@ struct Show: Command {
     }
   }
 
-  private func show(_ job: Reeve_Api_V1_Job) {
+  private func show(_ job: Reeve_Api_V1_Job, _ client: ClusterClient) async throws {
     guard isSummary else { return show(JobRow(job).fields, cancelledBy: job.cancellingUsers) }
-    StandardOutput.write(Summary(job).text)
+    let failures = job.taskCounts.ownFailures > 0 ? try await client.failures(of: job.jobID) : .init()
+    StandardOutput.write(Summary(job, failures: failures).text)
   }
 
   private func show(_ task: Reeve_Api_V1_Task, of job: Reeve_Api_V1_Job) {

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Glibc
+import ReeveAPI
 import ReeveClient
 import ReeveCommandClient
 import ReeveJobFile
@@ -47,16 +48,21 @@ struct Submit: Command {
   private var output: JSONOption { options.output }
 
   @concurrent func perform() async throws -> Int32 {
+    try options.resuming.check()
     var resolvedCommand = self
     if options.opening.open, words.isEmpty, let option = options.files.givenOptions.first {
       throw Self.noCommand(for: option)
     }
-    let upload = try options.files.read(for: &resolvedCommand.options.task)
-    var job = try await resolvedCommand.makeJob()
+    let jobFile = words.isEmpty ? try readFileOption() : nil
+    if options.file == nil, !options.parameters.isEmpty {
+      throw UsageError("--param needs a job file", hint: "add -f FILE, or set a variable with --env")
+    }
+    let upload = try options.files.read(for: &resolvedCommand.options.task, jobFile: jobFile)
+    var job = try await resolvedCommand.makeJob(jobFile)
     try upload?.add(to: &job)
     let inputs = try Upload(ofInputsIn: &job)
     if !output.json { LikelyMistake.engine(in: job)?.report() }
-    if options.dryRun {
+    if options.dryRun, options.resuming.resume == nil {
       wrongPlaceholder?.report()
       output.report(
         [Field("valid", .flag(true)), Field("tasks", .integer(job.count))],
@@ -64,17 +70,29 @@ struct Submit: Command {
       )
       if !output.json, !options.quiet, StandardError.isTerminal {
         StandardOutput.flush()
-        StandardError.notice("--dry-run doesn't check whether a node can run the tasks")
+        StandardError.notice("--dry-run doesn't check secrets, or whether a node can run the tasks")
       }
       return ExitStatus.done
     }
     return try await options.connection.with { [job] client in
+      let resume = try await options.resuming.message(isDryRun: options.dryRun, client)
+      if options.dryRun {
+        let plan = try await client.submit(job, resuming: resume).report ?? Reeve_Api_V1_ResumeReport()
+        output.report(
+          [Field("valid", .flag(true)), Field("tasks", .integer(job.count))] + plan.fields,
+          line: plan.text
+        )
+        if !output.json { plan.reportWarnings() }
+        return ExitStatus.done
+      }
       try await upload?.send(client, isQuiet: options.quiet || output.json)
       try await inputs.send(client, isQuiet: options.quiet || output.json)
-      let submitted = try await client.submit(job)
+      let submitted = try await client.submit(job, resuming: resume)
       report(submitted, job, try await client.earlierJob(submitted, job))
       if !submitted.isDuplicate { wrongPlaceholder?.report(submitted: submitted.id.text) }
-      if !output.json, job.givesPriorities { await client.noticeIgnoredPriorities() }
+      if !output.json, let priority = job.highestGivenPriority {
+        await client.noticeIgnoredPriorities(upTo: priority)
+      }
       guard options.wait else { return ExitStatus.done }
       return try await JobWait(jobs: [submitted.id], quiet: options.quiet || output.json).perform(client)
     }
@@ -85,17 +103,18 @@ struct Submit: Command {
   }
 
   /// Creates the job. If it depends on `last`, the master is asked for that job first.
-  private func makeJob() async throws -> JobSpec {
+  private func makeJob(_ jobFile: [UInt8]?) async throws -> JobSpec {
     var resolvedCommand = self
     resolvedCommand.options.task.after = try await task.namedDependencies(options.connection)
     return try resolvedCommand.makeNamedJob(
+      jobFile,
       try await options.opening.addition(named: task.id, options.connection)
     )
   }
 
-  private func makeNamedJob(_ addition: OpenOptions.Addition?) throws -> JobSpec {
+  private func makeNamedJob(_ jobFile: [UInt8]?, _ addition: OpenOptions.Addition?) throws -> JobSpec {
     guard let first = words.first else {
-      if let file = options.file { return try job(fromFile: file, addition) }
+      if let file = options.file, let jobFile { return try job(fromFile: file, jobFile, addition) }
       return try options.opening.open && task.image == nil ? emptyJob() : job(fromCommand: [], addition)
     }
     // The parser passes these options through, too.
@@ -136,7 +155,9 @@ struct Submit: Command {
         hint: "to use its #SBATCH or #REEVE lines, run `reeve submit \(script.shellWord)`"
       )
     }
-    return try completedJob(job, addition)
+    job = try completedJob(job, addition)
+    try job.validatePlaceholders()
+    return job
   }
 
   /// The script that a command runs, if it has `#SBATCH` or `#REEVE` lines.
@@ -176,14 +197,24 @@ struct Submit: Command {
     return try completedJob(job, nil)
   }
 
-  private func job(fromFile file: String, _ addition: OpenOptions.Addition?) throws -> JobSpec {
+  /// The content of the job file. `nil`: there is none.
+  private func readFileOption() throws -> [UInt8]? {
+    guard let file = options.file else { return nil }
     if let option = (task.optionsReplacedByKeys + arrayOptions.givenOptions + options.inputGiven).first {
       throw UsageError(
         "\(option) can't be combined with a job file",
         hint: "set it in the file, for a task or under `defaults`"
       )
     }
-    let (bytes, submitter) = (try readFile(file), try task.submitterContext())
+    return try readFile(file)
+  }
+
+  private func job(fromFile file: String, _ bytes: [UInt8], _ addition: OpenOptions.Addition?) throws
+    -> JobSpec
+  {
+    let (submitter, fileOptions) = (
+      try task.submitterContext(), try task.fileOptions(parameters: options.parameters)
+    )
     var job: JobSpec
     do {
       job = try readJobFile(
@@ -191,7 +222,8 @@ struct Submit: Command {
         id: addition?.job ?? task.id.map { JobID($0) },
         addition: addition?.name ?? "",
         user: "",
-        submitter: submitter
+        submitter: submitter,
+        options: fileOptions
       )
     } catch {
       // A job file can start with #!, too.
@@ -221,8 +253,13 @@ struct Submit: Command {
     ]
     let duplicateNote = submitted.isDuplicate ? " (already submitted)" : ""
     let actionText = !job.addition.isEmpty ? "added to" : job.isOpen ? "opened" : "submitted"
-    let line = "\(actionText) job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))\(duplicateNote)"
-    output.report(fields, line: options.quiet ? submitted.id.text : earlierJob?.line ?? line)
+    var line = "\(actionText) job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))\(duplicateNote)"
+    if let plan = submitted.report { line += "\n" + plan.text }
+    output.report(
+      fields + (submitted.report?.fields ?? []),
+      line: options.quiet ? submitted.id.text : earlierJob?.line ?? line
+    )
+    if !output.json { submitted.report?.reportWarnings() }
   }
 }
 
@@ -232,6 +269,7 @@ struct SubmitOptions: ParsableArguments {
   @OptionGroup var files: UploadOptions
   @OptionGroup var arrayOptions: ArrayOptions
   @OptionGroup var opening: OpenOptions
+  @OptionGroup var resuming: ResumeOptions
 
   @Option(
     name: [.customShort("f"), .customLong("file")],
@@ -239,6 +277,12 @@ struct SubmitOptions: ParsableArguments {
     completion: .file()
   )
   var file: String?
+
+  @Option(
+    name: .customLong("param"),
+    help: ArgumentHelp("Set a parameter of the job file (repeatable)", valueName: "name=value")
+  )
+  var parameters: [String] = []
 
   @Option(
     help: ArgumentHelp(

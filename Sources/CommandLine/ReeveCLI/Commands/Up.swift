@@ -154,7 +154,7 @@ struct Up: Command {
     if detach, !inBackground { return try await BackgroundStart.run() }
     parentDeathPipe.follow()
     Readiness.begin(awaiting: "the nodes")
-    store.pass()
+    try store.pass(for: data)
     let givenAddress = try address.map { text throws(Refusal) in try Address(parsing: text) }
     let attributesOfNodes = try attributes.ofNodes(nodeCount)
     let unitsOfNodes =

@@ -81,7 +81,7 @@ struct JobWait: Sendable {
       continues,
       hint: "wait again with `reeve wait \(names)`"
     )
-    let display = ProgressDisplay(jobs: jobs.count, quiet: quiet)
+    let display = ProgressDisplay(jobs: jobs.count, quiet: quiet, caller: client.connection.user)
     let endedJobs = try await withThrowingTaskGroup(of: [Reeve_Api_V1_Job]?.self) { group in
       group.addTask {
         try await client.watch(

@@ -2,6 +2,7 @@ import ReeveAPI
 import ReeveClient
 import ReeveModel
 import ReeveOutput
+import ReeveRuntime
 import Synchronization
 
 /// The files that a command has fetched.
@@ -46,6 +47,9 @@ final class SandboxFetch: Sendable {
   let overwrites: Bool
   let outagePolicy: OutagePolicy
   private let state = Mutex(State())
+  /// Limits the copies above `smallBytes`, because the master buffers some megabytes for each.
+  private let largeCopies = AsyncSemaphore(8)
+  private static let smallBytes: Int64 = 1 << 20
 
   private struct State {
     var result = FetchResult()
@@ -87,6 +91,8 @@ final class SandboxFetch: Sendable {
     let target = try TargetDirectory(directory, for: listedFiles, overwrites: overwrites, conflictHint: hint)
     notice(target.plan.omitted.filter { !$0.isFailure }, of: task)
     defer { add(target.result, target.plan, of: task) }
+    let pass = target.plan.bytes > Self.smallBytes ? await largeCopies.pass() : nil
+    defer { pass?.release() }
     try await client.connection.copy(sandbox, to: target, outagePolicy: outagePolicy)
   }
 

@@ -14,10 +14,14 @@ struct Upload: Sendable {
   private static let silentMax = Duration.seconds(2)
 
   /// Reads all files of the directory that `--upload` names.
-  init(ofDirectory path: String) throws {
+  init(ofDirectory path: String, jobFile: [UInt8]?) throws {
     do {
       let directory = try UploadDirectory(path, option: "--upload")
-      archives = try directory.files().dividedIntoArchives().map(directory.pack)
+      let packed = try directory.pack(jobFile: jobFile)
+      archives = packed.archives
+      for warning in packed.warnings {
+        StandardError.notice(warning, hint: "if tasks don't need it, add it to .reeveignore")
+      }
     } catch let refusal as Refusal { throw UsageError(refusal.message, hint: refusal.hint) }
   }
 
@@ -41,7 +45,7 @@ struct Upload: Sendable {
 
   /// Gives the files to all tasks of a job.
   func add(to job: inout JobSpec) throws {
-    let names = archives.map { DataName(upload: $0.checksum).description }
+    let names = archives.map { DataName.input(upload: $0.checksum, digest: $0.digest) }
     for i in job.templates.indices { job.templates[i].inputs += names }
     try job.validate()
   }

@@ -16,10 +16,10 @@ struct OptionLayout {
 
   private static let tasks = OptionLayout(
     titles: [
-      ("Job", "file name id label wait dry-run keep open job"),
+      ("Job", "file param name id label wait dry-run resume rerun keep open job"),
       ("Resources", "cpus memory gpus time memory-max disk resource exclusive"),
       ("Arrays", "array each-line from-json max-failures"),
-      ("Environment", "directory sandbox env env-all stdin no-stdin"),
+      ("Environment", "directory sandbox env env-all secret stdin no-stdin"),
       ("Container", "image driver mount network pull"),
       ("Where it runs", "constraint apart apart-by placement allow-pending"),
       ("Dependencies and order", "after priority begin deadline hold"),

@@ -47,7 +47,8 @@ struct ConnectionOptions: ParsableArguments {
     guard let earlyConnection = await EarlyConnection.takeClient() else {
       return try await ClusterClient.with(try await cluster(), outagePolicy: try outagePolicy, body: body)
     }
-    let client = ClusterClient(ReeveClient(continuing: earlyConnection, outagePolicy: try outagePolicy))
+    earlyConnection.outagePolicy = try outagePolicy
+    let client = ClusterClient(earlyConnection)
     defer { client.close() }
     return try await body(client)
   }

@@ -49,7 +49,7 @@ struct AgentCredentials: Sendable {
         hint: "run `reeve nodes invite` on the master, and start the agent with the command that it prints"
       )
     }
-    let (masters, token) = try locator.find()
+    let (masters, token) = try locator.find(storedIn: directory)
     (self.masters, joined) = (masters, nil)
     certificate = ProcessCertificate(ProcessName(.node, node), issuedBy: Authority(token))
   }
@@ -66,6 +66,6 @@ struct AgentCredentials: Sendable {
         hint: "check the network, or set --address"
       )
     }
-    return AgentReach(address: Address(host: host, port: 0))
+    return AgentReach(address: Address(host: host, port: 0), followsRoute: true)
   }
 }

@@ -24,11 +24,17 @@ struct MasterLocator: ParsableArguments {
   )
   var tokenFile: String?
 
-  func find() throws -> (MasterEndpoints, Token) {
+  /// - Parameter directory: Keeps the addresses that are learned later.
+  /// - Returns: The masters, and the cluster's token.
+  /// - Throws: If the addresses or the token can't be read.
+  func find(storedIn directory: String? = ClusterAddress.configurationDirectory()) throws -> (
+    MasterEndpoints, Token
+  ) {
     let addresses = try master.map { try [Address](parsing: $0, field: "--master") }
     let path = tokenFile ?? ClusterAddress.tokenFile()
     return (
-      MasterEndpoints(try addresses ?? ClusterAddress.findMasters().addresses), try Token.readTrusted(path)
+      MasterEndpoints(try addresses ?? ClusterAddress.findMasters().addresses, storedIn: directory),
+      try Token.readTrusted(path)
     )
   }
 }

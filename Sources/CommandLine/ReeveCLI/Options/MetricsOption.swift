@@ -1,11 +1,10 @@
 import ArgumentParser
-import Logging
 import ReeveGateway
 import ReeveRuntime
 import ReeveModel
 import ReeveOutput
 
-/// The option to serve metrics, for roles without an HTTP API.
+/// The option to serve metrics.
 struct MetricsOption: ParsableArguments {
   @Option(
     help: ArgumentHelp(
@@ -16,16 +15,10 @@ struct MetricsOption: ParsableArguments {
   )
   var metrics: Address?
 
-  /// Serves metrics while `body` runs.
-  @concurrent func serve(
-    while body: @escaping @Sendable @concurrent () async throws -> Void
-  ) async throws {
-    guard let metrics else { return try await body() }
-    try await withThrowingTaskGroup(of: Void.self) { group in
-      group.addTask { try await serveMetrics(at: metrics, log: Logger(label: "reeve.metrics")) }
-      group.addTask { try await body() }
-      defer { group.cancelAll() }
-      try await group.next()
-    }
+  var arguments: [String] { metrics.map { ["--metrics", "\($0)"] } ?? [] }
+
+  /// Serves the metrics until the process ends.
+  func start() async throws {
+    if let metrics { try await startMetricsServer(at: metrics) }
   }
 }

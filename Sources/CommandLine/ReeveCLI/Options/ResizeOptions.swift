@@ -2,7 +2,7 @@ import ArgumentParser
 import ReeveModel
 import ReeveOutput
 
-/// Options for the new resources of a running task.
+/// Options for the new resources of a task.
 struct ResizeOptions: ParsableArguments {
   @Option(
     parsing: .unconditional,
@@ -30,18 +30,33 @@ struct ResizeOptions: ParsableArguments {
 
   private static func bytes(_ text: String) throws(Refusal) -> Int64 { try Quantity.bytes(text, field: "") }
 
-  func validate() throws {
-    guard memory == nil, cpus == nil, disk == nil else { return }
-    throw UsageError("missing new resources", hint: "give --memory, --cpus or --disk, such as --memory +2GiB")
-  }
-
   var change: ResourceChange { ResourceChange(cpuMillis: cpus, memory: memory, disk: disk) }
 }
 
+/// Options for the new resources and the new time limit of tasks.
+struct RequestOptions: ParsableArguments {
+  @OptionGroup var size: ResizeOptions
+
+  @Option(
+    parsing: .unconditional,
+    help: ArgumentHelp("New time limit, such as 2h, or a change, such as +30m", valueName: "time"),
+    transform: { try ResourceChange.Amount(parsing: $0, microseconds) }
+  )
+  var time: ResourceChange.Amount?
+
+  private static func microseconds(_ text: String) throws(Refusal) -> Int64 {
+    try Quantity.duration(text, field: "").microseconds
+  }
+
+  var change: ResourceChange {
+    ResourceChange(cpuMillis: size.cpus, memory: size.memory, disk: size.disk, time: time)
+  }
+}
+
 extension Resources {
-  /// The resources as a line of text.
+  /// The resources as a line of text, without its end.
   var line: String {
     "\(Amounts.cpuCount(cpuMillis)), \(Quantity.text(bytes: memory)) memory, "
-      + "\(Quantity.text(bytes: disk)) disk\n"
+      + "\(Quantity.text(bytes: disk)) disk"
   }
 }

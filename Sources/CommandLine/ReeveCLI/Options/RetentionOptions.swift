@@ -1,7 +1,8 @@
 import ArgumentParser
+import ReeveMaster
 import ReeveModel
 
-/// Options for the files of finished jobs.
+/// Options for the files and records of finished jobs.
 struct RetentionOptions: ParsableArguments {
   @Option(
     name: .customLong("keep-finished"),
@@ -10,13 +11,39 @@ struct RetentionOptions: ParsableArguments {
   )
   var keptFor: TimeSpan?
 
+  @Option(
+    help: ArgumentHelp("Time to keep ended jobs in the archive (default: 400d)", valueName: "time"),
+    transform: { try Quantity.duration($0, field: "") }
+  )
+  var keepHistory: TimeSpan?
+
+  @Option(help: ArgumentHelp("Ended jobs to keep in memory (default: 10000)", valueName: "n"))
+  var archiveAfter: Int?
+
   func validate() throws {
-    guard let keptFor, !Limits.fileRetention.contains(keptFor) else { return }
-    throw UsageError.outOfRange("--keep-finished", Quantity.text(keptFor), use: "1s to 3650d, such as 30d")
+    for case (let option, let time?) in [("--keep-finished", keptFor), ("--keep-history", keepHistory)]
+    where !Limits.fileRetention.contains(time) {
+      throw UsageError.outOfRange(option, Quantity.text(time), use: "1s to 3650d, such as 30d")
+    }
+    if time > historyTime {
+      throw UsageError.outOfRange(
+        "--keep-history",
+        Quantity.text(historyTime),
+        use: "at least the time of --keep-finished"
+      )
+    }
+    if let archiveAfter, !(0...1_000_000).contains(archiveAfter) {
+      throw UsageError.outOfRange("--archive-after", archiveAfter, use: "0 to 1000000")
+    }
   }
 
-  var time: TimeSpan { keptFor ?? Limits.defaultFileRetention }
+  // Files can't be read without their job, so each default yields to the other option.
+  var time: TimeSpan { keptFor ?? min(Limits.defaultFileRetention, historyTime) }
+  var historyTime: TimeSpan { keepHistory ?? max(MasterOptions.defaultKeepHistory, keptFor ?? .zero) }
 
   /// The options for another process of this program.
-  var arguments: [String] { ["--keep-finished", Quantity.text(time)] }
+  var arguments: [String] {
+    let times = ["--keep-finished", Quantity.text(time), "--keep-history", Quantity.text(historyTime)]
+    return times + (archiveAfter.map { ["--archive-after", "\($0)"] } ?? [])
+  }
 }

@@ -42,7 +42,9 @@ struct SelectionOptions: ParsableArguments {
     let count = try await connection.with { client in
       let selectors = try await selectors.resolve(client, state: state, user: user)
       let count = try await client.apply(change, to: selectors)
-      if case .priority = change, count > 0, !output.json { await client.noticeIgnoredPriorities() }
+      if case .priority(let priority) = change, count > 0, !output.json {
+        await client.noticeIgnoredPriorities(upTo: priority)
+      }
       return count
     }
     output.report(

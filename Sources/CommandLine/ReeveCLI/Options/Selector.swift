@@ -52,12 +52,21 @@ struct Selector: ExpressibleByArgument, Sendable {
     do throws(Refusal) {
       // Array indices may contain commas, which aren't allowed in job names.
       let name = JobID(job)
-      if job != "last", TaskSelector.indexed(job) == nil { try name.validate() }
+      if job != "last", TaskSelector.indexed(job) == nil { try name.validateReference() }
       if let task { try TaskName.validate(task, of: "task", field: "") }
     } catch { throw UsageError(error.message, hint: error.hint) }
   }
 
   var isWholeJob: Bool { label == nil && task == nil && TaskSelector.indexed(job) == nil }
+
+  /// Tells the user that a label finds only the tasks in the master's memory.
+  func noticeSkippedArchive(state: ShownState? = nil) {
+    guard label != nil, state != .pending, state != .running else { return }
+    StandardError.notice(
+      "\(text) selects no tasks of archived jobs",
+      hint: "name old jobs by their ID; `reeve ps --all --json` lists them with their labels"
+    )
+  }
 
   /// Throws unless this selector names one whole job.
   func checkWholeJob(_ commandName: String) throws {
@@ -112,6 +121,14 @@ struct Selector: ExpressibleByArgument, Sendable {
       )
     }
     return newest.jobID + job.dropFirst("last".count)
+  }
+}
+
+extension Reeve_Api_V1_Job {
+  /// Says that an ID without an owner has led to this job of another user. `nil`: it hasn't.
+  func ownerNotice(for caller: String) -> String? {
+    guard user != caller, !user.isEmpty, !JobID(jobID).isAbsolute else { return nil }
+    return "you have no job \(jobID.quoted), so this is \(user)@\(jobID)"
   }
 }
 

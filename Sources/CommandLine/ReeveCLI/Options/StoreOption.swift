@@ -14,7 +14,8 @@ struct StoreOption: ParsableArguments {
   @Option(
     help: ArgumentHelp(
       "Keep the journal in this etcd cluster [env: REEVE_STORE]",
-      discussion: "Write etcd://HOST:PORT,HOST:PORT. Masters on several machines need it.",
+      discussion: "Write etcd://HOST:PORT,HOST:PORT. Masters on several machines need it. "
+        + "If etcd is far away, add ?lease=10s (default: 3s).",
       valueName: "url"
     ),
     transform: { text in
@@ -32,8 +33,11 @@ struct StoreOption: ParsableArguments {
     get throws { try (store ?? ClusterAddress.variable(Self.variable)).map { try EtcdURL(parsing: $0) } }
   }
 
-  /// Passes the store on to child processes.
-  func pass() { if let store { setenv(Self.variable, store, 1) } }
+  /// Checks that the store suits the data directory, and passes it on to child processes.
+  func pass(for data: String?) throws {
+    try StoreLayout(data ?? ClusterAddress.dataDirectory()).check(usesEtcd: url != nil)
+    if let store { setenv(Self.variable, store, 1) }
+  }
 }
 
 extension Refusal {

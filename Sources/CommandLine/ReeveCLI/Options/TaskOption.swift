@@ -9,9 +9,9 @@ struct TaskOption {
   /// Takes the value from the second argument, unless the first one has its own. Lists are joined.
   let fill: (inout TaskOptions, TaskOptions) -> Void
 
-  init<Value>(_ name: String, _ value: WritableKeyPath<TaskOptions, Value?>) {
+  init<Value>(_ name: String, _ value: WritableKeyPath<TaskOptions, Value?>, isForFiles: Bool = false) {
     self.name = name
-    isForFiles = false
+    self.isForFiles = isForFiles
     isGiven = { $0[keyPath: value] != nil }
     fill = { $0[keyPath: value] = $0[keyPath: value] ?? $1[keyPath: value] }
   }
@@ -23,9 +23,14 @@ struct TaskOption {
     fill = { $0[keyPath: flag] = $0[keyPath: flag] || $1[keyPath: flag] }
   }
 
-  init(_ name: String, _ list: WritableKeyPath<TaskOptions, [String]>, joins: Bool = true) {
+  init(
+    _ name: String,
+    _ list: WritableKeyPath<TaskOptions, [String]>,
+    joins: Bool = true,
+    isForFiles: Bool = false
+  ) {
     self.name = name
-    isForFiles = false
+    self.isForFiles = isForFiles
     isGiven = { !$0[keyPath: list].isEmpty }
     fill = {
       let ownValues = $0[keyPath: list]

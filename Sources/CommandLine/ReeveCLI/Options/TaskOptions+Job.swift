@@ -36,6 +36,29 @@ extension TaskOptions {
     return job
   }
 
+  /// The options that apply to a job file. `parameters` are the values of `--param`.
+  func fileOptions(parameters: [String]) throws -> JobFileOptions {
+    var options = JobFileOptions()
+    for text in parameters {
+      guard let parameter = TaskTemplate.Variable(parsing: text) else {
+        throw UsageError(
+          "invalid parameter \(text.quoted) for --param",
+          hint: "write NAME=VALUE, such as size=10"
+        )
+      }
+      guard options.parameters.updateValue(parameter.value, forKey: parameter.name) == nil else {
+        throw UsageError(
+          "--param sets \(parameter.name.quoted) twice",
+          hint: "set it once, and write a list as a,b"
+        )
+      }
+    }
+    (options.environment, options.secrets) = (try variables(), secrets)
+    (options.priority, options.beginTime) = (priority, begin)
+    options.dependencies = try after.map { try Self.outerDependency($0) }
+    return options
+  }
+
   static func lastPart(of path: String) -> String { path.split(separator: "/").last.map(String.init) ?? path }
 
   func jobLabels() throws -> [TaskTemplate.Variable] {
@@ -66,6 +89,7 @@ extension TaskOptions {
     var template = TaskTemplate(
       command: command,
       environment: try variables(),
+      secrets: Set(secrets).sorted(),
       inheritedEnvironment: context.environment,
       umask: context.umask,
       standardInput: .empty,

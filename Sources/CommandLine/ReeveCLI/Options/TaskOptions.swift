@@ -146,6 +146,12 @@ struct TaskOptions: ParsableArguments {
   var envAll = false
 
   @Option(
+    name: .customLong("secret"),
+    help: ArgumentHelp("Set a variable from `reeve secret` (repeatable)", valueName: "name")
+  )
+  var secrets: [String] = []
+
+  @Option(
     name: .customLong("label"),
     help: ArgumentHelp("Label of the job (repeatable)", valueName: "name=value")
   )
@@ -292,13 +298,15 @@ struct TaskOptions: ParsableArguments {
       .init("--disk", \.disk), .init("--constraint", \.constraints),
       .init("--placement", \.placement), .init("--gpus", \.gpus), .init("--resource", \.units),
       .init("--exclusive", \.exclusive), .init("--apart", \.apart), .init("--apart-by", \.apartBy),
-      .init("--priority", \.priority), .init("--time", \.time), .init("--deadline", \.deadline),
-      .init("--begin", \.begin),
+      .init("--priority", \.priority, isForFiles: true), .init("--time", \.time),
+      .init("--deadline", \.deadline),
+      .init("--begin", \.begin, isForFiles: true),
       .init("--grace", \.grace), .init("--on-node-loss", \.onNodeLoss),
-      .init("--env", \.environment), .init("--env-all", \.envAll, isForFiles: true),
+      .init("--env", \.environment, isForFiles: true), .init("--env-all", \.envAll, isForFiles: true),
+      .init("--secret", \.secrets, isForFiles: true),
       .init("--directory", \.directory), .init("--sandbox", \.sandbox, isForFiles: true),
       .init("--stdout", \.stdout), .init("--stderr", \.stderr), .init("--append-output", \.appendOutput),
-      .init("--after", \.after, joins: false), .init("--retries", \.retries),
+      .init("--after", \.after, joins: false, isForFiles: true), .init("--retries", \.retries),
       .init("--retry-delay", \.retryDelay), .init("--retry-on", \.retryOn),
       .init("--warn", \.warn), .init("--checkpoint", \.checkpoint),
       .init("--checkpoint-every", \.checkpointEvery), .init("--checkpoint-warn", \.checkpointWarn),

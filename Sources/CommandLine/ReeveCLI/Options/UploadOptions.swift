@@ -8,7 +8,7 @@ struct UploadOptions: ParsableArguments {
     parsing: .next,
     help: ArgumentHelp(
       "Start in a copy of a directory (default for <dir>: the current one)",
-      discussion: "Files that Git ignores aren't copied, and the limit is 100MiB.",
+      discussion: ".gitignore and .reeveignore exclude files. The limit is 100MiB.",
       valueName: "dir"
     ),
     completion: .directory
@@ -20,7 +20,7 @@ struct UploadOptions: ParsableArguments {
 
   /// Reads the files, and lets tasks start in their sandboxes.
   /// - Returns: `nil` if the option isn't given.
-  func read(for task: inout TaskOptions) throws -> Upload? {
+  func read(for task: inout TaskOptions, jobFile: [UInt8]? = nil) throws -> Upload? {
     guard let upload else { return nil }
     if task.directory != nil {
       throw UsageError.conflict(
@@ -30,6 +30,6 @@ struct UploadOptions: ParsableArguments {
       )
     }
     task.sandbox = true
-    return try Upload(ofDirectory: upload)
+    return try Upload(ofDirectory: upload, jobFile: jobFile)
   }
 }

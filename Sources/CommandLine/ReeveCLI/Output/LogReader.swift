@@ -179,7 +179,9 @@ struct LogReader: Sendable {
     if last.mayLackOutput { summary.notePowerCut(of: last) }
     // Without a chosen attempt, it is enough if other tasks have output.
     let couldNotStart = last.failure.precedesStart && attempt == nil && end.missing != nil
-    if last.hasRun, !couldNotStart {
+    if attempt == nil, let reason = last.missingInputReason {
+      summary.skip(last, because: reason)
+    } else if last.hasRun, !couldNotStart {
       summary.add(end, matches: matches)
     } else {
       summary.skip(last, because: end.missing)

@@ -85,6 +85,17 @@ extension Reeve_Api_V1_Task {
     return powerCut && !(isSynced && details.stdoutPath.isEmpty && details.stderrPath.isEmpty)
   }
 
+  /// The error if the last attempt ended without its inputs. Agents give such an attempt no run time.
+  var missingInputReason: Refusal? {
+    guard failure == .dataMissing || failure == .dataUnavailable, hasStartTime, startTime.wall == endTime.wall
+    else { return nil }
+    return Refusal(
+      .notFound,
+      "\(fullName) has no output, because it couldn't start without its inputs",
+      hint: "see the reason with `reeve show \(fullName.shellWord)`"
+    )
+  }
+
   fileprivate var reasonForNoOutput: Refusal {
     guard state.isTerminal else {
       return Refusal(

@@ -13,14 +13,17 @@ final class ProgressDisplay: Sendable {
     var pace: UpdatePace
     var isLineOpen = false
     var hasEnded = false
+    var ownerNotices: Set<String> = []
   }
 
   private let state: Mutex<State>
   private let isQuiet: Bool
   private let isTerminal = StandardError.isTerminal
   private let jobs: Int
+  private let caller: String
 
-  init(jobs: Int, quiet: Bool) {
+  init(jobs: Int, quiet: Bool, caller: String) {
+    self.caller = caller
     self.jobs = jobs
     isQuiet = quiet
     let now = BootClock.boot()
@@ -31,6 +34,10 @@ final class ProgressDisplay: Sendable {
   }
 
   func recordProgress(_ job: Reeve_Api_V1_Job) {
+    if let notice = job.ownerNotice(for: caller), state.withLock({ $0.ownerNotices.insert(notice).inserted })
+    {
+      printMessage("reeve: \(notice)")
+    }
     let now = BootClock.boot()
     let delay = state.withLock { state -> TimeSpan? in
       state.progress.recordProgress(job)

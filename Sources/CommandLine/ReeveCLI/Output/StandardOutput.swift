@@ -30,15 +30,15 @@ package enum StandardOutput {
   }
 
   /// Writes at once, for a command that must clean up after a failed write.
-  /// - Throws: `LostOutput` if the text can't be written.
-  package static func writeNow(_ text: String) throws(LostOutput) {
+  /// - Throws: `OutputError` if the text can't be written.
+  package static func writeNow(_ text: String) throws(OutputError) {
     flush()
     try TaskOutput.write(Array(text.utf8), isStderr: false)
   }
 
   /// Writes at once. A closed pipe is ignored, because the command continues without a reader.
-  /// - Throws: `LostOutput` if the text can't be written for another reason.
-  static func announce(_ text: String) throws(LostOutput) {
+  /// - Throws: `OutputError` if the text can't be written for another reason.
+  static func announce(_ text: String) throws(OutputError) {
     do { try writeNow(text) } catch { if error.reason != EPIPE { throw error } }
   }
 
@@ -52,7 +52,7 @@ package enum StandardOutput {
 }
 
 /// Output that can't be written, such as to a full disk.
-package struct LostOutput: Error, CustomStringConvertible {
+package struct OutputError: Error, CustomStringConvertible {
   let stream: String
   /// The value of `errno`.
   let reason: Int32
@@ -68,9 +68,9 @@ package struct LostOutput: Error, CustomStringConvertible {
 
 /// Output of a task that is passed on at once.
 enum TaskOutput {
-  static func write(_ bytes: [UInt8], isStderr: Bool) throws(LostOutput) {
+  static func write(_ bytes: [UInt8], isStderr: Bool) throws(OutputError) {
     guard !writeAll(bytes, to: isStderr ? STDERR_FILENO : STDOUT_FILENO) else { return }
-    throw LostOutput(stream: isStderr ? "standard error" : "standard output", reason: errno)
+    throw OutputError(stream: isStderr ? "standard error" : "standard output", reason: errno)
   }
 }
 
@@ -100,7 +100,7 @@ enum StandardError {
 
 /// Ends the process after a failed write, with `errno` as the reason.
 private func abandon(_ stream: String) -> Never {
-  let loss = LostOutput(stream: stream, reason: errno)
+  let loss = OutputError(stream: stream, reason: errno)
   loss.report()
   _exit(loss.status)
 }

@@ -70,7 +70,7 @@ extension LocalCluster {
   }
 
   /// Prints the variables of the cluster.
-  /// - Throws: `LostOutput` if that fails, because a script would wait for the text forever.
+  /// - Throws: `OutputError` if that fails, because a script would wait for the text forever.
   private func printVariables(_ cluster: ClusterAddress) throws {
     // The first line is a comment, so that a shell can read the whole text.
     let text = """

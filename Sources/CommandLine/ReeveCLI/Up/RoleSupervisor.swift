@@ -95,7 +95,9 @@ final class RoleSupervisor: Sendable {
         return (isOver, state.roles.compactMap(\.due).min() ?? state.deadline)
       }
       if isOver { break }
-      for signal in SignalPipe.wait(events, until: next) where signal != SIGCHLD { interrupted() }
+      if let logs { LogRotation.rotateLogs(in: logs) }
+      let wakeAt = next ?? BootClock.boot() + LogRotation.interval
+      for signal in SignalPipe.wait(events, until: wakeAt) where signal != SIGCHLD { interrupted() }
     }
     ended.fulfill(())
   }

@@ -88,10 +88,14 @@ struct Trouble {
     }
   }
 
-  /// Waits until the leader has synchronized with all racks.
+  /// Waits until the leader has synchronized with all racks, and these have heard their nodes.
   private static func waitForRecovery(_ client: ClusterClient) async throws {
     while (try? await client.racks())?.allSatisfy({ $0.state == .connected }) != true {
       try await Task.sleep(for: .milliseconds(50))
+    }
+    // A rack registers without its late nodes. Its earlier launches wait until it has heard all of them.
+    while (try? await client.nodes())?.allSatisfy({ $0.state != .unknown }) != true {
+      try await Task.sleep(for: .milliseconds(250))
     }
   }
 

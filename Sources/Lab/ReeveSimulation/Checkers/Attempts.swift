@@ -12,7 +12,7 @@ struct Attempts: Checker {
     case .termBegan(let term):
       return term > ledger.highestTerm ? [] : ["term \(term) follows \(ledger.highestTerm)"]
     case .assigned(_, let first, let tasks): return assigned(tasks, from: first, ledger)
-    case .returned(let attempts), .lost(let attempts):
+    case .returned(let attempts), .lost(let attempts, _):
       return attempts.flatMap { mustBeCurrent($0.attempt, of: $0.task, "taken back", ledger) }
     case .started(let starts):
       return starts.flatMap { mustBeCurrent($0.attempt, of: $0.task, "started", ledger) }
@@ -32,10 +32,13 @@ struct Attempts: Checker {
     case .jobClosed: return []
     case .nodeAwaited(let attempts):
       return attempts.flatMap { mustBeCurrent($0.name.attempt, of: $0.name.task, "awaited", ledger) }
-    case .endOrdered, .held, .released, .prioritySet, .roundBegan, .policySet, .rackGranted, .nodePlaced,
-      .nodeMarked, .nodeReturned, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten, .frameworkSubscribed,
+    case .endOrdered, .held, .released, .prioritySet, .roundBegan, .resized, .outputsLost, .policySet,
+      .rackGranted, .nodePlaced,
+      .nodeMarked, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .jobsArchived, .jobUnarchived,
+      .jobsForgotten, .nodeKept, .nodeForgotten,
+      .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged, .writesSettled:
+      .roleSet, .roleForgotten, .limitChanged, .accessChanged, .commanded, .poolChanged, .writesSettled:
       return []
     }
   }

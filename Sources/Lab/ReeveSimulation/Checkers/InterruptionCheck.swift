@@ -36,7 +36,7 @@ struct InterruptionCheck: Checker {
       } else {
         interruptedNodeNames.remove(machine.node)
       }
-    case .lost(let attempts):
+    case .lost(let attempts, _):
       return attempts.filter {
         interruptedNodeNames.contains(nodesByAttempt[$0.attempt].flatMap { ledger.nodeNames[$0] } ?? "")
       }

@@ -15,6 +15,11 @@ struct Launches: Checker {
         return ["\(spawn.attempt) is launched on node \(agent), and runs on node \(other)"]
       }
       if ended.contains(spawn.attempt) { return ["\(spawn.attempt) is launched again after its end"] }
+      if ledger.isCurrent(spawn.attempt), let request = ledger.task(spawn.task)?.assignedTemplate,
+        request.resources != spawn.template.resources || request.timeLimit != spawn.template.timeLimit
+      {
+        return ["\(spawn.attempt) is launched with another request than its task has on record"]
+      }
       let task = ledger.task(of: spawn.attempt)
       return task == spawn.task
         ? [] : ["\(spawn.attempt) of task \(spawn.task) is launched, and not on record"]

@@ -14,7 +14,7 @@ struct Losses: Checker {
     switch event {
     case .durable(.assigned(_, let first, let tasks)):
       for offset in tasks.indices { assignedAt[first.advanced(by: offset)] = declarations }
-    case .durable(.lost(let attempts)): return attempts.compactMap { hasNoCause($0.attempt) }
+    case .durable(.lost(let attempts, _)): return attempts.compactMap { hasNoCause($0.attempt) }
     case .declaredLost(let node, _, _, _):
       declarations += 1
       if let name = ledger.nodeNames[node] { declaredAt[name] = declarations }

@@ -6,13 +6,19 @@ import ReeveModel
 struct OrderedEnds: Checker {
   static let invariant = "an end after a signal carries the reason of the order"
   private var reasons: [AttemptID: FailureReason] = [:]
+  /// The reasons of the master's orders. Nodes get each of these as a cancel.
+  private var journaledReasons: [AttemptID: FailureReason] = [:]
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     if case .signalled(let attempt, let reason) = event { reasons[attempt] = reasons[attempt] ?? reason }
+    if case .durable(.endOrdered(let tasks, let reason)) = event {
+      for task in tasks.compactMap({ ledger.task($0) }) { journaledReasons[task.attempt] = reason }
+    }
     guard case .durable(.ended(let ends)) = event else { return [] }
     return ends.compactMap { end in
       guard let reason = reasons[end.attempt], end.reason != reason else { return nil }
-      // A journaled cancel has precedence, and the master itself decides that a node is lost.
+      // A journaled order has precedence, and the master itself decides that a node is lost.
+      guard end.reason != journaledReasons[end.attempt] else { return nil }
       guard end.reason.outcome != .cancelled, end.reason != .nodeLost else { return nil }
       return "\(end.attempt) was told to end for \(reason), and is on record with \(end.reason)"
     }

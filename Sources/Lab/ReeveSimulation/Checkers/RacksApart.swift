@@ -28,7 +28,7 @@ struct RacksApart: Checker {
           locationsByAntiAffinity[name]?[start.task]?.node = start.node
         }
       }
-    case .returned(let attempts), .lost(let attempts):
+    case .returned(let attempts), .lost(let attempts, _):
       for attempt in attempts { forget(attempt.task, ledger) }
     case .ended(let ends), .retried(let ends): for end in ends { forget(end.task, ledger) }
     default: break

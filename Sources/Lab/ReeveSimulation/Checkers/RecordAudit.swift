@@ -48,7 +48,7 @@ package struct RecordAudit: Sendable {
       highest = max(highest, first.advanced(by: numbers.count - 1))
     case .started(let starts): for start in starts { move(start.attempt, of: start.task, to: .running) }
     case .resumed(let starts): for start in starts { resume(start.attempt, of: start.task) }
-    case .returned(let attempts), .lost(let attempts):
+    case .returned(let attempts), .lost(let attempts, _):
       for name in attempts { move(name.attempt, of: name.task, to: .queued) }
     case .retried(let ends): for end in ends { move(end.attempt, of: end.task, to: .queued) }
     case .ended(let ends): for end in ends { move(end.attempt, of: end.task, to: end.reason.outcome) }

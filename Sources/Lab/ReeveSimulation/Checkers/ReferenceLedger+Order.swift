@@ -6,9 +6,23 @@ extension ReferenceLedger {
   ///
   /// Retried tasks and those of limited arrays are left out, because they may wait for other reasons.
   var competingTasks: [Int] {
-    tasks.indices.filter {
+    let limited = tasksAtLimit
+    return tasks.indices.filter {
       tasks[$0].state == .queued && !tasks[$0].isHeld && !tasks[$0].mayWait && !tasks[$0].isOfFramework
+        && !limited.contains($0)
     }
+  }
+
+  /// The indices of the queued tasks that the limit of their user keeps from starting.
+  var tasksAtLimit: Set<Int> {
+    var limited: Set<Int> = []
+    for user in users.values {
+      let used = usage(of: user.name)
+      for index in tasks.indices where tasks[index].state == .queued && tasks[index].user == user.name {
+        if !user.allows(used + tasks[index].shape.amounts) { limited.insert(index) }
+      }
+    }
+    return limited
   }
 
   var ordersUsers: Bool { policy.order == .priority || policy.order == .fair }
@@ -49,7 +63,7 @@ extension ReferenceLedger {
   func usage(of user: String) -> ResourceSet {
     tasks.indices.reduce(into: .zero) { sum, index in
       guard tasks[index].state.hasAttempt, tasks[index].user == user else { return }
-      sum += tasks[index].template.shape.amounts
+      sum += tasks[index].assignedTemplate.shape.amounts
     }
   }
 

@@ -2,90 +2,6 @@ import ReeveModel
 
 /// The state that follows from durable entries, computed simply and without the master's own tables.
 struct ReferenceLedger: Sendable {
-  /// All tasks with the same job ID.
-  struct LedgerJob: Sendable {
-    var parts: [LedgerPart]
-    var isOpen: Bool
-    var isStopped = false
-    /// The number of new rounds.
-    var rounds = 0
-    /// The tasks that depend on the whole job.
-    var dependents: [Int] = []
-
-    var count: Int { parts.reduce(0) { $0 + $1.layout.count } }
-    var tasks: [Int] { parts.flatMap { Array($0.tasks) } }
-  }
-
-  /// Tasks that were submitted together.
-  struct LedgerPart: Sendable {
-    var spec: JobSpec
-    var layout: TaskLayout
-    var firstTask: Int
-    var tasks: Range<Int> { firstTask..<firstTask + layout.count }
-  }
-
-  /// A dependency on some tasks or on a whole job, with the condition that all of them must meet.
-  struct LedgerDependency: Sendable {
-    var targets: [Int]
-    var wholeJob: JobID?
-    var condition: DependencyKind.Condition
-  }
-
-  struct LedgerTask: Sendable {
-    var job: JobID
-    var part: JobNumber
-    var user: String
-    var isOfFramework: Bool
-    var templateIndex: Int
-    /// Equal for tasks of equal shapes.
-    var shapeIndex: Int
-    /// The longest chain of dependent tasks that the task begins. `nil`: unknown.
-    var chain: Float?
-    /// The template, with the memory that the task requests now.
-    var template: TaskTemplate
-    var memorySteps: [Int64]
-    var edges: [LedgerDependency]
-    var dependents: [Int] = []
-    var priority: Int32
-    var isHeld = false
-    /// Whether all dependencies were met at some time in this round.
-    var wasReady = false
-    /// Whether the task may wait in the queue, because it was tried before or its array is limited.
-    var mayWait = false
-    var round = 0
-    var state: TaskState
-    var attempt = AttemptID.none
-    /// The number of nodes that were lost while the task ran.
-    var losses = 0
-    var preemptions = 0
-    var retries = 0
-    /// The last lost attempt. `none`: there is none, or a later attempt has ended.
-    var missing = AttemptID.none
-    var isCancelOrdered = false
-    /// Whether an attempt of the task was lost or returned.
-    var wasRequeued = false
-    var reason = FailureReason.none
-
-    var readsData: Bool { !template.inputs.isEmpty }
-    /// Whether the task needs a node for itself, because it has lost several.
-    var runsAlone: Bool { losses + 1 >= Limits.defaultNodeLosses }
-    var shape: Shape {
-      var shape = template.shape
-      if runsAlone { shape.placement.isExclusive = true }
-      return shape
-    }
-
-    mutating func requeue() { (state, wasRequeued) = (.queued, true) }
-
-    mutating func lose(_ attempt: AttemptID) {
-      if state == .running { losses += 1 }
-      // The task then waits for a node of its own, and others of its shape may overtake it.
-      if runsAlone { mayWait = true }
-      missing = attempt
-      requeue()
-    }
-  }
-
   private(set) var jobs: [JobID: LedgerJob] = [:]
   /// The jobs of frameworks, which place their own tasks without a policy.
   private(set) var frameworkJobs: Set<JobID> = []
@@ -96,6 +12,7 @@ struct ReferenceLedger: Sendable {
   private(set) var highestTerm = Term(0)
   private(set) var highestGeneration = Generation.none
   private(set) var policy = PolicySetting()
+  private(set) var users: [String: UserRecord] = [:]
   private(set) var hasPlainCriteria = true
   /// The effective priority of each task: its own, or that of the most urgent dependent.
   private(set) var urgencies: [Int32] = []
@@ -166,7 +83,7 @@ struct ReferenceLedger: Sendable {
   }
 
   private mutating func updateUrgencies() {
-    urgencies = tasks.indices.map { tasks[$0].priority }
+    urgencies = tasks.indices.map { min(tasks[$0].priority, users[tasks[$0].user]?.limits.priority ?? .max) }
     var blockedTasks = tasks.indices.filter { tasks[$0].state == .blocked }
     while let i = blockedTasks.popLast() {
       for edge in tasks[i].edges {
@@ -208,16 +125,18 @@ struct ReferenceLedger: Sendable {
         tasks[number.index - 1].state = .assigned
         tasks[number.index - 1].attempt = attempt
         taskOf[attempt] = number.index
+        tasks[number.index - 1].assignedTemplate = tasks[number.index - 1].template
         highestAttempt = max(highestAttempt, attempt)
       }
     case .returned(let attempts): for a in attempts { tasks[a.task.index - 1].requeue() }
-    case .lost(let attempts): for a in attempts { tasks[a.task.index - 1].lose(a.attempt) }
+    case .lost(let attempts, _): for a in attempts { tasks[a.task.index - 1].lose(a.attempt) }
     case .started(let starts): for start in starts { tasks[start.task.index - 1].state = .running }
     case .resumed(let starts):
       for start in starts {
         tasks[start.task.index - 1].state = .running
         tasks[start.task.index - 1].attempt = start.attempt
         tasks[start.task.index - 1].missing = .none
+        tasks[start.task.index - 1].assignedTemplate = tasks[start.task.index - 1].template
         tasks[start.task.index - 1].isHeld = false
       }
     case .ended(let ends):
@@ -235,7 +154,11 @@ struct ReferenceLedger: Sendable {
     case .prioritySet(let runs, let priority):
       for task in tasks(in: runs) { tasks[task.index - 1].priority = priority }
       updateUrgencies()
+    case .resized(let runs, let change): for task in tasks(in: runs) { resize(task.index - 1, by: change) }
     case .roundBegan(let runs): beginRound(tasks(in: runs))
+    case .limitChanged(let change):
+      if case .user(let record) = change { users[record.name] = record }
+      updateUrgencies()
     case .policySet(let policy): (self.policy, hasPlainCriteria) = (policy, policy.criteria == .plain)
     case .jobClosed(let number, let reason, let wall):
       lastWall = max(lastWall, wall)
@@ -253,20 +176,27 @@ struct ReferenceLedger: Sendable {
     case .frameworkSubscribed(let framework):
       guard frameworkJobs.insert(framework.jobID).inserted else { return }
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
-    case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten,
+    case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .jobsArchived,
+      .jobUnarchived, .jobsForgotten, .nodeKept,
+      .nodeForgotten,
       .frameworkRemoved, .endsAcknowledged,
-      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged, .writesSettled:
+      .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged, .writesSettled,
+      .outputsLost:
       break
     }
+  }
+
+  private mutating func resize(_ i: Int, by change: ResourceChange) {
+    tasks[i].template = tasks[i].template.resized(by: change)
+    tasks[i].shapeIndex = index(of: tasks[i].template.shape)
+    // Its rank may now differ from that of the tasks with which it was submitted.
+    tasks[i].templateIndex = -1 - i
   }
 
   private mutating func retry(_ end: TaskEnd) {
     let i = end.task.index - 1
     lastWall = max(lastWall, end.ended)
-    if end.memoryStep > 0 {
-      tasks[i].template.resources.memory = tasks[i].memorySteps[Int(end.memoryStep) - 1]
-      tasks[i].shapeIndex = index(of: tasks[i].template.shape)
-    }
+    if end.memoryStep > 0 { resize(i, by: tasks[i].assignedTemplate.change(forMemoryStep: end.memoryStep)) }
     if end.reason == .exitUnknown, tasks[i].template.onNodeLoss != .fail { tasks[i].losses += 1 }
     tasks[i].retries += 1
     if end.reason == .preempted { tasks[i].preemptions += 1 }
@@ -295,7 +225,7 @@ struct ReferenceLedger: Sendable {
         shapeIndex: shapes[Int(spec.taskTemplates[entry])],
         chain: chains?[entry],
         template: template,
-        memorySteps: template.memorySteps,
+        assignedTemplate: template,
         edges: edges,
         priority: template.priority,
         state: .blocked
@@ -336,7 +266,7 @@ struct ReferenceLedger: Sendable {
       let firstTargetTask = parts[target.job]?.firstTask ?? 1
       let element = target.indices.lowerBound + index - layout.indices(ofEntry: entry).lowerBound
       if target.isWhole {
-        edge.wholeJob = external.job
+        edge.wholeJob = external.job.plain
       } else if external.kind.isEach {
         edge.targets = [firstTargetTask + element]
       } else {
@@ -364,6 +294,7 @@ struct ReferenceLedger: Sendable {
 
   private mutating func beginRound(_ numbers: [TaskNumber]) {
     var reopened: Set<JobID> = []
+    let completed = numbers.filter { tasks[$0.index - 1].state == .succeeded }
     for number in numbers {
       let i = number.index - 1
       reopened.insert(tasks[i].job)
@@ -373,6 +304,10 @@ struct ReferenceLedger: Sendable {
       tasks[i].mayWait = true
       tasks[i].round += 1
       unfinishedCount += 1
+    }
+    for number in completed.flatMap({ dependents(of: $0.index) })
+    where tasks[number - 1].state == .queued && !isReady(tasks[number - 1]) {
+      tasks[number - 1].state = .blocked
     }
     for job in reopened { jobs[job]?.rounds += 1 }
     for number in numbers { queueIfReady(number.index) }

@@ -20,7 +20,7 @@ struct Shown: Checker {
     case .progress(_, let progress): return observe(progress, ledger)
     case .answered(_, .jobs(let jobs, _)): return jobs.flatMap { observe($0, ledger) }
     case .answered(_, .tasks(let views, _)): return views.flatMap { observe($0, ledger) }
-    case .followed(_, let view, _): return observe(view, ledger)
+    case .followed(_, let view): return observe(view, ledger)
     case .assign(_, let assignment): return observe(assignment, ledger)
     case .order(_, let commands): return observe(commands, ledger)
     case .located(_, .success(let location)):
@@ -29,7 +29,7 @@ struct Shown: Checker {
     case .answered(_, .explained(let explanation)): return observe(explanation.task, ledger)
     case .located, .holdersFound, .submitted, .obeyed, .forgotten, .answered, .watchEnded, .followRefused,
       .refuseRack, .copied, .welcomed, .offered, .rescinded, .updated, .replied, .refuseFramework,
-      .inverseOffered, .accessAnswered, .provider, .saveFiles:
+      .inverseOffered, .accessAnswered, .provider, .saveFiles, .archive, .lookUp:
       return []
     }
   }

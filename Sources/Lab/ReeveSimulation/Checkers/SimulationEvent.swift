@@ -72,7 +72,8 @@ struct InvariantChecks: Sendable {
 
   init(_ options: SimulationOptions) {
     checkers = [
-      Attempts(), SingleEndCheck(), Dependencies(), PolicyOrder(), UserOrder(), Cancellation(),
+      Attempts(), SingleEndCheck(), Dependencies(), PolicyOrder(), UserOrder(), UserLimitCheck(),
+      Cancellation(),
       CapacityCheck(),
       Launches(), Matching(),
       References(),
@@ -80,15 +81,17 @@ struct InvariantChecks: Sendable {
       TrueEnds(),
       Reasons(),
       OrderedEnds(), Losses(), Overlaps(), FailureDetectorCheck(nodeTimeout: options.master.nodeTimeout),
-      WallTimes(),
+      WallTimes(), UsageSums(),
       Shown(), Outboxes(), Fences(),
       Replay(interval: options.checksEachStep ? 1 : 64),
     ]
     if options.hasPools { checkers += [MachineOrders(), Shrinking(), InterruptionCheck()] as [any Checker] }
+    if options.hasArchive { checkers.append(ArchiveCheck()) }
     guard options.hasPowerCuts else { return }
     // Power cuts delay and stop dependents, and replace results, which these checkers don't expect.
     checkers.removeAll { $0 is PolicyOrder || $0 is UserOrder || $0 is Cancellation || $0 is TrueEnds }
     checkers.append(LostFiles())
+    checkers.append(RemadeOutputs())
   }
 
   mutating func observe(_ event: SimulationEvent, at time: Instant) {
@@ -114,7 +117,7 @@ extension InvariantChecks {
       if !job.spec.addition.isEmpty { tally[.added] += 1 }
     case .jobClosed: tally[.closed] += 1
     case .returned(let attempts): tally[.returned] += attempts.count
-    case .lost(let attempts): tally[.lost] += attempts.count
+    case .lost(let attempts, _): tally[.lost] += attempts.count
     case .rackGranted: tally[.generations] += 1
     case .endOrdered(let tasks, .cancelled): for task in tasks { countCancel(of: task) }
     case .endOrdered: break
@@ -127,9 +130,13 @@ extension InvariantChecks {
       tally[.preempted] += ends.count { $0.reason == .preempted }
     case .held(let runs): tally[.held] += runs.taskCount
     case .roundBegan(let runs): tally[.reopened] += runs.taskCount
+    case .resized(let runs, _): tally[.requestChanged] += runs.taskCount
+    case .outputsLost(let rows): tally[.outputRemade] += rows.count
     case .prioritySet(let runs, _): tally[.prioritised] += runs.taskCount
     case .policySet: tally[.policySet] += 1
-    case .released: break
+    case .jobsArchived(let jobs): tally[.archived] += jobs.count
+    case .jobUnarchived: tally[.unarchived] += 1
+    case .released, .jobsForgotten: break
     case .nodeAwaited(let attempts): tally[.awaitedNode] += attempts.count
     case .nodeReturned(let tasks): tally[.nodeReturned] += tasks.count
     case .resumed(let starts): tally[.resumed] += starts.count
@@ -137,10 +144,13 @@ extension InvariantChecks {
     case .assigned(_, _, let tasks):
       guard ledger.policy.looksAtPriorities else { return }
       let urgencies = ledger.urgencies
+      if !ledger.tasksAtLimit.isEmpty { tally[.passedLimitedUser] += 1 }
       tally[.inherited] += tasks.count { urgencies[$0.index - 1] > ledger.tasks[$0.index - 1].priority }
-    case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .nodeKept, .nodeForgotten,
+    case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .filesDeleted, .nodeKept,
+      .nodeForgotten,
       .frameworkSubscribed,
-      .frameworkRemoved, .endsAcknowledged, .roleForgotten, .accessChanged, .commanded, .poolChanged,
+      .frameworkRemoved, .endsAcknowledged, .roleForgotten, .limitChanged, .accessChanged, .commanded,
+      .poolChanged,
       .writesSettled:
       break
     case .roleSet: tally[.roleSet] += 1

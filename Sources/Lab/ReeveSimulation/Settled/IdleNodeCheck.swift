@@ -84,6 +84,10 @@ struct IdleNodeCheck: Sendable {
     case .waitsAtRack where isAwaited: .idleForReservation
     case .offered where !cluster.frameworkShapes.isEmpty: .idleForReservation
     case .backOff where task.mayWait && isRecent, .awaitsNode where task.state == .assigned: .idleForDelay
+    case .dependency where task.mayWait && task.readsData && cluster.hasOpenProducer(for: task): .idleForDelay
+    // A launch on a machine that has just died returns when its node is lost.
+    case .starting where cluster.hasUnsettledNode && cluster.now < since + Limits.defaultNodeTimeout:
+      .idleForDelay
     case .localityWait, .locatingData, .waitsAtRack, .starting:
       task.readsData && isRecent ? .idleForDelay : nil
     default: nil
@@ -92,5 +96,19 @@ struct IdleNodeCheck: Sendable {
 }
 
 extension SettledCluster {
+  fileprivate var hasUnsettledNode: Bool {
+    registry.nodes.count(where: { !$0.isLost && !$0.isForgotten }) > nodes.count
+  }
+
+  /// Whether another task with outputs is unfinished in a reader's job or among its dependencies.
+  fileprivate func hasOpenProducer(for reader: ReferenceLedger.LedgerTask) -> Bool {
+    let jobs = [reader.job] + reader.edges.compactMap { $0.wholeJob }
+    let numbers: [Int] = jobs.flatMap { ledger.jobs[$0]?.tasks ?? [] } + reader.edges.flatMap { $0.targets }
+    return numbers.contains { number in
+      let task = ledger.tasks[number - 1]
+      return task.attempt != reader.attempt && !task.state.isTerminal && !task.template.outputs.isEmpty
+    }
+  }
+
   fileprivate var isPreempting: Bool { nodes.contains { $0.processes.contains { $0.kill != .none } } }
 }

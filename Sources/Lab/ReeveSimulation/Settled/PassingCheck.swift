@@ -44,6 +44,7 @@ struct PassingCheck: Sendable {
     let waiting = cluster.waitingTasks
     for index in waiting
     where !cluster.ledger.tasks[index].mayWait
+      && cluster.ledger.users[cluster.ledger.tasks[index].user] == nil
       && watched.map({
         isAhead(index, of: $0.index, cluster.ledger) && !isAhead($0.index, of: index, cluster.ledger)
       }) ?? true && canStartInTheEnd(index, in: cluster)

@@ -24,7 +24,8 @@ struct SettledCluster {
   /// The indices of the queue's ready tasks without a process. One task stands for adjacent equal ones.
   var waitingTasks: [Int] {
     var waitingNumbers: [Int] = []
-    for index in ledger.tasks.indices {
+    let limited = ledger.tasksAtLimit
+    for index in ledger.tasks.indices where !limited.contains(index) {
       let state = ledger.tasks[index].state
       guard state == .queued || state == .assigned && !running.contains(ledger.tasks[index].attempt),
         !ledger.tasks[index].isHeld, !ledger.tasks[index].isOfFramework

@@ -104,10 +104,13 @@ extension World {
       switch entry {
       case .assigned(_, let first, _) where !hasReservations:
         observe(.assignedWithoutReservations(first: first))
-      case .calledOff, .endOrdered, .held, .prioritySet, .policySet, .roleSet, .nodeDrained, .nodeResumed,
+      case .calledOff, .endOrdered, .held, .prioritySet, .resized, .roundBegan, .policySet, .roleSet,
+        .limitChanged,
+        .nodeDrained, .nodeResumed, .filesDeleted,
         .nodePlaced, .rackGranted:
         noteCommand()
-      case .ended(let ends) where ends.contains { $0.reason == .dataMissing }: noteCommand()
+      case .ended(let ends), .retried(let ends):
+        if ends.contains(where: { $0.reason == .dataMissing }) { noteCommand() }
       default: break
       }
     }

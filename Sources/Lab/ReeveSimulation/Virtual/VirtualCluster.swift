@@ -64,6 +64,7 @@ package final class VirtualCluster {
     now = boot.boot - Self.origin
     var settings = MasterCore.Settings()
     settings.nodeTimeout = .never
+    settings.finishedMax = .unlimited
     masters = CoreGroup([MasterCore(settings: settings)])
     let rack = RackCore(RackSettings(nodeSuspectAfter: .never, lateTurn: .never))
     rackSchedulers = CoreGroup(Array(repeating: rack, count: (nodes.map(\.rack).max() ?? 0) + 1))

@@ -31,7 +31,7 @@ package final class EventHub: Sendable {
     package let serial: UInt64
     package let content: TopicContent
     package let response: PublicResponse
-    fileprivate let topic: Topic
+    let topic: Topic
     fileprivate let time: WallTime
 
     fileprivate init(
@@ -44,8 +44,6 @@ package final class EventHub: Sendable {
       (self.content, self.topic, self.serial, self.time) = (content, topic, serial, time)
       response = PublicResponse(convert(content, topic, time))
     }
-
-    var task: TaskView? { if case .task(let task) = content { task } else { nil } }
   }
 
   /// Converts the state of a topic to a message of the public API.
@@ -101,11 +99,21 @@ package final class EventHub: Sendable {
     }
   }
 
-  /// The event for subscribers that may not read the task's job.
-  func redacted(_ event: TopicEvent) -> TopicEvent {
-    guard var task = event.task else { return event }
-    task.redact()
-    return TopicEvent(.task(task), about: event.topic, serial: event.serial, at: event.time, convert: convert)
+  /// The event with the job ID that a subscriber has requested, and without data that it may not read.
+  func adapted(_ event: TopicEvent, about topic: Topic, for caller: Caller) -> TopicEvent {
+    var content = event.content
+    switch (topic, content) {
+    case (.job(let id), .job(var job)) where id.owner != nil:
+      job.id = id
+      content = .job(job)
+    case (.task(let selector), .task(var task))
+    where JobID(selector.job).owner != nil || !caller.may(.readJob, owner: task.user):
+      task.job = JobID(selector.job)
+      if !caller.may(.readJob, owner: task.user) { task.redact() }
+      content = .task(task)
+    default: if topic == event.topic { return event }
+    }
+    return TopicEvent(content, about: topic, serial: event.serial, at: event.time, convert: convert)
   }
 
   private func publish(_ content: TopicContent, about topic: Topic) {
@@ -129,7 +137,7 @@ extension EventHub {
     for topic in topics {
       switch topic {
       case .cluster: break
-      case .job(let job): try job.validate(field: "job")
+      case .job(let job): try job.validateReference(field: "job")
       case .task(let task):
         do throws(Refusal) { try task.validateNamed() } catch {
           throw Refusal(error.code, field: "task", error.message, hint: error.hint)

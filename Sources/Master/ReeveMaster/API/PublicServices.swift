@@ -16,22 +16,24 @@ struct PublicServices: RegistrableRPCService {
         deserializer: RequestBytes(),
         serializer: ResponseEncoder()
       ) {
-        do { return try await answer($0, $1, with: method) } catch let refusal as Refusal
-          where refusal.code == .conflict
-        {
-          // A creation conflicts with an ID that is in use. Other calls conflict with the state of a resource.
-          throw RPCError(
-            refusal,
-            as: method.descriptor.method.hasPrefix("Create") ? .alreadyExists : .failedPrecondition
-          )
-        } catch let refusal as Refusal where refusal.code == .unavailable {
-          // Commands repeat a call after an outage or an overload, but not if the method itself has answered.
-          var error = RPCError(refusal)
-          error.metadata.addString("true", forKey: "reeve-answered")
-          throw error
+        do { return try await answer($0, $1, with: method) } catch let refusal as Refusal {
+          throw Self.status(of: refusal, isCreation: method.descriptor.method.hasPrefix("Create"))
         }
       }
     }
+  }
+
+  /// Converts the refusal of a method for gRPC.
+  static func status(of refusal: Refusal, isCreation: Bool) -> any Error {
+    // A creation conflicts with an ID that is in use. Other calls conflict with the state of a resource.
+    if refusal.code == .conflict {
+      return RPCError(refusal, as: isCreation ? .alreadyExists : .failedPrecondition)
+    }
+    guard refusal.code == .unavailable, refusal.field != "store" else { return refusal }
+    // Commands repeat a call after an outage or an overload, but not if the method itself has answered.
+    var error = RPCError(refusal)
+    error.metadata.addString("true", forKey: "reeve-answered")
+    return error
   }
 
   /// The methods that take one request. HTTP can't call the others.
@@ -40,8 +42,16 @@ struct PublicServices: RegistrableRPCService {
     for method in methods {
       let run: PublicHandler.Run
       switch method.handler {
-      case .unary(let body): run = { try await $2([PublicResponse(body($0, gate.call(with: $1)))]) }
-      case .serverStream(let body): run = { try await body($0, gate.call(with: $1), $2) }
+      case .unary(let body):
+        run = { request, cluster, send in
+          let response = try await gate.runHandler { try await body(request, gate.call(with: cluster)) }
+          try await send([PublicResponse(response)])
+        }
+      case .serverStream(let body):
+        run = { request, cluster, send in
+          try gate.checkStore()
+          try await body(request, gate.call(with: cluster), send)
+        }
       case .clientStream, .bidirectional: continue
       }
       handlers[method.descriptor.fullyQualifiedMethod] = PublicHandler(
@@ -62,31 +72,35 @@ struct PublicServices: RegistrableRPCService {
     switch method.handler {
     case .unary(let body):
       let bytes = try await ServerRequest(stream: request).message
-      let response = try await PublicMethod.refusing { try await body(bytes, call) }
+      let response = try await gate.runHandler { try await body(bytes, call) }
       return StreamingServerResponse(single: ServerResponse(message: response))
     case .clientStream(let body):
-      let response = try await PublicMethod.refusing { try await body(request.messages, call) }
+      let response = try await gate.runHandler { try await body(request.messages, call) }
       return StreamingServerResponse(single: ServerResponse(message: response))
     case .serverStream(let body):
       let bytes = try await ServerRequest(stream: request).message
-      return Self.stream(context) {
+      return stream(context) {
         do { try await body(bytes, call, $0) } catch let refusal as Refusal where refusal.code == .conflict {
           throw RPCError(refusal.shortened, as: .failedPrecondition)
         }
       }
-    case .bidirectional(let body): return Self.stream(context) { try await body(request.messages, call, $0) }
+    case .bidirectional(let body):
+      let direct = context.directStream()
+      return stream(context) { _ in
+        try await body(request.messages, call) { try await direct.write($0) { $0.message } }
+      }
     }
   }
 
   /// Cancels `body` when the call ends. gRPC itself would let it wait until its next write.
-  private static func stream(
+  private func stream(
     _ context: ServerContext,
     _ body: @escaping @Sendable (@escaping PublicHandler.Send) async throws -> Void
   ) -> StreamingServerResponse<any Message> {
     StreamingServerResponse { writer in
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
-          try await PublicMethod.refusing {
+          try await gate.runHandler {
             try await body { try await writer.write(contentsOf: $0.map(\.message)) }
           }
         }

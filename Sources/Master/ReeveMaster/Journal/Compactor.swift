@@ -116,6 +116,7 @@ struct Compaction: Sendable {
   private let snapshots: FileSnapshots
   private let journal: JournalFiles
   private let history: FileHistory
+  private let archive: JobArchive
   private let inherited: UInt64
   private let replica: EtcdJournal?
   private let terms: TermFile
@@ -125,6 +126,7 @@ struct Compaction: Sendable {
   ///   - directory: The directory of the leader.
   ///   - snapshots: The snapshots in this directory.
   ///   - history: The history, which has all durable results.
+  ///   - archive: The archive, which has all jobs that have left the state.
   ///   - inherited: The last position that an earlier leader added to the history. That leader may have died
   ///     before it had added everything.
   ///   - replica: The journal in etcd, which gets a copy of each snapshot. `nil`: there is none.
@@ -133,6 +135,7 @@ struct Compaction: Sendable {
     directory: String,
     snapshots: FileSnapshots,
     history: FileHistory,
+    archive: JobArchive,
     inherited: UInt64,
     replica: EtcdJournal?,
     terms: TermFile
@@ -140,7 +143,7 @@ struct Compaction: Sendable {
     (self.inherited, self.replica) = (inherited, replica)
     (self.terms, self.directory) = (terms, directory)
     self.snapshots = snapshots
-    self.history = history
+    (self.history, self.archive) = (history, archive)
     journal = JournalFiles(directory: directory)
   }
 
@@ -158,35 +161,27 @@ struct Compaction: Sendable {
   func run(through position: UInt64, warn: (String) -> Void) throws -> SnapshotManifest {
     var restored = try RestoredState(from: snapshots, isUrgent: false, warn: warn)
     let base = restored.position
-    try restored.advance(through: position, of: journal) { [history, inherited] position, entries in
+    try restored.advance(through: position, of: journal) { position, entries in
       guard position <= inherited else { return }
       for case .ended(let ends) in entries { history.complete(ends) }
+      for case .jobsForgotten(let jobs) in entries { archive.enqueue(.jobsForgotten(jobs)) }
     }
     // Damaged snapshots are renamed only after the journal was found to continue from the older one.
     try setAside(restored.damaged, warn: warn)
     // Entries before the snapshot aren't replayed. Their results must therefore be in the history.
     try history.sync()
+    if archive.hasUnwritten { try archive.flush() }
     let newSnapshot = try snapshots.write(position: position) { add in
       try restored.state.forEachPart(at: restored.wall) { try add(encodeSnapshotPart($0)) }
     }
     try terms.reached(position)
+    try history.removeSegments(keeping: restored.state.jobs.taskRanges, before: restored.state.jobs.nextTask)
     // The base of this snapshot becomes the older of the two. It was just read, so it is intact.
     if base < position {
       try snapshots.removeOlder(than: base)
       try journal.trim(through: base)
-      try replica?.storeSnapshot(newSnapshot, of: snapshots, needless: base, digest: Self.extractTaskEnds)
+      try replica?.storeSnapshot(newSnapshot, of: snapshots, needless: base)
     }
     return newSnapshot
-  }
-
-  /// Extracts the results of tasks from journal entries, because snapshots don't contain them.
-  private static let extractTaskEnds: @Sendable (_ payloads: [[UInt8]]) throws -> [UInt8]? = { payloads in
-    var (ends, last) = ([TaskEnd](), WallTime.none)
-    for payload in payloads {
-      let group = try decodeGroup(payload)
-      for case .ended(let groupEnds) in group.entries { ends += groupEnds }
-      last = max(last, group.at)
-    }
-    return ends.isEmpty ? nil : try encodeGroup([.ended(ends)], at: last)
   }
 }

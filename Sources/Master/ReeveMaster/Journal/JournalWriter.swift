@@ -81,6 +81,8 @@ final class JournalWriter: Sendable {
       var effects = effects
       performIfLeading(effects.takeEarlyEffects())
       pendingEffects.withLock { $0 = effects }
+      StageTrace.shared?.end(.master)
+      StageTrace.shared?.end(.masterBack)
       isFull.signal()
     } else {
       // No write is under way, so all earlier decisions are durable.
@@ -122,11 +124,14 @@ final class JournalWriter: Sendable {
       }
       writes.store(true, ordering: .relaxed)
       defer { writes.store(false, ordering: .relaxed) }
-      guard lease.isHeld else { throw JournalError(.locked, "the leader lease expired") }
+      awaitLease()
       let start = BootClock.boot()
       let bytes = try files.append(entries, at: clock.now().wall)
       times.recordMicroseconds((BootClock.boot() - start).microseconds)
       self.bytes.increment(by: bytes)
+      StageTrace.shared?.add(.syncs)
+      StageTrace.shared?.end(.journal)
+      StageTrace.shared?.end(.journalBack)
       compactor.appended(bytes: bytes, at: files.position)
     } catch {
       fail(error)
@@ -137,8 +142,16 @@ final class JournalWriter: Sendable {
 
   /// Performs effects if this master still leads. Otherwise its decisions may be void, and the process ends.
   private func performIfLeading(_ effects: [MasterEffect]) {
-    guard lease.isHeld else { fail(JournalError(.locked, "the leader lease expired")) }
+    awaitLease()
     for effect in effects { perform(effect) }
+  }
+
+  /// Waits while it is unknown whether this master still leads.
+  private func awaitLease() {
+    while !lease.isHeld {
+      if lease.isLost { fail(JournalError(.locked, "the leader lease expired")) }
+      Thread.sleep(forTimeInterval: 0.01)
+    }
   }
 
   /// Waits until all effects are performed, and accepts no more.

@@ -12,6 +12,7 @@ package struct MasterFiles {
   package let cluster: ClusterID
   package let journal: FileJournal
   package let history: FileHistory
+  let archive: JobArchive
   /// The newest intact snapshot, without its state. The journal contains the entries after it.
   private(set) var restored: RestoredState
   private let state: TransferBox<ClusterState>
@@ -51,6 +52,10 @@ package struct MasterFiles {
       )
     )
     history = try FileHistory(directory: directory)
+    let archive = try JobArchive(in: directory)
+    self.archive = archive
+    if journal.nextPosition == 1 { try? archive.mark(isComplete: true) }
+    history.setFallback { try archive.results(around: $0) }
     history.remember(restored.state.registry)
     history.complete(restored.unwrittenEnds)
     // An earlier leader may have died before it had added the last results to the history.
@@ -61,6 +66,7 @@ package struct MasterFiles {
       directory: directory,
       snapshots: snapshots,
       history: history,
+      archive: archive,
       inherited: followedState == nil ? 0 : journal.nextPosition - 1,
       replica: replica,
       terms: terms
@@ -77,6 +83,8 @@ package struct MasterFiles {
   /// Completes the state of a standby that opens these files again as the leader.
   package func handOver(_ followedState: RestoredState) -> RestoredState {
     var followedState = followedState
+    // This saves an archive whose file was deleted.
+    try? archive.flush()
     followedState.unwrittenEnds = history.unwritten
     return followedState
   }
@@ -100,8 +108,12 @@ package struct MasterFiles {
       (start, bytes, written) = (end, 0, written + group.count + overhead)
     }
     for (i, entry) in entries.enumerated() {
-      guard case .jobSubmitted(let job) = entry else { continue }
-      let size = job.spec.wireBytesMax
+      let size: Int
+      switch entry {
+      case .jobSubmitted(let job): size = job.spec.wireBytesMax
+      case .jobUnarchived(let job): size = job.wireBytesMax
+      default: continue
+      }
       if bytes > 0, bytes + size > Self.groupBytesMax { try write(through: i) }
       bytes += size
     }
@@ -153,6 +165,14 @@ package struct MasterFiles {
     } catch let entry as UnreadableEntry {
       throw JournalFiles(directory: compaction.directory).unreadable(entry.position, because: entry.reason)
     }
+  }
+
+  /// Repeats the writes to the archive that may be missing at a start. `state` is the state before the entry.
+  func repairArchive(_ entry: JournalEntry, on state: ClusterState) {
+    if archive.wasEmpty, case .jobsArchived = entry {
+      try? archive.replay(entry, on: state, history: history)
+    }
+    archive.enqueue(entry)
   }
 
   private struct RecordedTurn: Sendable {

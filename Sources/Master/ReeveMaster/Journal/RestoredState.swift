@@ -101,10 +101,10 @@ package struct RestoredState: Sendable {
   mutating func advance(
     through end: UInt64,
     of journal: JournalFiles,
-    note: (_ position: UInt64, _ entries: [JournalEntry]) -> Void = { _, _ in }
+    note: (_ position: UInt64, _ entries: [JournalEntry]) throws -> Void = { _, _ in }
   ) throws {
     do {
-      try journal.read(after: position, through: end) { note($0, try apply($1, at: $0)) }
+      try journal.read(after: position, through: end) { try note($0, apply($1, at: $0)) }
     } catch let entry as UnreadableEntry {
       throw journal.unreadable(entry.position, because: entry.reason)
     }
@@ -115,15 +115,31 @@ package struct RestoredState: Sendable {
   @discardableResult
   mutating func apply(_ payload: [UInt8], at position: UInt64) throws -> [JournalEntry] {
     let group = try UnreadableEntry.name(position) { try decodeGroup(payload) }
-    apply(group.entries, at: position, group.at, bytes: payload.count)
+    apply(group.entries, at: position, group.at, bytes: payload.count) { _, _ in }
     return group.entries
+  }
+
+  /// The number of terms to skip if the cluster continues from this state.
+  var skippedTerms: UInt32 {
+    let age = wall == .none ? 0 : BootClock().now().wall.microseconds - wall.microseconds
+    return Term.skipped(forAge: TimeSpan(microseconds: age))
   }
 
   /// Notes that a snapshot of this state was made.
   mutating func noteSnapshot(bytes: Int) { (self.bytes, journalBytes) = (bytes, 0) }
 
-  mutating func apply(_ entries: [JournalEntry], at position: UInt64, _ wall: WallTime, bytes: Int) {
-    for entry in entries { state.apply(entry) }
+  /// Applies the entries of the next position. `prepare` gets each entry with the state before it.
+  mutating func apply(
+    _ entries: [JournalEntry],
+    at position: UInt64,
+    _ wall: WallTime,
+    bytes: Int,
+    prepare: (JournalEntry, ClusterState) throws -> Void
+  ) rethrows {
+    for entry in entries {
+      try prepare(entry, state)
+      state.apply(entry)
+    }
     (self.position, self.wall) = (position, max(self.wall, wall))
     journalBytes += bytes
     recentTaskEnds.append(

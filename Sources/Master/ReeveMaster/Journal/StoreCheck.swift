@@ -1,6 +1,6 @@
 import ReeveCore
 package import ReeveEtcd
-import ReeveModel
+package import ReeveModel
 import ReeveReplication
 package import ReeveRuntime
 import ReeveWire
@@ -12,8 +12,12 @@ package struct StoreCheck: Sendable {
   package private(set) var snapshots: [UInt64] = []
   /// The last position of the journal.
   package private(set) var position: UInt64 = 0
-  package private(set) var jobs = 0
-  package private(set) var tasks = 0
+  /// The state at that position.
+  private(set) var restored = RestoredState()
+  package var jobs: Int { restored.state.jobs.jobs.count }
+  package var tasks: Int { restored.state.jobs.taskCount }
+  /// Whether the archive may have further jobs.
+  package var hasArchive: Bool { restored.state.jobs.hasGaps }
   /// A sentence for each defect that a master would ignore.
   package private(set) var warnings: [String] = []
 
@@ -25,13 +29,52 @@ package struct StoreCheck: Sendable {
   /// - Returns: The findings.
   /// - Throws: `JournalError` if a master wouldn't start, `Refusal` if there is no cluster.
   package static func run(on data: String) throws -> StoreCheck {
-    let isMasterRunning = FileLease.holder(of: data + "/master")?.process.isAlive ?? false
-    if isMasterRunning, let check = try? StoreCheck(data), check.warnings.isEmpty { return check }
-    return try StoreCheck(data)
+    var check = try run(in: StoreLayout(data).shared, of: StoreLayout(data))
+    check.warnings += try check.warnings(about: ArchiveFile(in: StoreLayout(data).shared))
+    return check
   }
 
-  /// Checks the newest snapshot, the journal and the digests of its trimmed part in etcd.
-  package static func run(on store: EtcdStore) async throws -> StoreCheck {
+  /// - Throws: `JournalError` if the archive is from another version.
+  func warnings(about archive: ArchiveFile) throws -> [String] {
+    let missing = hasArchive ? ["the archive \(archive.path) is missing or incomplete"] : []
+    guard archive.exists else { return missing }
+    do {
+      let (database, codec) = (try archive.connect(), FrameCodec(cluster: 0))
+      let frames = try database.rows(
+        "SELECT job, frame FROM records UNION ALL SELECT job, frame FROM results"
+      ) {
+        codec.decode($0.blob(1), position: UInt64(clamping: $0.integer(0))) != nil
+      }
+      guard !frames.contains(false), try database.rows("PRAGMA quick_check(1)", [], { $0.text(0) }) == ["ok"]
+      else {
+        return ["the archive \(archive.path) is damaged"]
+      }
+      return try database.integer("SELECT is_complete FROM status") == 1 ? [] : missing
+    } catch let error as SQLiteDatabase.Failure {
+      return ["the archive \(archive.path) is \(error.isDamage ? "damaged" : "unreadable"): \(error)"]
+    }
+  }
+
+  /// Checks the directory of one master, and passes the entries after its newest snapshot to `note`.
+  static func run(
+    in directory: String,
+    of layout: StoreLayout,
+    note: ([JournalEntry]) throws -> Void = { _ in }
+  ) throws -> StoreCheck {
+    let isMasterRunning = FileLease.holder(of: directory)?.process.isAlive ?? false
+    for _ in 1..<triesMax where isMasterRunning {
+      if let check = try? StoreCheck(directory, layout, note), check.warnings.isEmpty { return check }
+    }
+    return try StoreCheck(directory, layout, note)
+  }
+
+  /// A busy master can disturb several checks in a row.
+  private static let triesMax = 5
+
+  /// Checks the newest snapshot and the journal in etcd. `note` gets the entries of the journal.
+  package static func run(on store: EtcdStore, note: ([JournalEntry]) throws -> Void = { _ in }) async throws
+    -> StoreCheck
+  {
     guard let cluster = try await store.cluster() else {
       throw Refusal(
         .notFound,
@@ -41,11 +84,13 @@ package struct StoreCheck: Sendable {
       )
     }
     let journal = EtcdLog(store, cluster: cluster) { _ in }
-    if let check = try? await StoreCheck(journal, of: ClusterID(value: cluster)) { return check }
-    return try await StoreCheck(journal, of: ClusterID(value: cluster))
+    if let check = try? await StoreCheck(journal, of: ClusterID(value: cluster), note) { return check }
+    return try await StoreCheck(journal, of: ClusterID(value: cluster), note)
   }
 
-  private init(_ journal: EtcdLog, of cluster: ClusterID) async throws {
+  private init(_ journal: EtcdLog, of cluster: ClusterID, _ note: ([JournalEntry]) throws -> Void)
+    async throws
+  {
     self.cluster = cluster
     var parts: [[UInt8]] = []
     var state = RestoredState()
@@ -56,7 +101,6 @@ package struct StoreCheck: Sendable {
       state = try RestoredState(from: parts, at: snapshotPosition)
       snapshots = [snapshotPosition]
     }
-    try await journal.readDigests { _ = try decodeGroup($0) }
     let first = try await journal.firstPosition()
     guard first <= state.position + 1 else {
       throw JournalError(
@@ -69,29 +113,27 @@ package struct StoreCheck: Sendable {
     while try await journal.read(
       after: position,
       { next, payload in
-        if next > state.position { try state.apply(payload, at: next) } else { _ = try decodeGroup(payload) }
+        try note(next > state.position ? state.apply(payload, at: next) : decodeGroup(payload).entries)
         position = next
       }
     ) {}
-    jobs = state.state.jobs.jobs.count
-    tasks = state.state.jobs.taskCount
+    restored = state
   }
 
-  private init(_ data: String) throws {
-    let directory = data + "/master"
+  private init(_ directory: String, _ layout: StoreLayout, _ note: ([JournalEntry]) throws -> Void) throws {
     var warnings: [String] = []
     func warn(_ warning: String) { warnings.append(warning) }
     guard let cluster = try ClusterID.read(in: directory) else {
       throw Refusal(
         .notFound,
         field: "data",
-        "no cluster found in \(data.quoted)",
+        "no cluster found in \(layout.data.quoted)",
         hint: "name another directory with --data"
       )
     }
     self.cluster = cluster
     // The terms are read before the journal, because a running master may append to it.
-    let termRecord = try TermFile.storedRecord(in: directory, of: cluster)
+    let termRecord = try directory == layout.shared ? TermFile.storedRecord(in: directory, of: cluster) : nil
     let files = try FileSnapshots(of: cluster, in: directory)
     let journal = JournalFiles(directory: directory)
     var state: RestoredState?
@@ -118,9 +160,8 @@ package struct StoreCheck: Sendable {
     var newest = state ?? RestoredState()
     let expected = JournalExpectation(cluster: cluster.value, after: newest.position, termRecord: termRecord)
     position = try journal.check(expecting: expected, warn: warn)
-    try newest.advance(through: position, of: journal)
-    jobs = newest.state.jobs.jobs.count
-    tasks = newest.state.jobs.taskCount
+    try newest.advance(through: position, of: journal) { try note($1) }
+    restored = newest
     self.warnings = warnings
   }
 }

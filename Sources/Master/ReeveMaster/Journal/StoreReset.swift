@@ -23,12 +23,7 @@ package struct StoreReset: Sendable {
   package let loss: Loss
 
   /// Contains the files of replaced clusters, each under its ID.
-  private static let backupDirectory = "replaced"
-
-  /// The number of terms that `keepRemainingState` skips.
-  ///
-  /// A backup doesn't know the leaders after it, but nodes do, and they reject lower terms.
-  private static let skippedTerms: UInt32 = 10_000
+  static let backupDirectory = "replaced"
 
   /// - Parameters:
   ///   - data: The cluster's directory on this machine.
@@ -36,7 +31,7 @@ package struct StoreReset: Sendable {
   /// - Throws: `Refusal` if a master is running or there is no cluster, or `JournalError`.
   package init(of data: String, _ store: EtcdStore?) async throws {
     (self.data, self.store) = (data, store)
-    let directories = Self.directories(in: data, isShared: store == nil)
+    let directories = StoreLayout(data).directories(usesEtcd: store != nil)
     leases = try directories.map { directory in
       guard let lease = try FileLease.acquire(directory) else { throw Self.isInUse(directory) }
       return lease
@@ -49,13 +44,14 @@ package struct StoreReset: Sendable {
       try await Self.awaitEnd(ofMastersIn: store)
       let check = try? await StoreCheck.run(on: store)
       loss = Loss(
-        cluster: try await store.cluster().map { ClusterID(value: $0) } ?? Self.cluster(in: directories),
+        cluster: try await store.cluster().map { ClusterID(value: $0) }
+          ?? StoreLayout(data).cluster(usesEtcd: true),
         jobs: check?.jobs,
         tasks: check?.tasks
       )
     } else {
       let check = try? StoreCheck.run(on: data)
-      loss = Loss(cluster: Self.cluster(in: directories), jobs: check?.jobs, tasks: check?.tasks)
+      loss = Loss(cluster: StoreLayout(data).cluster(usesEtcd: false), jobs: check?.jobs, tasks: check?.tasks)
     }
     guard loss.cluster != nil || FileManager.default.fileExists(atPath: "\(data)/agent") else {
       throw Refusal(
@@ -81,12 +77,12 @@ package struct StoreReset: Sendable {
     let backupPath = try makeBackupDirectory(loss.cluster?.description ?? "nodes")
     // The masters' files come last. Without them the next master creates a new cluster, which nodes with old
     // files can't join. Only leased directories are moved, because a master may use the others.
-    for name in ["agent", "checkpoints", store == nil ? "master" : "masters"] {
+    for name in ["agent", "checkpoints", StoreLayout.importName, store == nil ? "master" : "masters"] {
       let (path, target) = ("\(data)/\(name)", "\(backupPath)/\(name)")
       guard FileManager.default.fileExists(atPath: path) else { continue }
       // The target may exist from an earlier try, or from an earlier cluster that only had nodes.
       try? FileManager.default.removeItem(atPath: target)
-      try Self.move(path, to: target)
+      try moveDurably(path, to: target)
     }
     return backupPath
   }
@@ -110,15 +106,6 @@ package struct StoreReset: Sendable {
     return path
   }
 
-  private static func move(_ path: String, to target: String) throws(Refusal) {
-    guard rename(path, target) != 0 else { return }
-    throw Refusal(
-      .unavailable,
-      field: "data",
-      "can't move \(path.quoted): \(String(cString: strerror(errno)))"
-    )
-  }
-
   /// Lets the next master continue with the remaining state, in a higher term than all earlier ones.
   /// - Returns: The last position of that state.
   /// - Throws: `JournalError` with a solution if the state is damaged, or `Refusal` if there is none.
@@ -128,16 +115,23 @@ package struct StoreReset: Sendable {
     guard let store else { return try keepFiles(of: cluster) }
     guard try await store.cluster() != nil else { throw Self.nothingLeft("the store") }
     // The check comes first, because a damaged store may need the copies on this machine.
-    let end = try await StoreCheck.run(on: store).position
+    let remaining = try await StoreCheck.run(on: store).restored
     let highest = leases.compactMap { try? TermFile(under: $0, of: cluster).record?.highest }.max() ?? 0
-    try await store.passOver(max(highest, try await store.highestTerm()) + Self.skippedTerms)
+    try await store.passOver(
+      max(highest, remaining.state.term.rawValue, try await store.highestTerm()) + remaining.skippedTerms
+    )
     // The copies get a unique name. They may have the only copy of the latest entries, so a later reset must
     // not replace them.
     let backupPath = try makeBackupDirectory("\(cluster)/kept-\(UUID().uuidString)")
     for lease in leases {
-      try Self.move(lease.directory, to: "\(backupPath)/\(URL(filePath: lease.directory).lastPathComponent)")
+      let target = "\(backupPath)/\(URL(filePath: lease.directory).lastPathComponent)"
+      try moveDurably(lease.directory, to: target)
+      // etcd has no copy of these.
+      for name in ["archive", "history"] where FileManager.default.fileExists(atPath: "\(target)/\(name)") {
+        try moveDurably("\(target)/\(name)", to: "\(lease.directory)/\(name)")
+      }
     }
-    return end
+    return remaining.position
   }
 
   private func keepFiles(of cluster: ClusterID) throws -> UInt64 {
@@ -157,23 +151,14 @@ package struct StoreReset: Sendable {
     let hasJournal = end > state.position || (try? journal.hasSegments) ?? false
     let terms = try TermFile(under: lease, of: cluster)
     try terms.accept(state.state.term.rawValue, at: hasJournal ? end : 0)
-    try terms.skip(Self.skippedTerms)
+    try terms.skip(state.skippedTerms)
     return end
-  }
-
-  private static func directories(in data: String, isShared: Bool) -> [String] {
-    let files = FileManager.default
-    guard isShared else {
-      let names = (try? files.contentsOfDirectory(atPath: "\(data)/masters")) ?? []
-      return names.sorted().map { "\(data)/masters/\($0)" }
-    }
-    return files.fileExists(atPath: "\(data)/master") ? ["\(data)/master"] : []
   }
 
   /// Waits until the store has no masters. A master that has just died remains listed until its lease
   /// expires.
-  private static func awaitEnd(ofMastersIn store: EtcdStore) async throws {
-    let limit = ContinuousClock.now + .seconds(6)
+  static func awaitEnd(ofMastersIn store: EtcdStore) async throws {
+    let limit = ContinuousClock.now + store.lease + .seconds(3)
     while true {
       let masters = try await store.masters()
       guard let anyMaster = masters.leader ?? masters.standbys.first else { return }
@@ -182,11 +167,7 @@ package struct StoreReset: Sendable {
     }
   }
 
-  private static func cluster(in directories: [String]) -> ClusterID? {
-    directories.lazy.compactMap { try? ClusterID.read(in: $0) }.first
-  }
-
-  private static func isInUse(_ store: String, _ master: MasterRecord? = nil) -> Refusal {
+  static func isInUse(_ store: String, _ master: MasterRecord? = nil) -> Refusal {
     let holder = master ?? FileLease.holder(of: store)
     let name =
       holder.map { " (process \($0.process.pid)\($0.address.isEmpty ? "" : " at \($0.address)"))" } ?? ""

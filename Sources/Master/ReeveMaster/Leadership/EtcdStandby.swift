@@ -1,5 +1,6 @@
 import Foundation
 import Logging
+import Metrics
 import ReeveCore
 import ReeveEtcd
 import ReeveModel
@@ -29,7 +30,7 @@ final class EtcdStandby: Sendable {
   private static let keepAliveEvery = Duration.milliseconds(700)
   /// The time for which a chosen successor comes first. After that, any standby can lead, because the
   /// successor may have failed.
-  private static let successorHeadStart = Duration.seconds(5)
+  private var successorHeadStart: Duration { store.lease + .seconds(2) }
   /// The pause between two tries while etcd doesn't answer or has no space.
   private static let outagePause = Duration.milliseconds(500)
 
@@ -47,7 +48,8 @@ final class EtcdStandby: Sendable {
   @concurrent func succeed() async throws -> Standby.Succession? {
     try checkAddress()
     let leader = LatestValue<MasterRecord>()
-    let proxies = try await LeaderProxies(options) { leader.value }
+    let faultServer = try await store.serveFault(token, log: log)
+    let proxies = try await LeaderProxies(options, faultServer: faultServer, etcd: store) { leader.value }
     let ownAddress = "\(proxies.address)"
     // Each master has its own directory, and the lease in etcd decides.
     let files = try FileLease(taking: "\(options.data)/masters/\(ownAddress)", on: nil)
@@ -79,9 +81,12 @@ final class EtcdStandby: Sendable {
         }
         // Only a master with the complete journal tries to lead.
         if try await copy?.catchUp(with: journal) ?? true { continue }
+        await copy?.completeHistory(from: leader.value?.address ?? "", of: store, token: token)
         // The lease may have expired while a snapshot was read or written.
         guard lease.isHeld else { continue }
-        if masters.mayLead(ownAddress, isLate: .now - leaderSeen > Self.successorHeadStart),
+        let yields = copy?.lacksHistory == true && masters.standbys.count > 1
+        if !yields || .now - leaderSeen > successorHeadStart,
+          masters.mayLead(ownAddress, isLate: .now - leaderSeen > successorHeadStart),
           try await lease.lead()
         {
           // No other master writes now. Few entries can be left.
@@ -191,29 +196,30 @@ final class EtcdStandby: Sendable {
     }
   }
 
-  private func emptied(_ cluster: ClusterID, _ directory: String) -> JournalError {
+  private func emptied(_ cluster: ClusterID) -> JournalError {
     JournalError(
       .segmentMissing,
-      "the store in etcd is empty, but \(directory) has a copy of cluster \(cluster); nothing was changed",
-      hint: "restore etcd's data, or correct --store; if the data is lost, create a new cluster with "
-        + "`reeve store reset --data \(options.data)` and the same --store"
+      "the store in etcd is empty, but \(options.data) belongs to cluster \(cluster); nothing was changed",
+      hint: "correct --store; if etcd has lost its data, run `reeve store save FILE --data \(options.data)` "
+        + "without --store, and then `reeve store restore FILE --data \(options.data)` with it"
     )
   }
 
   /// Returns the ID of the cluster in the store, or adds this cluster's to an empty store. Waits while etcd
   /// doesn't answer.
   private func cluster(of directory: String) async throws -> ClusterID {
-    let storedID = try ClusterID.read(in: directory)
+    let marker = StoreLayout(options.data).copies
+    let storedID = try ClusterID.read(in: directory) ?? ClusterID.read(in: marker)
     while true {
       do {
         // A store that has lost the data of this cluster doesn't get its ID again. Otherwise terms would
         // start again, and the nodes would ignore the masters.
-        if let storedID, try await store.cluster() == nil { throw emptied(storedID, directory) }
+        if let storedID, try await store.cluster() == nil { throw emptied(storedID) }
         let id = try await store.cluster(
           orElse: storedID?.value ?? .random(in: 1 ... .max),
           token: token.digest
         )
-        try ClusterID(value: id).adopt(in: directory)
+        for directory in [marker, directory] { try ClusterID(value: id).adopt(in: directory) }
         return ClusterID(value: id)
       } catch let error as JournalError
         where [.unreachable, .diskFull].contains(error.code) && isEnding.value != true
@@ -230,22 +236,28 @@ private struct JournalCopy {
   private(set) var restored: RestoredState
   private let files: MasterFiles
   private let directory: String
-  /// The smallest number of journal bytes between two snapshots.
-  private let snapshotBytes: Int
+  private let options: MasterOptions
+  /// When to copy the leader's history. `nil`: this master lacks nothing that a leader has offered.
+  private var historyDue: ContinuousClock.Instant?
   private let log: Logger
 
   init(_ lease: FileLease, _ options: MasterOptions, _ log: Logger, of journal: EtcdLog) async throws {
     self.log = log
     directory = lease.directory
-    snapshotBytes = options.snapshotBytes
+    self.options = options
     files = try MasterFiles(under: lease, isCopy: true) {
       log.warning("journal problem", metadata: ["reason": "\($0)"])
     }
     restored = files.restored
     restored.state = files.takeState()
-    try files.replay { position, entries, wall, bytes in
-      restored.apply(entries, at: position, wall, bytes: bytes)
+    try files.replay { [files] position, entries, wall, bytes in
+      restored.apply(entries, at: position, wall, bytes: bytes, prepare: files.repairArchive)
     }
+    files.importBackup(of: StoreLayout(options.data), log: log)
+    do { try files.copyFromFormerMaster(in: StoreLayout(options.data)) } catch {
+      log.warning("archive of former master not copied", metadata: ["reason": "\(error)"])
+    }
+    if !files.archive.isComplete { historyDue = .now }
     try await checkOrigin(journal)
   }
 
@@ -253,9 +265,9 @@ private struct JournalCopy {
   static func replace(_ lease: FileLease, with journal: EtcdLog, of cluster: ClusterID) async throws {
     var parts: [[UInt8]] = []
     let position = try await journal.readSnapshot(content: snapshotContentVersion) { parts.append($0) }
-    if let position {
-      let registry = try RestoredState(from: parts, at: position).state.registry
-      try await noteEnds(through: position, of: journal, registry, lease)
+    if position != nil {
+      let archive = try JobArchive(in: lease.directory)
+      try orReopen { try archive.mark(isComplete: false) }
     }
     for name in ["snapshots", "journal"] {
       let (path, removedPath) = ("\(lease.directory)/\(name)", "\(lease.directory)/\(name).gone")
@@ -267,36 +279,32 @@ private struct JournalCopy {
     guard let position else { return }
     let snapshots = try FileSnapshots(of: cluster, in: lease.directory)
     _ = try snapshots.write(position: position) { add in for part in parts { try add(part) } }
+    // Without a first segment, the next start would warn of lost entries.
+    let expected = JournalExpectation(cluster: cluster.value, after: position)
+    _ = try FileJournal(under: lease, warn: { _ in }, expecting: expected)
   }
 
-  /// Adds the results of tasks before the snapshot to the history. They come from the journal and from the
-  /// digests of its trimmed part.
-  private static func noteEnds(
-    through position: UInt64,
-    of journal: EtcdLog,
-    _ registry: NodeRegistry,
-    _ lease: FileLease
-  ) async throws {
-    let history = try FileHistory(directory: lease.directory)
-    history.remember(registry)
-    func recordPayload(_ payload: [UInt8]) throws {
-      for case .ended(let ends) in try decodeGroup(payload).entries { history.complete(ends) }
+  /// Turns an error into one after which the standby opens its files again.
+  private static func orReopen(_ body: () throws -> Void) throws {
+    do { try body() } catch { throw JournalError(.unusable, "\(error)") }
+  }
+
+  /// Whether other masters may have old jobs or results that this one lacks. They should lead first.
+  var lacksHistory: Bool { historyDue != nil }
+
+  /// Copies the results and the archive that this master lacks. `leader` is empty if there is none.
+  mutating func completeHistory(from leader: String, of store: EtcdStore, token: Token) async {
+    guard let historyDue, historyDue <= .now, !leader.isEmpty else { return }
+    do {
+      let copy = try HistoryCopy(into: files)
+      try await HistoryCopy.fetch(from: leader, of: store, token: token) { try copy.add($0, $1) }
+      try await onThread { Result { try copy.finish(isLatest: true) } }.get()
+      self.historyDue = nil
+      log.info("archive copied from leader", metadata: ["leader": "\(leader)"])
+    } catch {
+      self.historyDue = .now + .seconds(5)
+      log.warning("archive not copied, retrying", metadata: ["leader": "\(leader)", "reason": "\(error)"])
     }
-    var last = try await journal.firstPosition() - 1
-    while last < position {
-      do {
-        let hasMore = try await journal.read(after: last) { next, payload in
-          last = next
-          if next <= position { try recordPayload(payload) }
-        }
-        guard hasMore else { break }
-      } catch let error as JournalError where error.code == .segmentMissing {
-        last = try await journal.firstPosition() - 1
-      }
-    }
-    // The digests are read last, because the journal may have been trimmed meanwhile.
-    try await journal.readDigests(recordPayload)
-    try history.sync()
   }
 
   /// Checks that the last entry of this copy is the same in etcd. It differs if etcd was restored from a
@@ -325,13 +333,22 @@ private struct JournalCopy {
   /// Reads new entries from etcd.
   /// - Returns: Whether there may be more.
   mutating func catchUp(with journal: EtcdLog) async throws -> Bool {
-    let hasMore = try await journal.read(after: restored.position) { position, payload in
-      _ = try files.journal.append(payload)
-      let entries = try restored.apply(payload, at: position)
+    let hasMore = try await journal.read(after: restored.position) { [files] position, payload in
+      let (entries, wall) = try UnreadableEntry.name(position) { try decodeGroup(payload) }
+      // The archive comes before the journal, so that a restart needn't write it again.
+      try restored.apply(entries, at: position, wall, bytes: payload.count) { entry, state in
+        try Self.orReopen { try files.archive.replay(entry, on: state, history: files.history) }
+      }
+      try Self.orReopen { _ = try files.journal.append(payload) }
       files.history.remember(entries)
       try files.noteTerms(in: entries)
     }
-    if restored.journalBytes > Compactor.limit(snapshotBytes, snapshotBytes: restored.bytes) {
+    Metric.term.meter.set(restored.state.term.rawValue)
+    if restored.journalBytes > Compactor.limit(options.snapshotBytes, snapshotBytes: restored.bytes) {
+      try Self.orReopen {
+        try files.archive.reconcile(with: restored.state)
+        try files.archive.expire(after: options.keepHistory)
+      }
       let newSnapshot = try files.compact { log.warning("snapshot problem", metadata: ["reason": "\($0)"]) }
       restored.noteSnapshot(bytes: newSnapshot.unpackedBytes)
     }

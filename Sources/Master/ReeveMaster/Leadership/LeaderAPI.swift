@@ -15,12 +15,6 @@ struct LeaderAPI: ClusterAPI {
     await runtime.queryCore(runtime.copies) { .copiesWanted($0, selection) }.value
   }
 
-  func jobs(_ numbers: [JobNumber]) async -> [JobProgress] {
-    let answer = await runtime.queryCore(runtime.answers) { .jobsWanted($0, numbers) }.value
-    guard case .jobs(let jobs, _) = answer else { return [] }
-    return jobs
-  }
-
   func views(of tasks: [TaskNumber]) async -> [TaskView] {
     let answer = await runtime.queryCore(runtime.answers) { .viewsWanted($0, tasks) }.value
     guard case .tasks(let views, _) = runtime.complete(answer) else { return [] }
@@ -29,10 +23,16 @@ struct LeaderAPI: ClusterAPI {
 
   func masters() async -> [MasterView] { await masterGroup.masters }
 
-  func owners(of jobs: [JobID]) async -> [JobID: String] {
+  func owners(of jobs: [JobID]) async -> [JobID: [String]] {
     let answer = await runtime.queryCore(runtime.answers) { .ownersWanted($0, jobs) }.value
-    guard case .jobs(let jobs, _) = answer else { return [:] }
-    return Dictionary(jobs.map { ($0.id, $0.user) }) { first, _ in first }
+    guard case .jobs(let found, _) = answer else { return [:] }
+    var owners = Dictionary(found.map { ($0.id, [$0.user]) }, uniquingKeysWith: +)
+    for id in jobs where !id.isNumber || owners[id] == nil {
+      for user in (try? runtime.archive.owners(of: id)) ?? [] where owners[id]?.contains(user) != true {
+        owners[id, default: []].append(user)
+      }
+    }
+    return owners
   }
 
   func execute(_ command: OperatorCommand, _ selectors: [TaskSelector], by user: String) async throws(Refusal)
@@ -49,10 +49,31 @@ struct LeaderAPI: ClusterAPI {
         )
       }
     }
+    if command == .forget { try await deleteFiles(beforeForgetting: selectors, by: user) }
     let count = try await runtime.ask(runtime.commands) { .ordered($0, command, selectors, by: user) }.value
       .get()
     if command == .deleteFiles { try await runtime.deleteFiles(of: selectors.map { JobID($0.job) }) }
+    if command == .forget { try await runtime.awaitArchive() }
     return count
+  }
+
+  private func deleteFiles(beforeForgetting selectors: [TaskSelector], by user: String) async throws(Refusal)
+  {
+    // The core will refuse to forget jobs that others need, and a refused command must change nothing.
+    var (selected, reusers) = (Set<JobID>(), Set<JobID>())
+    for selector in selectors {
+      for part in await copies(.job(JobID(selector.job))) {
+        if part.isAwaited { return }
+        selected.insert(part.spec.id.qualified(by: part.user))
+        reusers.formUnion(part.reusers.map { $0.qualified(by: part.user) })
+      }
+    }
+    guard reusers.isSubset(of: selected) else { return }
+    do throws(Refusal) { _ = try await execute(.deleteFiles, selectors, by: user) } catch {
+      var refusal = error
+      if refusal.code == .unavailable { refusal.message += "; the records and IDs of the jobs stay" }
+      if refusal.code != .notFound { throw refusal }
+    }
   }
 
   func watch(_ job: JobID, onUpdate: @Sendable (JobProgress) async -> Void) async throws(Refusal) {
@@ -74,7 +95,7 @@ struct LeaderAPI: ClusterAPI {
     while let messages = await outbox.next() {
       switch messages.last {
       case .refused(let refusal): throw refusal
-      case .changed(let view, _)?:
+      case .changed(let view)?:
         await onUpdate(runtime.complete(view))
         if view.state.isTerminal { return }
       case nil: continue

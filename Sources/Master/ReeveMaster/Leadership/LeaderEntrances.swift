@@ -56,6 +56,7 @@ struct LeaderEntrances: Sendable {
     let check = PeerCheck(
       tokens: tokens,
       active: runtime.activeCredentials,
+      masters: runtime.masterList,
       log: runtime.log,
       onRejection: { [gate] in gate.record($0) },
       allowed: { Self.allowedClientsByMethod[$0.fullyQualifiedMethod] ?? [.user] }
@@ -66,12 +67,13 @@ struct LeaderEntrances: Sendable {
       as: runtime.certificate,
       services: [
         RackSessionService(runtime: runtime), DirectoryService(runtime: runtime),
-        SchedulerService(gate: users),
+        SchedulerService(gate: users), HistoryService(runtime: runtime),
         AccessService(runtime: runtime, audit: gate.audit),
-        publicServices, health,
+        publicServices, health, PeerRelay(tunnels: runtime.nodes),
         ReflectionService(gate: users),
       ],
-      check: check
+      check: check,
+      onTunnel: { [tunnels = runtime.nodes] in tunnels.accept($0, from: $1) }
     )
   }
 
@@ -80,6 +82,8 @@ struct LeaderEntrances: Sendable {
     let rules: [([MethodDescriptor], Set<Peer.Category>)] = [
       (Reeve_V1_RackSession.Method.descriptors, [.process(.rack)]),
       (Reeve_V1_Directory.Method.descriptors, [.process(.node)]),
+      (Reeve_V1_History.Method.descriptors, [.process(.master)]),
+      (MethodDescriptor.peerMethods, [.process(.node)]),
       ([Reeve_V1_Access.Method.Join.descriptor], [.anonymous]),
       ([Reeve_V1_Access.Method.Renew.descriptor], [.process(.node)]),
       ([HealthService.check, HealthService.watch], [.anonymous, .user]),

@@ -1,5 +1,8 @@
 import NIOCore
 import NIOPosix
+import ReeveEtcd
+import ReeveGateway
+import ReeveModel
 import ReeveReplication
 import ReeveRuntime
 import Synchronization
@@ -14,8 +17,10 @@ final class LeaderProxy: Sendable {
   private let leaderPolling: RepeatedTask
 
   /// The destination of new connections.
-  enum Upstream: Sendable {
+  enum Upstream: Equatable, Sendable {
     case leader(Address)
+    /// The server of this process that reports a fault of etcd.
+    case fault(Address)
     /// The leader's web page can't be reached from this machine. Clients get this text as an HTTP error.
     case unreachable(String)
   }
@@ -44,6 +49,8 @@ final class LeaderProxy: Sendable {
     leaderPolling = listener.eventLoop.scheduleRepeatedTask(initialDelay: .zero, delay: Self.pollInterval) {
       _ in
       let currentLeader = findLeader()
+      // Otherwise clients that keep their connection would never reach the leader.
+      if case .fault? = leader.value, currentLeader != leader.value { connections.close(forGood: false) }
       if case .leader(ownAddress)? = currentLeader {
         leader.value = nil
       } else {
@@ -68,16 +75,25 @@ struct LeaderProxies: Sendable {
 
   /// - Parameters:
   ///   - options: The options of the master.
+  ///   - faultServer: Answers gRPC calls during a fault of etcd.
+  ///   - etcd: The store. `nil`: the masters share files.
   ///   - findLeader: Returns the leader, if there is one. It is called often, so it must be fast.
   /// - Throws: An error of NIO if an address can't be used.
-  init(_ options: MasterOptions, findLeader: @escaping @Sendable () -> MasterRecord?) async throws {
+  init(
+    _ options: MasterOptions,
+    faultServer: Address? = nil,
+    etcd: EtcdStore? = nil,
+    findLeader: @escaping @Sendable () -> MasterRecord?
+  ) async throws {
     calls = try await LeaderProxy(at: options.address) {
-      findLeader().flatMap { try? .leader(Address(parsing: $0.address)) }
+      if let faultServer, etcd?.fault != nil { return .fault(faultServer) }
+      return findLeader().flatMap { try? .leader(Address(parsing: $0.address)) }
     }
     let ownAddress = calls.address
     web = try await firstFree(of: options.httpAddresses(beside: ownAddress)) { address in
       try await LeaderProxy(at: address) {
-        findLeader().flatMap { Self.webPage(of: $0, from: ownAddress, options) }
+        if !options.web.usesHTTPS, let fault = etcd?.fault { return .unreachable(fault.text + "\n") }
+        return findLeader().flatMap { Self.webPage(of: $0, from: ownAddress, options) }
       }
     }
   }
@@ -140,9 +156,9 @@ private final class Connections: Sendable {
     channel.closeFuture.whenComplete { _ in self.state.withLock { $0.open[name] = nil } }
   }
 
-  func close() {
+  func close(forGood: Bool = true) {
     let open = state.withLock { state in
-      state.isClosed = true
+      if forGood { state.isClosed = true }
       return Array(state.open.values)
     }
     for channel in open { channel.close(promise: nil) }
@@ -169,7 +185,7 @@ private struct ProxiedConnection: Sendable {
   /// Connects the client to the leader, and waits for one if necessary.
   func join() {
     switch leader.value {
-    case .leader(let address)?: connect(to: address)
+    case .leader(let address)?, .fault(let address)?: connect(to: address)
     case .unreachable(let text)?: reject(with: text)
     case nil: joinLater()
     }
@@ -191,6 +207,10 @@ private struct ProxiedConnection: Sendable {
   private func connect(to leader: Address) {
     ClientBootstrap(group: client.eventLoop)
       .channelOption(.autoRead, value: false)
+      .channelInitializer { [destination = self.leader.value] upstream in
+        abandon(upstream, unlessStill: destination)
+        return upstream.eventLoop.makeSucceededVoidFuture()
+      }
       .connect(host: leader.host, port: leader.port)
       .whenComplete { result in
         switch result {
@@ -198,6 +218,21 @@ private struct ProxiedConnection: Sendable {
         case .failure: joinLater()
         }
       }
+  }
+
+  /// Closes a pending connection when the leader changes. The former one's machine may never answer.
+  private func abandon(_ upstream: any NIOCore.Channel, unlessStill destination: LeaderProxy.Upstream?) {
+    let check = upstream.eventLoop.scheduleRepeatedTask(
+      initialDelay: Self.pollInterval,
+      delay: Self.pollInterval
+    ) { task in
+      if upstream.isActive {
+        task.cancel()
+      } else if leader.value != destination {
+        upstream.close(promise: nil)
+      }
+    }
+    upstream.closeFuture.whenComplete { _ in check.cancel() }
   }
 
   private func joinLater() {

@@ -16,6 +16,7 @@ final class LeaseKeeper: Sendable {
   private let ownAddresses = LatestValue<(address: Address, http: Address)>()
   /// The addresses that were last written for clients.
   private let writtenAddresses = Mutex<[Address]>([])
+  private let masterList = LatestValue<LatestValue<String>>()
   private let log: Logger
 
   /// Runs calls that may take longer than the lease lasts.
@@ -40,8 +41,9 @@ final class LeaseKeeper: Sendable {
 
   func follow(_ countTurns: @escaping @Sendable () -> Int?) { self.countTurns.value = countTurns }
 
-  /// Publishes the addresses on which this master now listens.
-  func listens(at address: Address, http: Address) {
+  /// Publishes the addresses on which this master now listens, and keeps those of all masters in `list`.
+  func listens(at address: Address, http: Address, announcingIn list: LatestValue<String>) {
+    masterList.value = list
     ownAddresses.value = (address, http)
     slowCallQueue.async { [self] in
       lease.listens(at: "\(address)", http: "\(http)")
@@ -87,6 +89,7 @@ final class LeaseKeeper: Sendable {
       return lastReported != [ownAddress] + otherAddresses
     }
     guard isWorthReporting else { return }
+    masterList.value?.value = ([ownAddress] + otherAddresses).filter { $0.port != 0 }.map(\.reachable).list
     publish([ownAddress] + otherAddresses, in: data) {
       log.warning("address file not written", metadata: ["reason": "\($0)"])
     }

@@ -1,5 +1,6 @@
 import Dispatch
 import Glibc
+import ReeveEtcd
 package import ReeveModel
 package import ReeveReplication
 import ReeveRuntime
@@ -24,6 +25,9 @@ package struct MasterGroup: Sendable {
   package func listens(at address: String, http: String) {
     leaderRecord.value = MasterRecord(address: address, http: http)
   }
+
+  /// `nil`: the masters share files.
+  var etcd: EtcdStore? { (lease as? EtcdLease)?.store }
 
   /// The leader, followed by the standbys. Empty: the lease's store doesn't answer, or the task is cancelled.
   private func records() async -> [MasterRecord] {

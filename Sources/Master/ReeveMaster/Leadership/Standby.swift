@@ -1,5 +1,7 @@
 import Foundation
 import Logging
+import Metrics
+import ReeveCore
 import ReeveEtcd
 import ReeveModel
 import ReeveReplication
@@ -137,5 +139,6 @@ private struct Follower {
 
   mutating func catchUp() throws {
     try tail.read { position, payload in try restored.apply(payload, at: position) }
+    Metric.term.meter.set(restored.state.term.rawValue)
   }
 }

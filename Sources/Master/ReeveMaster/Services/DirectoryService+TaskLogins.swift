@@ -5,9 +5,6 @@ import ReeveRuntime
 import ReeveWire
 
 extension DirectoryService {
-  /// A node can act as the owner of a task for this long after the task's end. Clients renew their token.
-  private static let taskLoginLifetime = TimeSpan.seconds(900)
-
   /// Gives a task the login of its owner. The master believes an agent only about tasks on its own node.
   ///
   /// The level is `user`, even if the owner is an operator. Otherwise each node could become one.
@@ -16,7 +13,7 @@ extension DirectoryService {
     context: ServerContext
   ) async throws -> Reeve_V1_LoginTaskReply {
     let selector = TaskSelector(job: request.job, task: request.task)
-    guard let (task, _) = try await runtime.runningAttempt(of: selector),
+    guard let task = try await runtime.runningAttempt(of: selector),
       task.attempt == AttemptID(request.attempt), context.peer.process?.name == ProcessName(.node, task.node)
     else {
       throw Refusal(
@@ -24,14 +21,25 @@ extension DirectoryService {
         "task \(selector.description) isn't running on this node, so it gets no login"
       )
     }
-    let owner = await runtime.owner(ofJob: task.job)
-    guard !owner.isEmpty else {
-      throw Refusal(.notFound, "job \(task.job) not found")
-    }
-    let token = UserToken(caller: Caller(user: owner, access: .user), for: Self.taskLoginLifetime)
+    let owner = task.user
+    _ = try await runtime.access(.admitLogin(task.number))
+    let token = UserToken(caller: Caller(user: owner, access: .user), for: UserRecord.taskLoginLifetime)
     var reply = Reeve_V1_LoginTaskReply()
     reply.login = runtime.logins.login(token, at: [Self.replacedByAgent]).text
     return reply
+  }
+
+  /// Counts the new resources of an attempt on the calling node towards the limit of its owner.
+  @concurrent func admitResize(request: Reeve_V1_AdmitResizeRequest, context: ServerContext) async throws
+    -> Reeve_V1_AdmitResizeReply
+  {
+    try context.peer.check(isNode: request.node)
+    let resources = try Resources(wire: request.resources)
+    try resources.validate(at: "")
+    _ = try await runtime.access(
+      .admitResize(TaskNumber(request.task), AttemptID(request.attempt), resources, node: request.node)
+    )
+    return Reeve_V1_AdmitResizeReply()
   }
 
   /// The agent knows the addresses at which its node reaches the masters.

@@ -1,5 +1,6 @@
 import GRPCCore
 import ReeveCore
+import ReeveEtcd
 import ReeveGateway
 import ReeveModel
 import ReeveRuntime
@@ -19,6 +20,17 @@ struct LeaderGate: Sendable {
     let permit = try gate.authorize(context.peer, action, object: context.descriptor.method)
     let token: UserToken? = if case .user(let token) = context.peer.identity { token } else { nil }
     return call(with: GuardedCluster(leader, feed: feed, permit: permit, token: token))
+  }
+
+  /// Throws the fault of etcd, if there is one.
+  func checkStore() throws(Refusal) { if let fault = leader.masterGroup.etcd?.fault { throw fault } }
+
+  /// Runs a handler. If etcd fails, this throws the fault instead of waiting for the journal.
+  func runHandler<R: Sendable>(_ body: @escaping @Sendable () async throws -> R) async throws -> R {
+    try await PublicMethod.refusing {
+      guard let etcd = leader.masterGroup.etcd else { return try await body() }
+      return try await etcd.unlessFaulty(body)
+    }
   }
 
   /// Creates the call of a caller that this gate or the HTTP gateway has admitted.

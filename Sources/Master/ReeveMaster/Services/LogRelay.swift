@@ -70,8 +70,6 @@ struct LogRelay: Sendable {
     /// Whether no more output follows, neither from this attempt nor from a later one that is wanted.
     var isOver: Bool
     var node: String
-    /// Empty: unknown.
-    var address: String
   }
 
   /// - Throws: `Refusal` if the task or the attempt doesn't exist, or the error of `onUpdate`.
@@ -85,41 +83,37 @@ struct LogRelay: Sendable {
       guard let last = messages.last else { continue }
       switch last {
       case .refused(let refusal): throw refusal
-      case .changed(let changedTask, let address):
-        let source = try await findAttempt(runtime.complete(changedTask), address)
+      case .changed(let changedTask):
+        let source = try findAttempt(runtime.complete(changedTask))
         if try await relayAvailable(source, &relayed) { return }
         guard source.hasStarted, !relayed.isWhole else { continue }
         // This also fails if the client has disconnected.
         try await onUpdate(.heartbeat)
         try await Task.sleep(for: Self.pause)
-        // The task is requested again, because the address of its node may have changed.
+        // The task is requested again, which starts the next try.
         runtime.post(.closed(number))
         runtime.post(.followOpened(number, logRequest.task))
       }
     }
   }
 
-  /// Finds the wanted attempt. The address is that of the current attempt's node.
-  private func findAttempt(_ task: TaskView, _ address: String) async throws(Refusal) -> SourceAttempt {
+  /// Finds the wanted attempt.
+  private func findAttempt(_ task: TaskView) throws(Refusal) -> SourceAttempt {
     var source = SourceAttempt(
       task: task,
       attempt: task.attempt,
       hasStarted: task.started != .none,
       couldNotStart: task.reason.precedesStart,
       isOver: task.state.isTerminal,
-      node: task.node,
-      address: address
+      node: task.node
     )
     if let earlierAttempt = try pastAttempt(of: task) {
-      (source.attempt, source.node, source.address) = (earlierAttempt.attempt, earlierAttempt.node, "")
+      (source.attempt, source.node) = (earlierAttempt.attempt, earlierAttempt.node)
       source.hasStarted = earlierAttempt.started != .none
       source.couldNotStart = earlierAttempt.reason.precedesStart
       source.isOver = source.isOver || logRequest.attempt != .none
     }
     if source.couldNotStart { source.hasStarted = false }
-    if source.hasStarted, source.address.isEmpty {
-      source.address = await runtime.address(ofNode: source.node)
-    }
     return source
   }
 
@@ -158,7 +152,7 @@ struct LogRelay: Sendable {
     let hasSent = relayed.offsets != [0, 0]
     var missing: Refusal?
     if source.hasStarted, !relayed.isWhole {
-      if source.address.isEmpty, await runtime.isGone(node: source.node) { relayed.tries = Self.triesMax }
+      if await runtime.isGone(node: source.node) { relayed.tries = Self.triesMax }
       guard relayed.tries >= Self.triesMax else { return false }
       missing = Refusal(
         .unavailable,
@@ -208,6 +202,8 @@ struct LogRelay: Sendable {
       }
       for await part in group { relayed.add(part) }
     }
+    // A long transfer on a bad link may be interrupted many times.
+    if relayed.offsets != offsets { relayed.tries = 0 }
     // Later attempts are read from their beginning.
     if relayed.isWhole { relayed.tail = LogTail() }
   }
@@ -232,9 +228,9 @@ struct LogRelay: Sendable {
         from: offset
       )
       read.follow = follows
-      if !read.file.isEmpty { read.user = await runtime.owner(ofJob: source.task.job) }
+      if !read.file.isEmpty { read.user = source.task.user }
       (read.last, read.lastLines) = (tail.bytes, tail.lines)
-      try await runtime.readLog(read, on: source.node, at: source.address) { chunk in
+      try await runtime.readLog(read, on: source.node) { chunk in
         try await onUpdate(.output(isStderr: stream == 1, LogPiece(chunk, of: source.attempt)))
         reached.value = chunk.offset + UInt64(chunk.data.count)
       }
@@ -272,7 +268,7 @@ struct LogRelay: Sendable {
     let areReliable = source.task.outputFiles == .none && tails != [[], []]
     var isComplete = true
     for (stream, isWanted) in isWanted(of: source).enumerated() where isWanted {
-      let (tail, isWhole) = (tails[stream], areReliable && tails[stream].count < Limits.tail)
+      let (tail, isWhole) = (tails[stream], areReliable && tails[stream].count < Limits.storedTail)
       isComplete = isComplete && isWhole
       guard relayed.offsets[stream] == 0 || isWhole, relayed.offsets[stream] < tail.count else { continue }
       let offset = relayed.offsets[stream]
@@ -292,11 +288,11 @@ extension Reeve_V1_ReadLogRequest {
   /// Requests the output of an attempt.
   init(_ task: TaskView, _ attempt: AttemptID, on node: String, isStderr: Bool, from offset: UInt64) {
     self.init()
-    self.task = task.number.rawValue
+    self.task = task.resultNumber.rawValue
     self.attempt = attempt.rawValue
     stderr = isStderr
     self.offset = offset
-    keptAs = "\(task.job)/\(task.name)"
+    keptAs = task.keptAs ?? "\(task.job)/\(task.name)"
     file = task.outputFile(isStderr: isStderr, of: attempt, on: node) ?? ""
     if attempt == task.attempt {
       (endedMicros, failed) = (task.ended.microseconds, task.state != .succeeded)

@@ -22,20 +22,26 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
     let outbox = Outbox<MasterRuntime.RackMessage>()
     runtime.racks.insert(outbox, for: session)
     let name = LatestValue<String>()
+    let allowance = LatestValue<TimeSpan>()
     var silence = TimeSpan.zero
     defer {
       _ = runtime.racks.remove(session)
       runtime.post(.rackDisconnected(session, silentFor: silence))
     }
+    let stream = context.directStream()
     do {
       try await converse(
         outbox: outbox,
         heartbeat: .heartbeat,
-        heartbeatTimeout: Self.heartbeatTimeout,
+        heartbeatTimeout: Self.heartbeatTimeout + (allowance.value ?? .zero),
         inbound: request,
-        write: { [cluster = runtime.cluster] in try await response.write($0) { try $0.wire(cluster) } },
+        on: stream,
+        write: { [cluster = runtime.cluster] in
+          try await stream.write($0) { try $0.wire(cluster, masters: runtime.masterList.value ?? "") }
+        },
         handle: { message in
           if name.value == nil {
+            allowance.value = .microseconds(Int64(message.hello.allowanceMicros))
             name.value = try handle(hello: message, on: session)
           } else {
             try handle(message, on: session)
@@ -92,14 +98,15 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
 }
 
 extension MasterRuntime.RackMessage {
-  fileprivate func wire(_ cluster: ClusterID) throws -> Reeve_V1_RackDown {
+  fileprivate func wire(_ cluster: ClusterID, masters: String) throws -> Reeve_V1_RackDown {
     var downMessage = Reeve_V1_RackDown()
     switch self {
     case .assignment(let assignment):
       downMessage.assignment = Reeve_V1_RackAssignment(assignment)
       downMessage.assignment.cluster = .init(cluster.bytes)
+    case .tunnels(let ids): downMessage.tunnels.ids = ids
     case .orders(let commands): downMessage.orders = Reeve_V1_RackOrders(commands)
-    case .heartbeat: downMessage.heartbeat = Reeve_V1_Heartbeat()
+    case .heartbeat: downMessage.heartbeat.masters = masters
     case .refused(let reason): throw RPCError(code: .aborted, message: reason)
     }
     return downMessage
@@ -119,6 +126,13 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
     if !request.cluster.isEmpty { try check(request.cluster, of: request.node) }
     let rack = request.rack.isEmpty ? nil : request.rack
     let credential = context.peer.process?.id ?? 0
+    if !request.reached.isEmpty {
+      runtime.log.warning(
+        "node can't reach its rack scheduler",
+        metadata: ["node": "\(request.node)", "address": "\(request.unreachable.quoted)"]
+      )
+      runtime.post(.rackUnreachable(node: request.node, at: request.unreachable, reached: request.reached))
+    }
     let reply = runtime.ask(runtime.locations) {
       .nodeLocated($0, node: request.node, rack: rack, credential: credential)
     }
@@ -129,6 +143,7 @@ struct DirectoryService: Reeve_V1_Directory.SimpleServiceProtocol {
       answer.node = location.node.rawValue
       answer.rack = location.rack.rawValue
       answer.address = location.address
+      answer.alternatives = location.alternatives
       answer.generation = Reeve_V1_Generation(location.generation)
       answer.cluster = .init(runtime.cluster.bytes)
       let ticket = PlacementTicket(

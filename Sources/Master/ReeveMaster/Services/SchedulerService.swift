@@ -1,9 +1,12 @@
+import Foundation
 import GRPCCore
+import ReeveAPI
 import ReeveCore
 import ReeveGateway
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
+import SwiftProtobuf
 
 /// Accepts jobs as columns. It parses and validates them outside of the core's thread.
 struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
@@ -15,9 +18,15 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
   @concurrent func submit(request: Reeve_V1_SubmitRequest, context: ServerContext) async throws
     -> Reeve_V1_SubmitReply
   {
-    do throws(Refusal) {
-      return Reeve_V1_SubmitReply(await (try gate.enter(context, for: .submit)).submit(request.job).value)
-    } catch { return Reeve_V1_SubmitReply(.failure(error)) }
+    try await gate.runHandler {
+      do {
+        let call = try gate.enter(context, for: .submit)
+        guard request.resume.isEmpty else {
+          return await call.resume(try JobSpec(wire: request.job), request.resume)
+        }
+        return Reeve_V1_SubmitReply(await call.submit(request.job).value)
+      } catch { return Reeve_V1_SubmitReply(.failure(error as? Refusal ?? Refusal(ofRequest: error))) }
+    }
   }
 
   @concurrent func submitLarge(
@@ -25,12 +34,19 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
     context: ServerContext
   ) async throws -> Reeve_V1_SubmitReply {
     let call = try gate.enter(context, for: .submit)
+    return try await gate.runHandler { try await Self.submit(request, in: call) }
+  }
+
+  private static func submit(_ request: RPCAsyncSequence<Reeve_V1_SubmitChunk, any Error>, in call: UserCall)
+    async throws -> Reeve_V1_SubmitReply
+  {
     let pass = await call.cluster.admitLargeJob()
     defer { pass?.release() }
     var staging = JobStaging()
     for try await chunk in request {
       do {
         guard let spec = try staging.addChunk(chunk) else { continue }
+        guard chunk.commit.resume.isEmpty else { return await call.resume(spec, chunk.commit.resume) }
         return Reeve_V1_SubmitReply(await call.submit(spec).value)
       } catch {
         return Reeve_V1_SubmitReply(.failure(Refusal(ofRequest: error)))
@@ -64,15 +80,30 @@ struct SchedulerService: Reeve_V1_Scheduler.SimpleServiceProtocol {
       }
       group.addTask {
         while let replies = await pendingAnswers.next() {
+          var results: [Result<Submission, Refusal>] = []
           for reply in replies {
-            let value = await reply.value
+            results.append(await reply.value)
             room.leave()
-            try await response.write(Reeve_V1_SubmitReply(value))
           }
+          try await response.write(results) { Reeve_V1_SubmitReply($0) }
         }
       }
       try await group.waitForAll()
     }
+  }
+}
+
+extension UserCall {
+  fileprivate func resume(_ spec: JobSpec, _ options: Data) async -> Reeve_V1_SubmitReply {
+    do {
+      let (submission, report) = try await submit(
+        spec,
+        resuming: Reeve_Api_V1_ResumeOptions(serializedBytes: options)
+      )
+      var reply = submission.map { Reeve_V1_SubmitReply(.success($0)) } ?? Reeve_V1_SubmitReply()
+      reply.resumeReport = try report.serializedBytes()
+      return reply
+    } catch { return Reeve_V1_SubmitReply(.failure(error as? Refusal ?? Refusal(ofRequest: error))) }
   }
 }
 

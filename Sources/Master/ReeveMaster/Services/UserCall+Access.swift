@@ -9,6 +9,9 @@ extension UserCall {
     -> (CredentialRecord, ClusterLogin)
   {
     try TaskName.validate(user.user, of: "user", field: "user")
+    guard user.user != UserRecord.defaultName else {
+      throw Refusal(.invalid, field: "user", "invalid user name \"*\"", hint: "name one user")
+    }
     let record = try Self.record(.user(user), lifetime: lifetime, field: field)
     let addresses = try await masters.reachableAddresses()
     let object = "\(CredentialRecord.text(ofID: record.id)) user=\(user.user) access=\(user.access.rawValue)"
@@ -38,7 +41,7 @@ extension UserCall {
   }
 
   @discardableResult
-  private func change(_ request: AccessRequest, _ verb: String, object: String) async throws(Refusal)
+  func change(_ request: AccessRequest, _ verb: String, object: String) async throws(Refusal)
     -> [CredentialRecord]
   {
     try await permit.audited(verb, object: object) { () async throws(Refusal) in

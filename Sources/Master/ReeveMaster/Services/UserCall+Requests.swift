@@ -13,6 +13,9 @@ extension UserCall {
   }
 
   func submit(_ spec: JobSpec) -> Promise<Result<Submission, Refusal>> {
+    // Otherwise a client could claim the files of any job.
+    var spec = spec
+    if spec.hasFiles { spec.files = JobFiles() }
     do { return runtime.submit(try permit.admit(spec), by: permit) } catch {
       return fulfilled(.failure(error))
     }

@@ -1,4 +1,5 @@
 import GRPCCore
+import GRPCNIOTransportHTTP2
 import ReeveCloud
 import ReeveModel
 import ReeveRuntime
@@ -13,22 +14,20 @@ extension MasterRuntime {
   /// - Parameters:
   ///   - request: The request for the agent.
   ///   - node: The name of the node.
-  ///   - address: The address of its agent. Empty: unknown.
   ///   - handle: Gets each chunk.
   /// - Throws: `RPCError` with a `finalCode` if another try doesn't help.
   @concurrent func readLog(
     _ request: Reeve_V1_ReadLogRequest,
     on node: String,
-    at address: String,
     _ handle: @escaping ChunkHandler
   ) async throws {
-    guard let storage, request.endedMicros != 0 else { return try await read(request, at: address, handle) }
+    guard let storage, request.endedMicros != 0 else { return try await read(request, on: node, handle) }
     var first = request
     first.mayBeStored = true
     let hasAnswered = LatestValue<Bool>()
     let isUp: Bool
     do {
-      return try await read(first, at: address) {
+      return try await read(first, on: node) {
         hasAnswered.value = true
         try await handle($0)
       }
@@ -52,15 +51,16 @@ extension MasterRuntime {
       (code, reason) = (.failedPrecondition, "the object storage can't be read: \(error)")
     }
     // The agent knows best whether the attempt has left nothing, or why its files were removed.
-    if isUp, hasAnswered.value == nil { return try await read(request, at: address, handle) }
+    if isUp, hasAnswered.value == nil { return try await read(request, on: node, handle) }
     throw RPCError(code: code, message: "node \(node.quoted) is gone, and \(reason)")
   }
 
-  private func read(_ request: Reeve_V1_ReadLogRequest, at address: String, _ handle: @escaping ChunkHandler)
+  private func read(_ request: Reeve_V1_ReadLogRequest, on node: String, _ handle: @escaping ChunkHandler)
     async throws
   {
-    try await nodes.call(address) { node in
-      try await node.readLog(request, options: callOptions) { answer in
+    try await nodes.withChannel(to: node, awaitsRestart: true) { channel in
+      try await Reeve_V1_NodeFiles.Client(wrapping: channel).readLog(request, options: callOptions) {
+        answer in
         for try await chunk in answer.messages { try await handle(chunk) }
       }
     }

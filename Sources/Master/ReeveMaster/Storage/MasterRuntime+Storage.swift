@@ -11,7 +11,7 @@ import ReeveWire
 // Lets idle machines copy their files, and removes expired files from the object storage.
 extension MasterRuntime {
   /// An agent answers after five seconds, even if its copy to the object storage continues.
-  private static let saveTimeout = Duration.seconds(20)
+  private static let saveTimeout = Duration.seconds(60)
   /// The longest interval between two searches for expired files.
   private static let expiryInterval = TimeSpan.seconds(3_600)
   /// Uploads belong to no job. They stay for this time after they were stored, and while tasks need them.
@@ -28,7 +28,7 @@ extension MasterRuntime {
     Task.detached { [self, request, options] in
       var problem: String?
       do {
-        let reply = try await nodes.call(saveRequest.address, answerTime: Self.saveTimeout) {
+        let reply = try await nodes.call(saveRequest.name) {
           try await $0.saveFiles(request, options: options)
         }
         if !reply.problem.isEmpty { problem = reply.problem }

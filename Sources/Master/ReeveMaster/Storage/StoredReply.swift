@@ -1,6 +1,7 @@
 import Foundation
 import GRPCCore
 import ReeveModel
+import ReeveRuntime
 import ReeveStorage
 import ReeveWire
 
@@ -11,7 +12,6 @@ struct StoredReply {
   private let request: Reeve_V1_ReadLogRequest
   private let write: MasterRuntime.ChunkHandler
 
-  private static let chunkBytes = 256 << 10
   /// Entries of a list per message.
   private static let pageMax = 500
 
@@ -62,7 +62,7 @@ struct StoredReply {
     if request.lastLines > 0 {
       offset = max(offset, try await reader.start(ofLast: Int(clamping: request.lastLines), in: content))
     }
-    let count = request.limit == 0 ? Self.chunkBytes : min(Self.chunkBytes, Int(request.limit))
+    let count = request.limit == 0 ? chunkBytesMax : min(chunkBytesMax, Int(request.limit))
     while true {
       let piece = try await reader.read(content, from: offset, atMost: count)
       if piece.bytes.isEmpty, !content.problem.isEmpty { throw missing(content.problem) }
@@ -98,7 +98,7 @@ struct StoredReply {
       let bytes = try await reader.read(
         content,
         from: offset,
-        atMost: Self.chunkBytes,
+        atMost: chunkBytesMax,
         readsAhead: readsAhead
       )
       .bytes

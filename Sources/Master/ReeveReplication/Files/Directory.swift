@@ -52,10 +52,17 @@ enum Directory {
     return status.f_bavail * status.f_frsize
   }
 
-  private static func parent(of path: String) -> String {
+  fileprivate static func parent(of path: String) -> String {
     var path = Substring(path)
     while path.count > 1, path.last == "/" { path.removeLast() }
     guard let slash = path.lastIndex(of: "/") else { return "." }
     return slash == path.startIndex ? "/" : String(path[..<slash])
   }
+}
+
+/// Renames a file or a directory, and creates its new parent if necessary. That is durable on return.
+package func moveDurably(_ path: String, to target: String) throws(JournalError) {
+  try Directory.make(Directory.parent(of: target))
+  guard rename(path, target) == 0 else { throw .system(errno, "move", path) }
+  for path in [target, path] { try Directory.sync(Directory.parent(of: path)) }
 }

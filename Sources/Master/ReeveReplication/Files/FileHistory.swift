@@ -1,47 +1,41 @@
-import Glibc
 package import ReeveModel
 import Synchronization
 
-/// The results of all tasks on disk.
+/// The results of tasks on disk.
 ///
 /// Each task has a record of fixed length, at an offset that follows from its number. Details, such as error
-/// messages, are in a second file.
+/// messages, are in a second file. Both are split into segments, which are removed when their jobs are archived.
 ///
 /// The history is written after the journal, and synced before the journal is trimmed. After a crash, the
 /// replay therefore writes missing records again. If the disk is full, records stay in memory. The journal
 /// isn't trimmed until they are written.
 package final class FileHistory: Sendable {
+  /// Returns archived results by ascending task. They include this task, if the archive has it.
+  package typealias Fallback = @Sendable (TaskNumber) throws -> [TaskEnd]
+
   private let state: Mutex<State>
-  private let ends: Descriptor
-  private let details: Descriptor
+  /// Locked after `state`, if both are needed.
+  private let segments: Mutex<HistorySegments>
 
   fileprivate struct State {
     /// Records that couldn't be written yet.
-    var pending: [TaskNumber: PendingEnd] = [:]
-    /// The offset for the next details. It is never 0, because 0 means that there are none.
-    var detailsEnd: Int
-    var nodes: [String]
+    var pending: [TaskNumber: HistoryRecord] = [:]
+    var fallback: Fallback?
+    var nodes: [String] = []
     /// The rack of each node.
-    var racks: [RackNumber]
-    var rackNames: [String]
-  }
-
-  fileprivate struct PendingEnd {
-    var end: TaskEnd
-    var rack: RackNumber
+    var racks: [RackNumber] = []
+    var rackNames: [String] = []
   }
 
   /// - Parameter directory: The leader's directory.
-  /// - Throws: `JournalError` if the files can't be opened.
+  /// - Throws: `JournalError` if the folder can't be created or read.
   package init(directory: String) throws {
-    let folder = directory + "/history"
-    if mkdir(folder, 0o700) != 0, errno != EEXIST { throw JournalError.system(errno, "make", folder) }
-    ends = try Descriptor(opening: folder + "/ends", flags: O_RDWR | O_CREAT)
-    details = try Descriptor(opening: folder + "/details", flags: O_RDWR | O_CREAT)
-    state = Mutex(
-      State(detailsEnd: max(8, try details.size()), nodes: [], racks: [], rackNames: [])
-    )
+    segments = Mutex(try HistorySegments(folder: directory + "/history"))
+    state = Mutex(State())
   }
+
+  /// Sets the source of the results that no segment has.
+  package func setFallback(_ fallback: @escaping Fallback) { state.withLock { $0.fallback = fallback } }
 
   /// Adds the results in durable journal entries. With `isReplay`, existing records aren't written again.
   package func remember(_ entries: [JournalEntry], isReplay: Bool = false) {
@@ -85,66 +79,80 @@ package final class FileHistory: Sendable {
   /// Makes all results durable.
   /// - Throws: `JournalError` if that fails.
   package func sync() throws {
+    let folder = segments.withLock { $0.folder }
     try state.withLock { state in
-      if !state.pending.isEmpty {
-        let pending = state.pending
-        state.pending = [:]
-        for (_, row) in pending.sorted(by: { $0.key < $1.key }) { write(row.end, row.rack, &state) }
-        guard state.pending.isEmpty else {
-          throw JournalError(
-            .diskFull,
-            "can't write the results of \(state.pending.count) tasks to \(ends.path): the disk is full",
-            hint: "free some space"
-          )
-        }
+      write(records: state.pending.values.sorted { $0.end.task < $1.end.task }, &state)
+      guard state.pending.isEmpty else {
+        throw JournalError(
+          .diskFull,
+          "can't write the results of \(state.pending.count) tasks to \(folder): the disk is full",
+          hint: "free some space"
+        )
       }
     }
-    try details.syncData()
-    try ends.syncData()
+    // No write may be under way when the marks are taken.
+    let numbers = state.withLock { _ in segments.withLock { exchange(&$0.unsynced, with: []) } }
+    do {
+      for number in numbers {
+        guard let segment = try segments.withLock({ try $0.forReading(number) }) else { continue }
+        try segment.details.syncData()
+        try segment.ends.syncData()
+      }
+      try Directory.sync(folder)
+    } catch {
+      segments.withLock { $0.unsynced.formUnion(numbers) }
+      throw error
+    }
+  }
+
+  /// Removes the segments before `next` that have none of the task numbers in `ranges`.
+  ///
+  /// Segments that were written since the previous call stay, because a job may have come back from the archive.
+  package func removeSegments(keeping ranges: [Range<UInt64>], before next: TaskNumber) throws {
+    var needed: Set<UInt64> = []
+    for range in ranges where !range.isEmpty {
+      needed.formUnion(
+        HistorySegment.number(of: range.lowerBound)...HistorySegment.number(of: range.upperBound - 1)
+      )
+    }
+    let end = HistorySegment.number(of: next.rawValue)
+    try segments.withLock { try $0.remove { $0 < end && !needed.contains($0) } }
+  }
+
+  /// The last result of a task, with its details. `nil`: it has none, or it can't be read.
+  package func result(of task: TaskNumber) -> TaskEnd? {
+    try? results(of: task.rawValue..<task.rawValue + 1).first
+  }
+
+  /// The last results of a range of task numbers, with their details. Tasks that never ran have none.
+  package func results(of tasks: Range<UInt64>) throws -> [TaskEnd] {
+    try results(of: tasks, state.withLock { $0 })
   }
 
   /// Fills in how tasks ended. Records that are close together are read with one call.
   package func fill(_ views: inout [TaskView]) throws {
-    var run: [Int] = []
-    for i in views.indices where views[i].needsOutcome {
-      if let first = run.first, let last = run.last,
-        !Self.isNear(views[i].number, first: views[first].number, last: views[last].number)
-      {
-        try fill(run, of: &views)
-        run.removeAll(keepingCapacity: true)
-      }
-      run.append(i)
-    }
-    try fill(run, of: &views)
-  }
-
-  /// Whether to read a record together with the previous ones. A few unneeded records cost less than another
-  /// call.
-  private static func isNear(_ task: TaskNumber, first: TaskNumber, last: TaskNumber) -> Bool {
-    task > last && task.rawValue - last.rawValue <= 16 && task.rawValue - first.rawValue < 1_000
-  }
-
-  private func fill(_ run: [Int], of views: inout [TaskView]) throws {
-    guard let first = run.first, let last = run.last else { return }
-    let start = HistoryRecord.offset(of: views[first].number)
     let state = state.withLock { $0 }
-    let bytes = try ends.read(
-      HistoryRecord.offset(of: views[last].number) + HistoryRecord.bytes - start,
-      at: start
-    )
-    for i in run {
-      let task = views[i].number
-      if let pending = state.pending[task] {
-        state.fill(&views[i], pending.end, pending.rack)
-      } else if let record = HistoryRecord(bytes, at: HistoryRecord.offset(of: task) - start, of: task) {
-        var end = record.end
-        if views[i].details != nil, record.detail > 0 {
-          end.detail = try detail(of: task, at: Int(record.detail))
-        }
-        state.fill(&views[i], end, record.rack)
+    let indices = views.indices.filter { views[$0].needsOutcome }
+    let hasDetails = indices.map { views[$0].details != nil }
+    try read(indices.map { views[$0].resultNumber }, state, needsDetail: { hasDetails[$0] }) { i, record in
+      state.fill(&views[indices[i]], record.end, record.rack)
+    }
+  }
+
+  /// Passes the results in all segments to `body` in batches, the newest batch first.
+  package func readAll(_ body: ([TaskEnd]) throws -> Void) throws {
+    for number in try segments.withLock({ try $0.numbers() }).reversed() {
+      let start = number * HistorySegment.tasks + 1
+      for first in stride(from: start, to: start + HistorySegment.tasks, by: Int(Self.batchTasks)).reversed()
+      {
+        let batch = try results(of: first..<first + Self.batchTasks, State())
+        if !batch.isEmpty { try body(batch) }
       }
     }
   }
+
+  /// A batch fits into a frame, even if all its tasks have large details.
+  private static let batchTasks: UInt64 = 2_048
 
   // MARK: Records
 
@@ -156,78 +164,97 @@ package final class FileHistory: Sendable {
   }
 
   private func write(_ ends: [TaskEnd], _ state: inout State) {
-    var start = 0
+    let records = ends.map { HistoryRecord($0, rack: state.rack(of: $0.node)) }
+    write(records: records, &state)
+  }
+
+  private func write(records: [HistoryRecord], _ state: inout State) {
     // Tasks often end in the order of their numbers, so neighbouring records are written with one call.
-    while start < ends.count {
+    Self.forEachRange(of: records.map(\.end.task), gapMax: 1) { number, range in
+      do {
+        try segments.withLock { try $0.forWriting(number) }.write(records[range])
+        for i in range where !state.pending.isEmpty { state.pending[records[i].end.task] = nil }
+      } catch {
+        for record in records[range] { state.pending[record.end.task] = record }
+      }
+    }
+  }
+
+  /// Whether a segment has this result with its details, or a later one of the task.
+  private func hasStored(_ end: TaskEnd) -> Bool {
+    var isStored = false
+    try? read([end.task], State(), needsDetail: { _ in end.detail != nil }) { _, record in
+      isStored = record.end.attempt > end.attempt || record.end == end
+    }
+    return isStored
+  }
+
+  private func results(of tasks: Range<UInt64>, _ state: State) throws -> [TaskEnd] {
+    var ends: [TaskEnd] = []
+    try read(tasks.map { TaskNumber($0) }, state, needsDetail: { _ in true }) { ends.append($1.end) }
+    return ends
+  }
+
+  /// Passes each result with its index in `tasks` to `body`. It comes from memory, a segment or the archive.
+  private func read(
+    _ tasks: [TaskNumber],
+    _ state: State,
+    needsDetail: (Int) -> Bool,
+    _ body: (Int, HistoryRecord) -> Void
+  ) throws {
+    var archived: [TaskEnd] = []
+    // A few unneeded records cost less than another call.
+    try Self.forEachRange(of: tasks, gapMax: 16) { number, range in
+      let segment = try segments.withLock { try $0.forReading(number) }
+      let start = HistoryRecord.offset(of: tasks[range.lowerBound])
+      let count = HistoryRecord.offset(of: tasks[range.upperBound - 1]) + HistoryRecord.bytes - start
+      let bytes = try segment?.records(bytes: count, at: start) ?? []
+      for (i, task) in zip(range, tasks[range]) {
+        if let record = state.pending[task] {
+          body(i, record)
+        } else if var record = HistoryRecord(bytes, at: HistoryRecord.offset(of: task) - start, of: task) {
+          if needsDetail(i) { record.end.detail = try segment?.detail(of: record) }
+          body(i, record)
+        } else if let end = try state.archivedResult(of: task, block: &archived) {
+          body(i, HistoryRecord(end, rack: state.rack(of: end.node)))
+        }
+      }
+    }
+  }
+
+  /// Splits the indices of tasks into ranges with ascending numbers in one segment.
+  private static func forEachRange(
+    of tasks: [TaskNumber],
+    gapMax: UInt64,
+    _ body: (_ segment: UInt64, Range<Int>) throws -> Void
+  ) rethrows {
+    var start = 0
+    while start < tasks.count {
+      let number = HistorySegment.number(of: tasks[start].rawValue)
+      let last = min(tasks[start].rawValue + batchTasks, (number + 1) * HistorySegment.tasks)
       var end = start + 1
-      while end < ends.count, ends[end].task.rawValue == ends[end - 1].task.rawValue + 1 { end += 1 }
-      write(ends[start..<end], &state)
+      while end < tasks.count, tasks[end] > tasks[end - 1],
+        tasks[end].rawValue <= min(last, tasks[end - 1].rawValue + gapMax)
+      {
+        end += 1
+      }
+      try body(number, start..<end)
       start = end
     }
-  }
-
-  private func write(_ run: ArraySlice<TaskEnd>, _ state: inout State) {
-    guard let first = run.first, run.count > 1, state.pending.isEmpty else {
-      for end in run { write(end, state.rack(of: end.node), &state) }
-      return
-    }
-    do {
-      var bytes: [UInt8] = []
-      bytes.reserveCapacity(run.count * HistoryRecord.bytes)
-      for end in run { bytes += try record(of: end, state.rack(of: end.node), &state).encoded }
-      try ends.write(bytes[...], at: HistoryRecord.offset(of: first.task))
-    } catch {
-      for end in run { state.pending[end.task] = PendingEnd(end: end, rack: state.rack(of: end.node)) }
-    }
-  }
-
-  private func write(_ end: TaskEnd, _ rack: RackNumber, _ state: inout State) {
-    do {
-      let record = try record(of: end, rack, &state)
-      try ends.write(record.encoded[...], at: HistoryRecord.offset(of: end.task))
-      state.pending[end.task] = nil
-    } catch {
-      state.pending[end.task] = PendingEnd(end: end, rack: rack)
-    }
-  }
-
-  private func record(of end: TaskEnd, _ rack: RackNumber, _ state: inout State) throws
-    -> HistoryRecord
-  {
-    var record = HistoryRecord(end, rack: rack)
-    if let detail = end.detail {
-      let bytes = HistoryDetail.encode(detail, of: end.task)
-      try details.write(bytes[...], at: state.detailsEnd)
-      record.detail = UInt64(state.detailsEnd)
-      state.detailsEnd += bytes.count
-    }
-    return record
-  }
-
-  /// Whether the history has this result with its details, or a later one of the task.
-  private func hasStored(_ end: TaskEnd) -> Bool {
-    guard let (storedEnd, _) = try? readFiles(end.task, withDetail: end.detail != nil) else { return false }
-    return storedEnd.attempt > end.attempt || storedEnd == end
-  }
-
-  private func readFiles(_ task: TaskNumber, withDetail: Bool) throws -> (TaskEnd, RackNumber)? {
-    let bytes = try ends.read(HistoryRecord.bytes, at: HistoryRecord.offset(of: task))
-    guard let record = HistoryRecord(bytes, at: 0, of: task) else { return nil }
-    var end = record.end
-    if withDetail, record.detail > 0 { end.detail = try detail(of: task, at: Int(record.detail)) }
-    return (end, record.rack)
-  }
-
-  private func detail(of task: TaskNumber, at offset: Int) throws -> TaskEnd.Detail? {
-    guard let count = HistoryDetail.length(try details.read(HistoryDetail.headBytes, at: offset), of: task)
-    else {
-      return nil
-    }
-    return HistoryDetail.decode(try details.read(count, at: offset))
   }
 }
 
 extension FileHistory.State {
+  /// `block` keeps the last answer of the fallback, because it mostly has the next task, too.
+  fileprivate func archivedResult(of task: TaskNumber, block: inout [TaskEnd]) throws -> TaskEnd? {
+    guard let fallback else { return nil }
+    if block.isEmpty || task < block[0].task || task > block[block.count - 1].task {
+      block = try fallback(task)
+    }
+    let index = block.partitioningIndex { $0.task >= task }
+    return index < block.count && block[index].task == task ? block[index] : nil
+  }
+
   fileprivate func fill(_ view: inout TaskView, _ end: TaskEnd, _ rack: RackNumber) {
     view.reason = end.reason
     view.status = end.status
@@ -241,6 +268,7 @@ extension FileHistory.State {
       var detail = end.detail
       detail?.pastAttempts = []
       detail?.image = nil
+      detail?.inputDigest = 0
       view.details?.end = detail == TaskEnd.Detail() ? nil : detail
     }
     (view.node, view.rack) = (name(end.node), name(rack))

@@ -5,12 +5,14 @@ import ReeveModel
 /// The format is the length, a checksum, the task, three texts with their lengths, and the earlier attempts
 /// of fixed length. If the highest bit of the first text's length is set, a fourth text contains the outputs
 /// as `KEY=VALUE`, separated by NUL. If the second highest bit is set, the last text has a line `DRIVER DIGEST`
-/// for the last attempt, and then one for each earlier attempt.
+/// for the last attempt, and then one for each earlier attempt. If the third highest bit is set, the digest of
+/// the inputs follows the texts.
 enum HistoryDetail {
   /// The length of the head in bytes. It consists of the length of the rest, its checksum and the task.
   static let headBytes = 16
   private static let valuesMark: UInt32 = 1 << 31
   private static let imagesMark: UInt32 = 1 << 30
+  private static let digestMark: UInt32 = 1 << 29
   /// The maximum length in bytes. All details are shorter.
   private static let detailBytesMax = 1 << 20
 
@@ -22,11 +24,13 @@ enum HistoryDetail {
     if !values.isEmpty { texts.append(Array(values.utf8)) }
     let images = imageLines(of: detail)
     if let images { texts.append(images) }
-    let marks = (values.isEmpty ? 0 : valuesMark) | (images == nil ? 0 : imagesMark)
+    var marks = (values.isEmpty ? 0 : valuesMark) | (images == nil ? 0 : imagesMark)
+    if detail.inputDigest != 0 { marks |= digestMark }
     for (i, text) in texts.enumerated() {
       append(UInt32(text.count) | (i == 0 ? marks : 0), to: &body)
       body += text
     }
+    if detail.inputDigest != 0 { append(detail.inputDigest, to: &body) }
     for attempt in detail.pastAttempts { append(attempt, to: &body) }
     var bytes: [UInt8] = []
     append(UInt32(body.count + 8), to: &bytes)
@@ -51,10 +55,15 @@ enum HistoryDetail {
     let hasImages = number(bytes, offset, UInt32.self) & imagesMark != 0
     for _ in 0..<3 + (hasValues ? 1 : 0) + (hasImages ? 1 : 0) {
       guard offset + 4 <= bytes.count else { return nil }
-      let count = Int(number(bytes, offset, UInt32.self) & ~(valuesMark | imagesMark))
+      let count = Int(number(bytes, offset, UInt32.self) & ~(valuesMark | imagesMark | digestMark))
       guard offset + 4 + count <= bytes.count else { return nil }
       texts.append(Array(bytes[offset + 4..<offset + 4 + count]))
       offset += 4 + count
+    }
+    var digest: UInt64 = 0
+    if number(bytes, headBytes, UInt32.self) & digestMark != 0, offset + 8 <= bytes.count {
+      digest = number(bytes, offset, UInt64.self)
+      offset += 8
     }
     var detail = TaskEnd.Detail(
       message: String(decoding: texts[0], as: UTF8.self),
@@ -63,6 +72,7 @@ enum HistoryDetail {
       pastAttempts: decodePastAttempts(bytes[offset...]),
       outputs: hasValues ? outputs(texts[3]) : TaskOutputs()
     )
+    detail.inputDigest = digest
     if hasImages { addImages(texts[texts.count - 1], to: &detail) }
     return detail
   }

@@ -20,11 +20,14 @@ import ReeveModel
 struct HistoryRecord {
   static let bytes = 96
 
-  let end: TaskEnd
+  var end: TaskEnd
   let rack: RackNumber
   var detail: UInt64 = 0
 
-  static func offset(of task: TaskNumber) -> Int { (task.index - 1) * bytes }
+  /// The offset of a task's record in its segment.
+  static func offset(of task: TaskNumber) -> Int {
+    Int((max(1, task.rawValue) - 1) % HistorySegment.tasks) * bytes
+  }
 
   init(_ end: TaskEnd, rack: RackNumber) {
     self.end = end

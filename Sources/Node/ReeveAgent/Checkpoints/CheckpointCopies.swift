@@ -13,11 +13,9 @@ import ReeveWire
 /// checkpoint of the highest attempt counts, wherever it was made. No process has a list of all copies. The
 /// master names the nodes that may have some, see `FindHolders`.
 final class CheckpointCopies: Sendable {
-  private typealias Node = Reeve_V1_NodeCheckpoints.Client<HTTP2ClientTransport.Posix>
+  private typealias Node = Reeve_V1_NodeCheckpoints.Client<NodeTransport>
 
   let store: CheckpointDirectory
-  /// The address of this agent. `nil`: unknown, so no node can take a copy yet.
-  let address = LatestValue<Address>()
   /// Whether the machine will be taken away. It then accepts no copies.
   let isInterrupted = LatestValue<Bool>()
   /// For each task, the newest checkpoint that needs no hand-over any more.
@@ -36,7 +34,8 @@ final class CheckpointCopies: Sendable {
   /// The time during which a failed transfer of an existing checkpoint is repeated.
   private static let transferRetryTime = Duration.seconds(300)
   private static let pause = Duration.seconds(1)
-  private static let callMax = Duration.seconds(5)
+  /// The time for a small call. A relayed one takes up to five round trips.
+  private static let callMax = Duration.seconds(10)
 
   /// - Parameters:
   ///   - store: The checkpoints on this node.
@@ -88,7 +87,7 @@ final class CheckpointCopies: Sendable {
     _ address: String,
     _ body: @escaping @concurrent @Sendable (Node) async throws -> Result
   ) async throws -> Result {
-    try await withChannel(to: try Address(parsing: address), .node, credentials: membership.credentials) {
+    try await membership.dialer.withChannel(to: NodeAddress(parsing: address)) {
       try await body(Node(wrapping: $0))
     }
   }
@@ -98,7 +97,7 @@ final class CheckpointCopies: Sendable {
   /// Asks another node to take a copy, preferably one in another rack.
   /// - Returns: The reason why no node has taken it. `nil`: one has.
   func send(_ checkpoint: Checkpoint, of task: TaskNumber) async -> String? {
-    guard let ownAddress = address.value else { return "the agent has just started" }
+    guard let ownAddress = membership.address.value else { return "the agent has just started" }
     var request = Reeve_V1_CopyCheckpointRequest()
     request.checkpoint = Reeve_V1_Checkpoint(checkpoint, of: task)
     request.address = ownAddress.description
@@ -211,8 +210,7 @@ final class CheckpointCopies: Sendable {
     while true {
       do {
         let checkpointHolders = try await holders(of: task)
-        guard checkpointHolders.tried else { return Found() }
-        let locatedCopies = await ask(checkpointHolders.holders, for: task)
+        let locatedCopies = await ask(checkpointHolders.tried ? checkpointHolders.holders : [], for: task)
         if locatedCopies.silent.isEmpty || ContinuousClock.now - start > Self.nodeReplyTimeout {
           return locatedCopies
         }

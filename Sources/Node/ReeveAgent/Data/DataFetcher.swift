@@ -1,5 +1,6 @@
 import Foundation
 import GRPCCore
+import GRPCNIOTransportHTTP2
 import Logging
 import ReeveCore
 import ReeveNode
@@ -29,7 +30,7 @@ struct DataFetcher: Sendable {
       if address == DataLocation.storage {
         try await receiveFromStorage(item)
       } else {
-        try await withChannel(to: try Address(parsing: address), .node, credentials: credentials) {
+        try await membership.dialer.withChannel(to: NodeAddress(parsing: address)) {
           try await receive(item, on: $0)
         }
       }
@@ -48,11 +49,11 @@ struct DataFetcher: Sendable {
   }
 
   /// Takes over the originals of another node, which is going to stop.
-  @concurrent func adoptOriginals(_ items: [DataItem], from address: Address) async throws {
+  @concurrent func adoptOriginals(_ items: [DataItem], from address: NodeAddress) async throws {
     // A repeated request must not write to the same incomplete file.
     let pass = await activity.keeping.pass()
     defer { pass.release() }
-    try await withChannel(to: address, .node, credentials: credentials) { channel in
+    try await membership.dialer.withChannel(to: address) { channel in
       for item in items {
         if try store.keepAsOriginal(item) == nil { try await receive(item, on: channel, isKept: true) }
         post(.stored([try store.keepAsOriginal(item) ?? HeldData(item, isCopy: false)]))
@@ -61,22 +62,24 @@ struct DataFetcher: Sendable {
     try await withTaskExecutorPreference(FileThreads.shared) { try store.sync(items.map(\.name)) }
   }
 
-  @concurrent private func receive(_ item: DataItem, on channel: Channel, isKept: Bool = false) async throws {
-    let (request, options) = request(for: item, isKept: isKept)
-    try await Reeve_V1_NodeFiles.Client(wrapping: channel).readData(request, options: options) {
+  @concurrent private func receive(
+    _ item: DataItem,
+    on channel: GRPCClient<NodeTransport>,
+    isKept: Bool = false
+  ) async throws {
+    let request = request(for: item, isKept: isKept)
+    try await Reeve_V1_NodeFiles.Client(wrapping: channel).readData(request, options: callOptions) {
       try await write($0, of: item, isKept: isKept)
     }
   }
 
   /// Requests the missing part of a file.
-  func request(for item: DataItem, isKept: Bool = false) -> (Reeve_V1_ReadDataRequest, CallOptions) {
+  func request(for item: DataItem, isKept: Bool = false) -> Reeve_V1_ReadDataRequest {
     var request = Reeve_V1_ReadDataRequest()
     request.name = item.name.description
     request.checksum = Data(item.checksum.bytes)
     request.offset = UInt64(store.partBytes(of: item, isKept: isKept))
-    var options = callOptions
-    options.timeout = FetchTimeouts.time(for: item.size)
-    return (request, options)
+    return request
   }
 
   /// Writes the answer to the store.

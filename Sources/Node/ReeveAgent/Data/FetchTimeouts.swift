@@ -1,19 +1,19 @@
 import ReeveModel
 import ReeveRuntime
 
-/// Timeouts for fetching a file from another agent.
+/// Timeouts for fetching a file from another agent whose disk hangs. The connection notices a failed machine sooner.
 enum FetchTimeouts {
-  /// The lowest speed in bytes per second. Slower transfers are cancelled.
-  private static let bytesPerSecondMin: Int64 = 1 << 20
-  /// The minimum time for any file.
-  private static let leastTime = Duration.seconds(10)
-  /// The silence after which a transfer is cancelled.
-  private static let heartbeatTimeout = TimeSpan.seconds(10)
+  /// A quarter of the speed of TCP at a round trip of 600 ms with 2 % loss, in bytes per second.
+  private static let bytesPerSecondMin: Int64 = 4 << 10
+  /// The time for one message at that speed.
+  private static let heartbeatTimeout = TimeSpan.seconds(64)
 
-  /// The time limit for a file of this size.
-  static func time(for bytes: Int64) -> Duration { leastTime + .seconds(bytes / bytesPerSecondMin) }
+  /// The time that another agent has to fetch this many bytes and to answer.
+  static func time(for bytes: Int64) -> Duration {
+    .microseconds(heartbeatTimeout.microseconds) + .seconds(bytes / bytesPerSecondMin)
+  }
 
-  /// Cancels `body` after too much silence, because a failed machine doesn't close its connections.
+  /// Cancels `body` after too much silence.
   /// - Parameter body: Stores the time of each message in its argument.
   /// - Throws: `PeerTimeout`, or the error of `body`.
   @concurrent static func withoutSilence(

@@ -1,11 +1,10 @@
 import Foundation
 import GRPCCore
 import ReeveNode
+import ReeveRuntime
 import ReeveWire
 
 extension FileReader {
-  private static var chunkBytes: Int { 1 << 20 }
-
   /// Sends a file to another agent, from `offset` to its end.
   /// - Parameters:
   ///   - name: The name of the file for users.
@@ -22,7 +21,7 @@ extension FileReader {
     var chunk = first
     // At least one chunk is sent, because it also contains the other fields.
     repeat {
-      let bytes = try read(from: offset, atMost: Self.chunkBytes)
+      let bytes = try read(from: offset, atMost: chunkBytesMax)
       guard !bytes.isEmpty || offset >= size else {
         throw DataError(.damaged, "\(name) ends after \(offset) bytes")
       }

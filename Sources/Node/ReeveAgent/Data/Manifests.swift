@@ -9,12 +9,14 @@ struct Manifest: Equatable, Sendable {
   var inputs: [SandboxLink]
   /// Paths, which may contain the wildcards `*`, `?` and `[…]`.
   var outputs: [String]
+  /// See `TaskEnd.Detail.inputDigest`.
+  var inputDigest: UInt64 = 0
 }
 
 /// The manifests of attempts, as text files.
 ///
-/// The first line is the set. Each further line is an input (`<STAMP NAME`) or an output (`>PATH`). Names
-/// contain no line breaks.
+/// The first line is the set, and the second one `=DIGEST`. Each further line is an input (`<STAMP NAME`) or
+/// an output (`>PATH`). Names contain no line breaks.
 struct Manifests: Sendable {
   private let files: AttemptFiles
 
@@ -22,7 +24,8 @@ struct Manifests: Sendable {
 
   func write(_ manifest: Manifest, of attempt: AttemptID) throws {
     let lines =
-      [manifest.set] + manifest.inputs.map { "<\($0)" } + manifest.outputs.map { ">\($0)" }
+      [manifest.set, "=\(manifest.inputDigest)"] + manifest.inputs.map { "<\($0)" }
+      + manifest.outputs.map { ">\($0)" }
     try files.write(Data((lines.joined(separator: "\n") + "\n").utf8), of: attempt)
   }
 
@@ -35,6 +38,8 @@ struct Manifests: Sendable {
     for line in lines.dropFirst() {
       if line.hasPrefix("<"), let link = SandboxLink(String(line.dropFirst())) {
         manifest.inputs.append(link)
+      } else if line.hasPrefix("=") {
+        manifest.inputDigest = UInt64(line.dropFirst()) ?? 0
       } else if line.hasPrefix(">") {
         manifest.outputs.append(String(line.dropFirst()))
       }

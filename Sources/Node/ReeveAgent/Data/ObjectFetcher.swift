@@ -4,6 +4,7 @@ import ReeveCloud
 import ReeveCore
 import ReeveModel
 import ReeveNode
+import ReeveStorage
 
 /// Finds the inputs of tasks in S3, and fetches them into the node's store.
 struct ObjectFetcher: Sendable {
@@ -29,11 +30,11 @@ struct ObjectFetcher: Sendable {
     var sizes: [DataName: Int64] = [:]
     for input in inputs {
       do {
-        let objects = try await objects(of: input)
+        let objects = try await s3.objects(of: input)
         // Consoles create empty objects with a final slash to show folders.
         let files = objects.filter { !$0.key.hasSuffix("/") }
         if files.isEmpty { return .missing(Self.notFound(input)) }
-        for object in files { sizes[try Self.name(of: object, for: input)] = object.size }
+        for object in files { sizes[try DataName(object, foundFor: input)] = object.size }
         guard max(objects.count, sizes.count) <= Limits.dataNames else {
           return .failed(
             "With \(input.url), the task has more than \(Limits.dataNames) inputs in S3. Use a longer prefix."
@@ -46,20 +47,10 @@ struct ObjectFetcher: Sendable {
     return .found(sizes)
   }
 
-  private func objects(of input: DataName) async throws -> [S3Object] {
-    let location = try S3Location(input.url)
-    if input.isPrefix { return try await s3.list(location, limit: Limits.dataNames + 1) }
-    return try await s3.head(location).map { [$0] } ?? []
-  }
-
   private static func notFound(_ input: DataName) -> String {
     input.isPrefix
       ? "The input \(input.url) has no objects."
       : "The input \(input.url) doesn't exist. If it is a prefix, end it with a slash."
-  }
-
-  private static func name(of object: S3Object, for input: DataName) throws(Refusal) -> DataName {
-    try DataName(key: object.key, version: "\(object.etag)-\(object.size)", foundFor: input)
   }
 
   @concurrent private func receive(_ item: DataItem) async throws -> DataItem {
@@ -67,7 +58,7 @@ struct ObjectFetcher: Sendable {
     defer { unlink(part) }
     let object = try await s3.download(try S3Location(item.name.url), toFile: part)
     // Otherwise the cache would keep the new content under the old version.
-    guard try Self.name(of: object, for: item.name) == item.name else {
+    guard try DataName(object, foundFor: item.name) == item.name else {
       throw DataError(.damaged, "\(item.name.url) was replaced meanwhile")
     }
     return try store.keepCopy(at: part, as: item.name)

@@ -72,8 +72,9 @@ final class TaskData: Sendable {
     switch Result(catching: { () throws(DataError) in try store.link(spawn.inputs, into: sandbox) }) {
     case .success(let inputs):
       let outputs = try spawn.outputPatterns()
+      let digest = store.digest(of: spawn.inputs.filter { $0.isForeign(to: spawn.fileID) })
       try manifests.write(
-        Manifest(set: spawn.job.text, inputs: inputs, outputs: outputs),
+        Manifest(set: spawn.fileID.text, inputs: inputs, outputs: outputs, inputDigest: digest),
         of: spawn.attempt
       )
       return true
@@ -86,8 +87,15 @@ final class TaskData: Sendable {
   }
 
   /// Removes the inputs from a sandbox, and publishes its outputs.
+  ///
+  /// If the outputs have a wildcard, `report` gets their paths.
   /// - Returns: The reason why a command's success doesn't count. `nil`: there is no problem.
-  func collect(_ attempt: AttemptID, in sandbox: String, publishing: Bool) -> String? {
+  func collect(
+    _ attempt: AttemptID,
+    in sandbox: String,
+    publishing: Bool,
+    report: ([String]) -> Void = { _ in }
+  ) -> String? {
     guard let manifest = manifests.read(attempt) else {
       return publishing ? "The task's outputs are unknown, because its manifest is missing." : nil
     }
@@ -111,6 +119,9 @@ final class TaskData: Sendable {
         limit: limit(of: attempt)
       )
       try announce(storedData)
+      if manifest.outputs.contains(where: PathPattern.hasWildcard) {
+        report(storedData.map(\.item.name.path))
+      }
       return nil
     } catch {
       return "The command succeeded, but its output couldn't be published: \(error)."
@@ -139,8 +150,7 @@ final class TaskData: Sendable {
     Set(manifests.read(attempt)?.inputs.map(\.inode) ?? [])
   }
 
-  /// Whether the task of an attempt declares outputs.
-  func hasOutputs(_ attempt: AttemptID) -> Bool { manifests.read(attempt)?.outputs.isEmpty == false }
+  func manifest(of attempt: AttemptID) -> Manifest? { manifests.read(attempt) }
 
   /// Makes published files durable, and then known.
   private func announce(_ published: [HeldData]) throws(DataError) {

@@ -28,6 +28,10 @@ struct ContainerLaunch {
     guard let program = drivers.caller.program(imageUse.driver) else {
       preconditionFailure("unknown driver \(imageUse.driver)")
     }
+    guard spawn.template.secrets.isEmpty || imageUse.driver != "kubernetes" else {
+      let problem = "a pod can't get secrets, because other users can read its variables"
+      throw Refusal(.invalid, problem, hint: "choose another driver with --driver")
+    }
     let account = request.rights.account
     let directory = request.directory.isEmpty ? sandbox : request.directory
     let mounts = mounts(in: directory, for: account)
@@ -102,7 +106,7 @@ struct ContainerLaunch {
   private func variables(from environment: [String], with mounts: [ContainerMount]) throws(Refusal)
     -> [String: String]
   {
-    let explicitNames = Set(spawn.template.environment.map(\.name))
+    let explicitNames = Set(spawn.template.environment.map(\.name) + spawn.template.secrets)
     let inherited = Set(spawn.template.inheritedEnvironment.map { "\($0.name)=\($0.value)" })
     let sockets = drivers.caller.files.sockets
     let replaced = [

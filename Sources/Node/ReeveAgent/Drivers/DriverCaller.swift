@@ -71,6 +71,15 @@ struct DriverCaller: Sendable {
     return missingByDriver
   }
 
+  /// Whether a program or socket of `missingTools` exists now. This starts no process.
+  func isInstalled(_ tool: String) -> Bool {
+    guard !tool.hasPrefix("/") else {
+      return tool.split(separator: " or ").contains { access(String($0), F_OK) == 0 || errno != ENOENT }
+    }
+    let directories = (variables["PATH"] ?? Self.defaultPath).split(separator: ":")
+    return directories.contains { $0.hasPrefix("/") && access("\($0)/\(tool)", X_OK) == 0 }
+  }
+
   func prepare(
     _ program: DriverProgram,
     _ arguments: [String],

@@ -27,6 +27,11 @@ final class DriverMonitor: Sendable {
 
   /// The shortest interval for built-in drivers that have never worked.
   private static let absentInterval = TimeSpan.seconds(10)
+  /// If such a driver is installed, its interval doubles with each failed check, up to this time.
+  private static let brokenIntervalMax = TimeSpan.seconds(300)
+  /// Working drivers without a daemon or remains are checked less often by this factor, because they rarely
+  /// break. Their checks would cost as much as the rest of an idle agent.
+  private static let statelessFactor: Int64 = 30
   /// The longest delay of the agent's start by a built-in driver. A slower one is announced later.
   private static let builtInWait = TimeSpan.seconds(3)
 
@@ -74,8 +79,8 @@ final class DriverMonitor: Sendable {
   /// Starts to watch each built-in driver when its tool appears.
   private func awaitTools() {
     var absent = caller.programs.filter(\.isBuiltIn)
+    var missingByDriver = caller.missingTools()
     while !absent.isEmpty, !isStopped {
-      let missingByDriver = caller.missingTools()
       for program in absent {
         guard let tool = missingByDriver[program.name] else {
           startThread { $0.watch(program) }
@@ -89,6 +94,7 @@ final class DriverMonitor: Sendable {
       }
       absent.removeAll { missingByDriver[$0.name] == nil }
       _ = MonotonicSemaphore().wait(for: max(interval, Self.absentInterval))
+      missingByDriver = missingByDriver.filter { !caller.isInstalled($0.value) }
     }
   }
 
@@ -96,6 +102,7 @@ final class DriverMonitor: Sendable {
     // `nil`: no check has ended.
     var wasHealthy: Bool?
     var hasWorked = false
+    var backoff = Self.absentInterval
     while !isStopped, let alarm = alarms[program.name] {
       let reply = caller.call(program, "check", for: nil)
       post(.driver(.checked(program.name, reply.hasSucceeded ? DriverAbilities(parsing: reply.output) : nil)))
@@ -110,7 +117,10 @@ final class DriverMonitor: Sendable {
         if wasHealthy != true { attempts.cleanUnknown(of: program) }
       }
       wasHealthy = reply.hasSucceeded
-      _ = alarm.wait(for: isAbsent ? max(interval, Self.absentInterval) : interval)
+      let factor = reply.hasSucceeded && !program.needsCleaning ? Self.statelessFactor : 1
+      let pause = TimeSpan.microseconds(interval.microseconds * factor)
+      _ = alarm.wait(for: isAbsent ? max(pause, backoff) : pause)
+      backoff = min(.microseconds(2 * backoff.microseconds), Self.brokenIntervalMax)
       while alarm.wait(for: .zero) {}
     }
   }

@@ -51,7 +51,7 @@ package struct JoinedIdentity: Sendable {
         hint: "delete the file `identity` there, and join with a new invitation"
       )
     }
-    let masters = MasterEndpoints(addresses ?? file.addresses)
+    let masters = MasterEndpoints(addresses ?? file.addresses, storedIn: directory)
     return JoinedIdentity(certificate: certificate, masters: masters, file: file, directory: directory)
   }
 

@@ -1,4 +1,5 @@
 import GRPCCore
+import GRPCNIOTransportHTTP2
 import ReeveCore
 import ReeveModel
 import ReeveNode
@@ -36,7 +37,7 @@ extension DataFetcher {
     var request = Reeve_V1_FindStoredRequest()
     request.names = names.map(\.description)
     var options = callOptions
-    options.timeout = .seconds(20)
+    options.timeout = .seconds(60)
     return try await membership.masters.withChannel(credentials: credentials) { [request, options] in
       try [DataItem](
         wire: await Reeve_V1_Directory.Client(wrapping: $0).findStored(request, options: options).items
@@ -46,8 +47,11 @@ extension DataFetcher {
 
   @concurrent func receiveFromStorage(_ item: DataItem) async throws {
     guard let storage = saver?.storage else {
-      return try await membership.masters.withChannel(credentials: credentials) { channel in
-        try await receive(item, with: Reeve_V1_Directory.Client(wrapping: channel))
+      return try await membership.dialer.withChannel(to: nil) { channel in
+        let master = Reeve_V1_Directory.Client(wrapping: channel)
+        try await master.readStored(request(for: item), options: callOptions) {
+          try await write($0, of: item)
+        }
       }
     }
     var file = try IncomingFile(item, in: store)
@@ -57,15 +61,5 @@ extension DataFetcher {
       isExecutable = $2
     }
     try file.finish(isExecutable: isExecutable)
-  }
-
-  @concurrent private func receive(
-    _ item: DataItem,
-    with master: Reeve_V1_Directory.Client<some ClientTransport>
-  )
-    async throws
-  {
-    let (request, options) = request(for: item)
-    try await master.readStored(request, options: options) { try await write($0, of: item) }
   }
 }

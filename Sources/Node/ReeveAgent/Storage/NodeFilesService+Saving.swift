@@ -1,4 +1,5 @@
 import GRPCCore
+import GRPCNIOTransportHTTP2
 import ReeveCloud
 import ReeveModel
 import ReeveNode
@@ -18,7 +19,7 @@ extension NodeFilesService {
   ) async throws -> Reeve_V1_SaveFilesReply {
     var reply = Reeve_V1_SaveFilesReply()
     if request.storage.isEmpty {
-      let keeper = try Address(parsing: request.keeper)
+      let keeper = try NodeAddress(parsing: request.keeper)
       try await live.interruptions.delayExit { try await handOverData(at: request.address, to: keeper) }
     } else {
       reply.problem = try await save(to: S3Location(request.storage))
@@ -44,9 +45,9 @@ extension NodeFilesService {
   }
 
   /// Lets another agent fetch all originals from this one, which it reaches at `address`.
-  private func handOverData(at address: String, to keeper: Address) async throws {
+  private func handOverData(at address: String, to keeper: NodeAddress) async throws {
     let items = store.originals
-    try await withChannel(to: keeper, .node, credentials: fetcher.credentials) { channel in
+    try await fetcher.membership.dialer.withChannel(to: keeper) { channel in
       for start in stride(from: 0, to: items.count, by: Self.itemsMax) {
         let batch = Array(items[start...].prefix(Self.itemsMax))
         var request = Reeve_V1_KeepDataRequest()
@@ -62,7 +63,7 @@ extension NodeFilesService {
     request: Reeve_V1_KeepDataRequest,
     context: ServerContext
   ) async throws -> Reeve_V1_KeepDataReply {
-    let (items, source) = (try [DataItem](wire: request.items), try Address(parsing: request.address))
+    let (items, source) = (try [DataItem](wire: request.items), try NodeAddress(parsing: request.address))
     do {
       // Writing whole files must not block the few threads that serve streams.
       try await withTaskExecutorPreference(FileThreads.shared) {

@@ -1,17 +1,68 @@
+import GRPCCore
 import ReeveCore
 import ReeveModel
 import ReeveNode
 import ReeveRuntime
+import ReeveWire
 
 /// Requests to change the resources of running attempts. The agent's core decides about them.
 struct ResizeRequests: Sendable {
+  let membership: AgentMembership
+  let running: LockedDictionary<AttemptID, AttemptMetadata>
   let usageSampler: UsageSampler
   let post: @Sendable (AgentEvent) -> Void
   private let tickets = SequenceGenerator()
   private let pendingReplies = LockedDictionary<UInt64, Promise<Result<Resources, Refusal>>>()
+  /// Requests take turns. Otherwise several could pass the owner's limit with the same old resources.
+  private let turns = AsyncSemaphore(1)
+
+  private static let admissionTimeout = TimeSpan.seconds(3)
 
   /// - Returns: The new resources of the attempt, after its limits have changed.
   func resize(_ attempt: AttemptID, _ change: ResourceChange) async throws(Refusal) -> Resources {
+    let pass = await turns.pass()
+    defer { pass.release() }
+    guard let old = running[attempt], change.applied(to: old.resources) != old.resources else {
+      return try await apply(change, to: attempt)
+    }
+    // The master counts the larger amounts until the result is known.
+    let requested = change.applied(to: old.resources)
+    try requested.validate(at: "")
+    let counted = requested.maximum(old.resources)
+    if counted != old.resources { try await admit(counted, for: attempt, of: old.task) }
+    do throws(Refusal) {
+      let resources = try await apply(change, to: attempt)
+      if resources != counted { try? await admit(resources, for: attempt, of: old.task) }
+      return resources
+    } catch {
+      try? await admit(old.resources, for: attempt, of: old.task)
+      throw error
+    }
+  }
+
+  /// Lets the master check the owner's limit. Without an answer the request passes, because tasks outlive masters.
+  @concurrent private func admit(_ resources: Resources, for attempt: AttemptID, of task: TaskNumber)
+    async throws(Refusal)
+  {
+    var request = Reeve_V1_AdmitResizeRequest()
+    (request.task, request.attempt, request.node) = (task.rawValue, attempt.rawValue, membership.node)
+    request.resources = Reeve_V1_Resources(resources)
+    var options = callOptions
+    options.timeout = .microseconds(Self.admissionTimeout.microseconds)
+    do {
+      _ = try await membership.masters.withChannel(
+        credentials: membership.credentials,
+        within: Self.admissionTimeout
+      ) { [request, options] in
+        try await Reeve_V1_Directory.Client(wrapping: $0).admitResize(request, options: options)
+      }
+    } catch {
+      let refusal = MasterEndpoints.isGone(error) ? nil : Refusal(error)
+      if let refusal, refusal.code == .denied { throw refusal }
+    }
+  }
+
+  private func apply(_ change: ResourceChange, to attempt: AttemptID) async throws(Refusal) -> Resources {
     let ticket = tickets.next()
     let reply = Promise<Result<Resources, Refusal>>()
     pendingReplies.insert(reply, for: ticket)

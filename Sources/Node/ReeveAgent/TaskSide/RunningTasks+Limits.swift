@@ -20,9 +20,11 @@ extension RunningTasks {
 
   /// Changes the resources of an attempt.
   /// - Returns: The changed limits, and the metadata for the supervisor. `nil`: the attempt has ended.
-  func resize(_ attempt: AttemptID, to resources: Resources, limits kind: TaskLimits) -> (
-    limits: ProcessLimits, metadata: AttemptMetadata
-  )? {
+  func resize(_ attempt: AttemptID, to resources: Resources, timeLimit: TimeSpan?, limits kind: TaskLimits)
+    -> (
+      limits: ProcessLimits, metadata: AttemptMetadata
+    )?
+  {
     guard let oldMetadata = running[attempt] else { return nil }
     var limits = kind.limits(of: resources)
     // If the memory stays the same, its limit does, too. Otherwise a task without a limit would get one.
@@ -36,6 +38,7 @@ extension RunningTasks {
     // The attempt may have started or ended meanwhile.
     let new = running.change(attempt) { metadata in
       metadata.resources = resources
+      if let timeLimit { metadata.timeLimit = timeLimit }
       metadata.processors = processors
       if hasNewLimit { metadata.hasMemoryLimit = true }
     }

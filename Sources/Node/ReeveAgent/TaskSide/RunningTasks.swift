@@ -80,7 +80,12 @@ struct RunningTasks: Sendable {
       log: log,
       post: post
     )
-    resizing = ResizeRequests(usageSampler: usageSampler, post: post)
+    resizing = ResizeRequests(
+      membership: options.membership,
+      running: self.running,
+      usageSampler: usageSampler,
+      post: post
+    )
     requestHandler = TaskRequestHandler(
       running: self.running,
       resizing: resizing,

@@ -96,6 +96,15 @@ final class TaskRequestHandler: Sendable {
     do throws(WireError) { change = try ResourceChange(wire: wire) } catch {
       throw Refusal(.invalid, field: "resize", "\(error)")
     }
+    // The master plans with time limits, so it must hear of each change.
+    guard change.time == nil else {
+      throw Refusal(
+        .invalid,
+        field: "time",
+        "a task can't change its time limit here",
+        hint: "use `reeve resize`"
+      )
+    }
     return try await resizeRequests.resize(attempt, change)
   }
 

@@ -20,11 +20,13 @@ import ReeveWire
     clock: clock,
     post: { loop.post($0) }
   )
+  let acceptor = ConnectionAcceptor()
   let runtimes = options.memberships.indices.map { i in
     AgentRuntime(
       options.memberships[i],
       tasks: VirtualExecutor.NodeExecutor(index: i, sharedExecutor: tasks),
       fence: FencingRecord(),
+      acceptor: acceptor,
       log: log,
       post: { loop.post(AgentFleet.Event(i, $0)) }
     )
@@ -34,7 +36,8 @@ import ReeveWire
     at: options.reach.address,
     as: certificate,
     services: [NoFilesService()],
-    check: PeerCheck(agentVariables: log)
+    check: PeerCheck(agentVariables: log),
+    acceptor: acceptor
   )
   try await serve(listener, reachedAt: options.reach) { ownAddress in
     loop.start("agent cores", core: options.makeFleet(at: ownAddress, clock.now())) { effects in
@@ -65,7 +68,7 @@ extension VirtualAgentsOptions {
     let agents = memberships.map { membership in
       AgentCore(
         name: membership.node,
-        address: ownAddress.description,
+        address: NodeAddress(membership.node, at: ownAddress).description,
         incarnation: .random(in: 1 ... .max),
         total: membership.resources,
         attributes: membership.attributes,
@@ -116,6 +119,17 @@ private struct NoFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     reply.stored = request.hasUpload
     return reply
   }
+
+  @concurrent func listData(
+    request: Reeve_V1_ListDataRequest,
+    response: RPCWriter<Reeve_V1_ListDataReply>,
+    context: ServerContext
+  ) async throws {}
+
+  @concurrent func linkData(
+    request: Reeve_V1_LinkDataRequest,
+    context: ServerContext
+  ) async throws -> Reeve_V1_LinkDataReply { Reeve_V1_LinkDataReply() }
 
   @concurrent func deleteFiles(
     request: Reeve_V1_DeleteFilesRequest,

@@ -38,7 +38,7 @@ final class VirtualExecutor: Sendable {
       sharedExecutor.kill(attempt, reason, at: index)
     }
     func signal(_ attempt: AttemptID, _ number: Int32) {}
-    func resize(_ attempt: AttemptID, to resources: Resources) {}
+    func resize(_ attempt: AttemptID, to resources: Resources, timeLimit: TimeSpan?) {}
     func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) {}
     func save(_ attempt: AttemptID) {
       sharedExecutor.post([AgentFleet.Event(index, .checkpointMade(attempt))])

@@ -87,7 +87,9 @@ package struct CheckpointArchive: Sendable {
   /// Unpacks uploaded files. They aren't compressed, so that nodes without `zstd` can use them.
   package func unpack(upload archive: String, into directory: String) throws(DataError) {
     // The user opens the archive, because it is in the sandbox, where a task could replace it with a link.
-    let line = "\(Self.tarCommand) --extract --file=- --directory=\"$DIRECTORY\" < \"$ARCHIVE\""
+    // An old result in the user's directory must not replace an input.
+    let line =
+      "\(Self.tarCommand) --extract --skip-old-files --file=- --directory=\"$DIRECTORY\" < \"$ARCHIVE\""
     try runOrThrow(line, in: directory, extraVariables: ["ARCHIVE": archive])
   }
 

@@ -25,7 +25,11 @@ extension DataStore {
     let files = SandboxFiles(root: sandbox)
     var paths: [String] = []
     for pattern in patterns {
-      let matchingPaths = try files.paths(matching: pattern)
+      var matchingPaths = try files.paths(matching: pattern)
+      // Otherwise old results in the user's directory would replace those of other tasks.
+      if PathPattern.hasWildcard(pattern), let upload = UploadMark(of: sandbox) {
+        matchingPaths.removeAll { upload.isUnchanged($0, in: files) }
+      }
       guard !matchingPaths.isEmpty else { throw missing(pattern, in: files) }
       paths += matchingPaths.filter { !paths.contains($0) }
     }

@@ -7,8 +7,6 @@ struct SandboxFiles {
   /// This path must not be a link either. To allow one, append `/.`.
   let root: String
 
-  private static let wildcards: Set<UInt8> = [UInt8(ascii: "*"), UInt8(ascii: "?"), UInt8(ascii: "[")]
-
   /// Returns the paths of all regular files that match a pattern, sorted.
   ///
   /// A pattern without `*`, `?` and `[` is a path.
@@ -48,7 +46,7 @@ struct SandboxFiles {
   private func openRoot() -> Int32 { Glibc.open(root, Self.directoryFlags) }
 
   private func names(matching part: String, in directory: Int32) throws(DataError) -> [String] {
-    guard part.utf8.contains(where: Self.wildcards.contains) else { return [part] }
+    guard PathPattern.hasWildcard(part) else { return [part] }
     guard let copy = dup(directory).asDescriptor else { return [] }
     guard let stream = fdopendir(copy) else {
       close(copy)

@@ -1,4 +1,5 @@
 import Glibc
+import ReeveModel
 
 /// The time at which a sandbox had got its uploaded files.
 ///
@@ -77,6 +78,16 @@ package struct UploadMark: Sendable {
   /// Whether a file is an uploaded one. An unchanged directory can still contain changed files.
   func isUnchanged(_ fileStatus: stat) -> Bool {
     (fileStatus.st_ctim.tv_sec, fileStatus.st_ctim.tv_nsec) < (time.tv_sec, time.tv_nsec)
+  }
+
+  /// Whether the file at a path is an uploaded one that the task has neither changed nor moved.
+  func isUnchanged(_ path: String, in files: SandboxFiles) -> Bool {
+    let (parent, name) = files.openParent(of: path)
+    guard parent >= 0 else { return false }
+    defer { close(parent) }
+    var fileStatus = stat()
+    return fstatat(parent, name, &fileStatus, AT_SYMLINK_NOFOLLOW) == 0 && isUnchanged(fileStatus)
+      && isInPlace(parent, at: path.rawPathParts.dropLast().joined(separator: "/"))
   }
 
   /// Deletes the unchanged files of an ended task, because each task has a copy of them.

@@ -95,7 +95,7 @@ package struct AgentCore: Core {
     case .started(let attempt, let wall): recordStart(attempt, wall, at: now.boot)
     case .ended(let end): recordEnd(end, at: now)
     case .stored(let data): for heldData in data { stored(heldData) }
-    case .fetched(let item): fetched(item)
+    case .fetched(let item): fetched(item, at: now.boot)
     case .fetchFailed(let item, let address, let problem, let isBusy):
       files.staging.failed(item.name, at: address, problem, isBusy: isBusy, at: now.boot)
     case .objectsFound(let attempt, let result): finishObjectSearch(result, for: attempt, at: now)
@@ -334,9 +334,12 @@ extension AgentCore {
   /// The time at which the next report is due.
   ///
   /// Ends wait only while at least as many launches are queued here. When the rack hears of the free
-  /// resources, enough of these launches are then left to use the node.
+  /// resources, enough of these launches are then left to use the node. A small report waits until a
+  /// third as many are left, if these still fill the node four times.
   private var reportDue: Instant? {
-    let hasEnoughQueued = !queue.isEmpty && queue.count >= outbox.unreportedEnds
+    let ends = outbox.unreportedEnds
+    let reserve = ends < 32 ? min(ends, max(ends / 3, 4 * attempts.count)) : ends
+    let hasEnoughQueued = !queue.isEmpty && queue.count >= reserve
     let updatesDue = outbox.reportDue(
       startsWait: hasEnoughQueued ? settings.batchInterval : settings.startsWait,
       startsInterval: settings.startsInterval,

@@ -75,7 +75,8 @@ package enum AgentEffect: Equatable, Sendable {
   /// Sends a signal to an attempt before its time limit or before a save.
   case warn(AttemptID, signal: Int32)
   /// Changes the resources of a running attempt.
-  case resize(AttemptID, Resources)
+  /// Without `timeLimit`, that limit stays as it is.
+  case resize(AttemptID, Resources, timeLimit: TimeSpan? = nil)
   /// Answers a resize request, by its ticket.
   case answer(UInt64, Result<Resources, Refusal>)
   /// Sends SIGTERM now, and SIGKILL to all processes after the grace period. The reason is recorded
@@ -114,6 +115,8 @@ package enum AgentEffect: Equatable, Sendable {
     package var outputs: [ReferredOutput]
     /// Files of the store to link into the sandbox.
     package var inputs: [DataName] = []
+    /// The oldest valid attempts of the inputs whose producers were repeated.
+    var oldestVersions: [DataName: AttemptID] = [:]
     /// The sizes of the inputs in S3, by their names with versions. `nil`: S3 hasn't been asked.
     package var objects: [DataName: Int64]?
     /// The value of `DataCache.useClock` when the launch first looked for its inputs.
@@ -126,6 +129,7 @@ package enum AgentEffect: Equatable, Sendable {
     package var image: ImageUse?
 
     package var job: JobID { shared.job }
+    package var fileID: JobID { shared.fileID }
     package var template: TaskTemplate { shared.template }
 
     package init(
@@ -161,18 +165,21 @@ package enum AgentEffect: Equatable, Sendable {
 /// them.
 package final class SharedTemplate: Hashable, Sendable {
   package let job: JobID
+  /// See `JobSpec.fileID`.
+  package let fileID: JobID
   /// The owner of the job.
   package let user: String
   package let template: TaskTemplate
 
-  package init(_ template: TaskTemplate, of job: JobID, user: String = "") {
+  package init(_ template: TaskTemplate, of job: JobID, fileID: JobID? = nil, user: String = "") {
     self.user = user
     self.template = template
     self.job = job
+    self.fileID = fileID ?? job
   }
 
   package static func == (a: SharedTemplate, b: SharedTemplate) -> Bool {
-    a === b || a.job == b.job && a.user == b.user && a.template == b.template
+    a === b || a.job == b.job && a.fileID == b.fileID && a.user == b.user && a.template == b.template
   }
 
   package func hash(into hasher: inout Hasher) {

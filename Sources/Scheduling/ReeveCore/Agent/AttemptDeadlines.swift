@@ -23,6 +23,12 @@ struct AttemptDeadlines: Sendable {
     heap.insert(Deadline(due: dueAt, attempt: attempt))
   }
 
+  /// - Complexity: O(*n*).
+  mutating func remove(_ attempt: AttemptID) { heap = Heap(heap.unordered.filter { $0.attempt != attempt }) }
+
+  /// - Complexity: O(*n*).
+  func deadline(of attempt: AttemptID) -> Instant? { heap.unordered.first { $0.attempt == attempt }?.due }
+
   /// Removes and returns attempts whose deadline has passed, the earliest first. Outdated entries at the
   /// front are removed, too, so that they cause no turn.
   mutating func takeDue(at now: Instant, where isLive: (AttemptID) -> Bool) -> [AttemptID] {

@@ -166,6 +166,24 @@ package struct AttemptTable: Sendable {
     rows[attempt]?.resources = resources
   }
 
+  /// The time since the start of an attempt. Without a time limit, only the wall clock tells.
+  func runTime(of attempt: AttemptID, at now: Now) -> TimeSpan {
+    guard let row = rows[attempt] else { return .zero }
+    if let limit = row.timeLimit, let end = timeLimitDeadlines.deadline(of: attempt) {
+      return now.boot - (end - limit)
+    }
+    return .microseconds(max(0, now.wall.microseconds - row.started.microseconds))
+  }
+
+  /// Replaces the time limit of a started attempt. Its warning is sent again before the new limit.
+  mutating func setTimeLimit(of attempt: AttemptID, to limit: TimeSpan, at now: Now) {
+    let start = now.boot - runTime(of: attempt, at: now)
+    timeLimitDeadlines.remove(attempt)
+    warningDeadlines.remove(attempt)
+    rows[attempt]?.timeLimit = limit
+    if let row = rows[attempt] { scheduleTimeLimit(attempt, row, from: start) }
+  }
+
   /// Removes an attempt and frees its resources.
   /// - Returns: whether it was known.
   package mutating func end(_ attempt: AttemptID) -> Bool {

@@ -29,7 +29,12 @@ package struct RackSchedulerSession: Sendable {
   mutating func add(_ newTemplate: NumberedTemplate) {
     var template = newTemplate.template
     template.shareEnvironment(with: &lastEnvironment)
-    templates[newTemplate.number] = SharedTemplate(template, of: newTemplate.job, user: newTemplate.user)
+    templates[newTemplate.number] = SharedTemplate(
+      template,
+      of: newTemplate.job,
+      fileID: newTemplate.fileID,
+      user: newTemplate.user
+    )
   }
 
   package mutating func synchronized() { isSynchronized = true }

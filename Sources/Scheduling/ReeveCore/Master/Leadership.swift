@@ -3,6 +3,7 @@ import ReeveModel
 /// Whether this master leads, and when it had its last turn.
 struct Leadership: Sendable {
   private(set) var isLeading = false
+  private(set) var since = WallTime.none
   /// The disk is nearly full. New jobs are rejected and no tasks are assigned, so that results can still be
   /// journaled.
   var isDiskLow = false
@@ -10,7 +11,7 @@ struct Leadership: Sendable {
   /// The time of the last turn. Deadlines up to then don't cause another turn.
   private(set) var decidedAt = Instant(microseconds: 0)
 
-  mutating func begin() { isLeading = true }
+  mutating func begin(at wall: WallTime) { (isLeading, since) = (true, wall) }
 
   /// Ends a turn.
   /// - Parameters:

@@ -54,6 +54,7 @@ extension MasterCore {
         "rack \(rack.name) counts \(rack), has \(waitingCounts[i]) waiting, \(runningCounts[i]) running"
       )
     }
+    problems += userCountViolations()
     for user in cluster.state.jobs.users.all
     where cluster.state.jobs.users[user].used != usageByUser[user] ?? .zero {
       problems.append(
@@ -63,7 +64,7 @@ extension MasterCore {
     for (task, _) in cluster.state.retryStates where cluster.state.state(of: task)?.isTerminal ?? true {
       problems.append("task \(task) has ended, and its setbacks are kept")
     }
-    for (task, _) in cluster.state.outputs where cluster.state.state(of: task) != .succeeded {
+    for (task, _) in cluster.state.outputs where !cluster.state.jobs.mayHaveValues(task) {
       problems.append("task \(task) has not ended well, and what it has set is kept")
     }
     return problems + sharingViolations() + priorityViolations() + reservationViolations()
@@ -111,7 +112,7 @@ extension MasterCore {
 
   /// Checks the use and offers of frameworks, and the charges of their slices.
   private func sharingViolations() -> [String] {
-    var usageByFramework = cluster.state.frameworks.rows.map { _ in ResourceSet.zero }
+    var usageByFramework = [ResourceSet](repeating: .zero, count: cluster.state.frameworks.next.index)
     for attempt in cluster.state.active.values {
       let framework = cluster.state.jobs[attempt.job].framework
       usageByFramework[framework.index] += cluster.state.templates[attempt.template.index].shape.amounts
@@ -134,7 +135,7 @@ extension MasterCore {
         violations.append("the reservations of framework \(number) are miscounted")
       }
     }
-    for i in usageByFramework.indices {
+    for i in cluster.state.frameworks.rows.numbers {
       let number = FrameworkNumber(UInt32(i))
       if usageByFramework[i] != cluster.state.frameworks[number].used {
         violations.append("framework \(i) uses \(usageByFramework[i])")
@@ -152,6 +153,21 @@ extension MasterCore {
     return violations
   }
 
+  private func userCountViolations() -> [String] {
+    let table = cluster.state.jobs
+    var sums: [UserNumber: (pending: Int, bytes: Int)] = [:]
+    for job in table.jobs where job.counts.unfinished > 0 || table.open(job.number)?.isOpen == true {
+      let user = table.user(of: job.number)
+      sums[user, default: (0, 0)].pending += job.counts[.queued] + job.counts[.blocked]
+      if job.counts.unfinished > 0 { sums[user]?.bytes += job.spec.storedBytes }
+      if table.open(job.number)?.isOpen == true { sums[user]?.bytes += UserTable.openJobBytes }
+    }
+    return table.users.all.compactMap { number in
+      let (user, sum) = (table.users[number], sums[number] ?? (pending: 0, bytes: 0))
+      return user.pendingCount == sum.pending && user.storedBytes == sum.bytes ? nil : "\(user) has \(sum)"
+    }
+  }
+
   private func violations(of job: Job) -> [String] {
     var problems: [String] = []
     var recounted = TaskCounts()
@@ -164,6 +180,11 @@ extension MasterCore {
     }
     if job.counts != recounted {
       problems.append("job \(job.spec.id) counts \(job.counts), has \(recounted)")
+    }
+    if !cluster.state.jobs.isOver(job.head),
+      !job.externalTargets.allSatisfy({ cluster.state.jobs.has($0.job) })
+    {
+      problems.append("job \(job.spec.id) depends on a removed job")
     }
     var recomputed = job
     recomputed.recountUnmet(externalUnmet: cluster.state.externalUnmet(of: job))

@@ -71,6 +71,8 @@ package struct MasterCore: Core {
     package var racksMax = 1_000
     /// Lists without ended jobs still include those that ended within this time.
     package var recent = TimeSpan.seconds(3_600)
+    /// Finished jobs beyond this amount move to the archive.
+    package var finishedMax = FinishedJobs(jobs: 10_000, tasks: 1_000_000, bytes: 128 << 20)
     package init() {}
   }
 
@@ -95,6 +97,14 @@ package struct MasterCore: Core {
   }
 
   package mutating func handle(_ event: MasterEvent, at now: Now, into effects: inout [MasterEffect]) {
+    guard cluster.state.jobs.removed.jobs > 0 || !cluster.archive.lookups.isEmpty else {
+      return dispatch(event, at: now, into: &effects)
+    }
+    handleAfterLookup(event, at: now, into: &effects)
+  }
+
+  /// Handles an event that needs no more jobs from the archive.
+  mutating func dispatch(_ event: MasterEvent, at now: Now, into effects: inout [MasterEffect]) {
     switch event {
     case .leading(let term): lead(term, at: now, into: &effects)
     case .rackConnected(let session, let hello): connect(hello, on: session, at: now, into: &effects)
@@ -105,10 +115,13 @@ package struct MasterCore: Core {
       if let rack = cluster.racks.rack(of: session) { voidOffers(of: rack, at: now.boot, into: &effects) }
       cluster.racks.close(session, disconnectedSince: now.boot - silence)
       queue.powerCuts.needsReview = true
+    case .rackUnreachable(let node, let address, let reached):
+      noteUnreachable(address, from: node, reached: reached, at: now, into: &effects)
     case .nodeLocated(let request, let node, let rack, let credential):
       locate(node, rack: rack, credential: credential, for: request, at: now, into: &effects)
     case .holdersSought(let request, let task, let node):
       effects.append(.holdersFound(request, holders(of: task, for: node)))
+    case .callerSeen(let caller): noteLevel(of: caller, at: now, into: &effects)
     case .submitted(let request, let spec, let journalHasSpace):
       submit(spec, for: request, journalHasSpace: journalHasSpace, at: now, into: &effects)
     case .ordered(let request, let command, let selectors, let user):
@@ -116,13 +129,11 @@ package struct MasterCore: Core {
     case .forgetRequested(let request, let node, let user):
       forget(node, by: user, for: request, at: now, into: &effects)
     case .accessRequested(let request, let access, let user):
-      handle(access, by: user, for: request, at: now.wall, into: &effects)
+      handle(access, by: user, for: request, at: now, into: &effects)
     case .asked(let request, let query):
       enqueueReadyTasks(at: now)
       effects.append(.answered(request, answer(query, at: now)))
     case .copiesWanted(let request, let selection): effects.append(.copied(request, copies(selection)))
-    case .jobsWanted(let request, let jobs):
-      effects.append(.answered(request, .jobs(jobs.map { progress(of: $0) }, next: 0)))
     case .viewsWanted(let request, let tasks):
       effects.append(.answered(request, .tasks(views(of: tasks), next: 0)))
     case .ownersWanted(let request, let jobs):
@@ -137,7 +148,9 @@ package struct MasterCore: Core {
     case .frameworkSaid(let session, let number, let request):
       handle(request, number, on: session, at: now, into: &effects)
     case .frameworkDisconnected(let session): disconnectFramework(session, at: now.boot, into: &effects)
-    case .diskChanged(let isLow): leadership.isDiskLow = isLow
+    case .diskChanged(let isLow): (leadership.isDiskLow, cluster.archive.needsReview) = (isLow, true)
+    case .archived(let isStored): finishMove(isStored: isStored, at: now, into: &effects)
+    case .lookedUp(let number, let result): continueLookup(number, with: result, at: now, into: &effects)
     case .providerReplied(let reply): notifyScaler(.replied(reply), at: now, into: &effects)
     case .filesSaved(let request, let problem):
       membership.observer.saves.record(request, problem: problem, at: now.boot)
@@ -162,12 +175,13 @@ package struct MasterCore: Core {
     if !leadership.isDiskLow, queue.pending.isEmpty { allocate(at: now, into: &effects) }
     scale(at: now, into: &effects)
     if usage.isSampleDue(at: now.boot) {
-      usage.sample(cluster, frameworks, fairShares: fairDivision().roles, at: now.boot)
+      usage.sample(cluster, frameworks, fairShares: fairDivision(), users: competingUsers(), at: now.boot)
     }
     for rack in cluster.state.registry.rackList { sendCommands(to: rack, at: now, into: &effects) }
     notifyFrameworks(into: &effects)
     sendInverseOffers(at: now, into: &effects)
     notifySubscribers(at: now, into: &effects)
+    archiveSurplusJobs(at: now.boot, into: &effects)
     leadership.endTurn(at: now.boot, every: settings.lateTurn)
     leadership.expectTurn(at: nextDeadline)
   }
@@ -176,7 +190,7 @@ package struct MasterCore: Core {
     [
       subscriptions.nextDeadline, backlogDeadline, acknowledgeDeadline, queue.backoffs.nextDeadline,
       queue.beginTimes.nextDeadline, (nextReassignment?.due).map(leadership.clock.step), frameworkDeadline,
-      allocator.nextDeadline, queue.powerCuts.nextDeadline,
+      allocator.nextDeadline, queue.powerCuts.nextDeadline, cluster.archive.nextDeadline,
       membership.nextEviction, membership.nextLookupDeadline, data.nextDeadline,
       membership.scaler.nextDeadline, queue.pending.isEmpty ? nil : leadership.decidedAt + .microseconds(1),
     ].compactMap { $0 }.filter { $0 > leadership.decidedAt }.min()
@@ -192,6 +206,7 @@ package struct MasterCore: Core {
     usage.recordEntry(entry, before: cluster.state)
     cluster.apply(entry, queued: &queue.pending)
     noteUrgency(entry)
+    cluster.archive.recordEntry(entry)
     frameworks.evictions.recordEntry(entry, drains: cluster.state.registry.drains)
     if entry.changesSharing || cluster.state.frameworks.live.count != frameworkCount {
       allocator.sorter = nil
@@ -203,23 +218,21 @@ package struct MasterCore: Core {
     let isNewCluster = cluster.state.term == Term(0)
     commit(.termBegan(term), into: &effects)
     if isNewCluster { commit(.policySet(.ofNewCluster), into: &effects) }
-    leadership.begin()
+    leadership.begin(at: now.wall)
     notifyScaler(.leading(term, cluster.state.pools.table), at: now, into: &effects)
     cluster.racks.grow(
       to: cluster.state.registry.racks.count,
       disconnectedSince: now.boot + settings.takeOverGrace
     )
-    frameworks.grow(
-      to: cluster.state.frameworks.rows.count,
-      disconnectedSince: now.boot + settings.takeOverGrace
-    )
+    frameworks.match(cluster.state.frameworks, disconnectedSince: now.boot + settings.takeOverGrace)
+    cluster.archive.definitionBytes = cluster.state.jobs.jobs.reduce(0) { $0 + $1.spec.wireBytesMax }
     closeJobsOfRemoved(at: now, into: &effects)
     noteUnacknowledged()
     rebuildQueue(at: now)
     // The journal groups an end with the ends of dependent tasks, but a group has a limit. This adds the
     // missing ones.
     for i in cluster.state.jobs.jobs.indices where cluster.state.jobs.jobs[i].counts[.blocked] > 0 {
-      endUnmeetable(in: JobNumber(UInt32(i) + 1), at: now.wall, into: &effects)
+      endUnmeetable(in: cluster.state.jobs.jobs[i].number, at: now.wall, into: &effects)
     }
   }
 }

@@ -12,8 +12,12 @@ package enum MasterEvent: Sendable {
   /// A request for the rack scheduler of a node. `rack` is `nil`: the master chooses the rack.
   /// `credential` is the ID in the agent's certificate. 0: the agent has the cluster token.
   case nodeLocated(RequestNumber, node: String, rack: String?, credential: UInt64 = 0)
+  /// A node can't reach its rack scheduler, but has reached another one. Both are named by their addresses.
+  case rackUnreachable(node: String, at: String, reached: String)
   /// A node's request for the nodes that have, or will get, checkpoints of a task.
   case holdersSought(RequestNumber, TaskNumber, node: String)
+  /// A user is about to submit a job or to subscribe a framework.
+  case callerSeen(Caller)
   /// A validated job. `hasRoom` is false if the journal may have no space for it.
   case submitted(RequestNumber, JobSpec, hasRoom: Bool = true)
   /// A user's command for the selected tasks. Commands for the whole cluster select none.
@@ -24,8 +28,6 @@ package enum MasterEvent: Sendable {
   case asked(RequestNumber, Query)
   /// A request for copies of jobs, so that another thread can search them.
   case copiesWanted(RequestNumber, JobCopy.Selection)
-  /// A request for the progress of jobs.
-  case jobsWanted(RequestNumber, [JobNumber])
   /// A request for views of tasks.
   case viewsWanted(RequestNumber, [TaskNumber])
   /// A request for the owners of jobs.
@@ -48,6 +50,10 @@ package enum MasterEvent: Sendable {
   indirect case providerReplied(ProviderReply)
   /// The answer to an effect `saveFiles`. `problem` says why some files have no copy. `nil`: all have one.
   indirect case filesSaved(FileSaveRequest, problem: String?)
+  /// The answer to an effect `archive`. `false`: the jobs must stay.
+  case archived(isStored: Bool)
+  /// The answer to an effect `lookUp`: the jobs that match any of its keys.
+  indirect case lookedUp(UInt64, Result<[ArchivedJob], Refusal>)
   /// The client of a watch or follow has gone.
   case closed(RequestNumber)
 }
@@ -81,12 +87,16 @@ package enum MasterEffect: Equatable, Sendable {
   case copied(RequestNumber, [JobCopy])
   indirect case progress(RequestNumber, JobProgress)
   case watchEnded(RequestNumber, Refusal?)
-  indirect case followed(RequestNumber, TaskView, nodeAddress: String)
+  indirect case followed(RequestNumber, TaskView)
   case followRefused(RequestNumber, Refusal)
   /// Calls the provider of a pool, without waiting for it.
   indirect case provider(ProviderCall)
   /// Asks an agent to copy its files, without waiting for it.
   indirect case saveFiles(FileSaveRequest)
+  /// Stores jobs and the results of their tasks durably. Rows with the same numbers are replaced.
+  case archive([ArchiveRow])
+  /// Searches the archive. It needn't wait for the journal.
+  case lookUp(UInt64, [ArchiveKey])
 }
 
 /// The rack of a node and its rack scheduler.
@@ -96,6 +106,8 @@ package struct NodeLocation: Equatable, Sendable {
   /// The address of the rack scheduler, as `host:port`.
   package var address: String
   package var generation: Generation
+  /// The addresses of other rack schedulers that could take the rack.
+  package var alternatives: [String]
 }
 
 /// The answer to a durable submission.

@@ -66,6 +66,7 @@ extension RackCore {
       placeWaiting(at: now, into: &effects)
       nodes.reserve(reserved)
     }
+    if commands.dropsTemplates { launches.templates.beginSession() }
     accept(commands.launches)
     // Requests come before releases. The master can request and release a reservation in one turn.
     for reservation in commands.reservations { apply(reservation) }

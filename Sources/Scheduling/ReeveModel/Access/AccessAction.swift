@@ -4,7 +4,7 @@ package enum AccessAction: String, CaseIterable, Sendable {
   case view
   /// Shows the command, environment, output or files of a job.
   case readJob = "read-job"
-  /// Submits jobs, uploads files for them, or runs a framework.
+  /// Submits jobs, uploads files and stores secrets for them, or runs a framework.
   case submit
   /// Changes a job, or writes to its standard input.
   case manageJob = "manage-job"
@@ -86,11 +86,11 @@ extension Query {
   package var action: AccessAction {
     switch self {
     // Answers about tasks are redacted for other users.
-    case .tasks, .queue, .explain: .view
+    case .tasks, .queue, .explain, .explainTask: .view
     // Settings that may contain secrets are redacted for all but operators.
     case .pools: .view
-    case .nodes, .images, .racks: .view
-    case .jobs, .policy, .frameworks, .offers, .roles, .users, .overview, .fileNeeds: .view
+    case .nodes, .images, .nodeLoads, .racks, .waitingJobs, .usage: .view
+    case .jobs, .policy, .frameworks, .offers, .roles, .users, .user, .overview, .fileNeeds: .view
     }
   }
 }
@@ -98,8 +98,10 @@ extension Query {
 extension OperatorCommand {
   package var action: AccessAction {
     switch self {
-    case .cancel, .hold, .release, .priority, .retry, .close, .deleteFiles, .removeFramework: .manageJob
-    case .policy, .placement, .role, .forgetRole, .drain, .resume, .moveRack, .moveNodes, .pools:
+    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget,
+      .removeFramework:
+      .manageJob
+    case .policy, .placement, .role, .forgetRole, .user, .drain, .resume, .moveRack, .moveNodes, .pools:
       .manageCluster
     case .removeNode: .manageAccess
     }
@@ -114,11 +116,14 @@ extension OperatorCommand {
     case .release: ("release", tasks)
     case .priority: ("set-priority", tasks)
     case .retry: ("retry", tasks)
+    case .resize: ("resize", tasks)
+    case .timeLimit: ("set-time-limit", tasks)
     case .close: ("close", tasks)
-    case .deleteFiles: ("delete-files", tasks)
+    case .deleteFiles, .forget: ("delete-files", tasks)
     case .policy(let setting): ("set-policy", setting.order.word)
     case .placement(let rule): ("set-placement", rule.word)
     case .role(let change): ("set-role", change.name)
+    case .user(let change): ("set-user", change.name)
     case .forgetRole(let name): ("forget-role", name)
     case .removeFramework(let id): ("remove-framework", id.text)
     case .drain(let nodes, _): ("drain", Self.list(nodes))

@@ -1,4 +1,6 @@
-/// The journaled record of a user's token, an invitation or a joined node. It contains no secret.
+/// The journaled record of a user's token or secret, an invitation or a joined node.
+///
+/// It contains no secret in plain text.
 package struct CredentialRecord: Hashable, Sendable {
   package enum Subject: Hashable, Sendable {
     case user(Caller)
@@ -6,6 +8,7 @@ package struct CredentialRecord: Hashable, Sendable {
     case invitation(usesLeft: UInt32)
     /// `keyDigest` identifies the node's public key.
     case node(name: String, keyDigest: String)
+    case secret(EncryptedSecret)
   }
 
   /// A random number, never 0. A counter could repeat after a lost journal, and revive revoked tokens.
@@ -22,10 +25,17 @@ package struct CredentialRecord: Hashable, Sendable {
 
   package func hasExpired(at wall: WallTime) -> Bool { expires != .none && expires <= wall }
 
-  /// The name of a joined node. `nil`: the record is a token or an invitation.
+  /// The name of a joined node. `nil`: the record has another subject.
   package var nodeName: String? {
     if case .node(let name, _) = purpose { name } else { nil }
   }
+
+  /// `nil`: the record has another subject.
+  package var secret: EncryptedSecret? {
+    if case .secret(let secret) = purpose { secret } else { nil }
+  }
+
+  package var isTokenOrInvitation: Bool { nodeName == nil && secret == nil }
 
   /// Checks the time for which a new token or invitation is valid.
   package static func validate(lifetime: TimeSpan, field: String) throws(Refusal) {
@@ -42,7 +52,7 @@ package struct CredentialRecord: Hashable, Sendable {
 
 /// A journaled change of the credentials that the cluster accepts.
 package enum AccessChange: Hashable, Sendable {
-  /// A new record, or an invitation with fewer uses.
+  /// A new record, an invitation with fewer uses, or a secret with a new value.
   case recorded(CredentialRecord)
   /// The records were revoked or have expired.
   case dropped([UInt64])
@@ -50,7 +60,7 @@ package enum AccessChange: Hashable, Sendable {
   case nameBlocked(String, Bool)
 }
 
-/// A request to list or change the credentials. The runtime has checked the caller's rights.
+/// A request to list or change the credentials, or to check a limit. The runtime has checked the caller's rights.
 package enum AccessRequest: Hashable, Sendable {
   /// Lists the tokens and invitations that haven't expired.
   case list
@@ -62,4 +72,18 @@ package enum AccessRequest: Hashable, Sendable {
   case join(invitation: UInt64, id: UInt64, node: String, keyDigest: String)
   /// Looks up the record of a joined node that wants a new certificate.
   case renew(UInt64)
+  /// Records a secret under the ID `id`, or replaces its value.
+  case setSecret(EncryptedSecret, id: UInt64)
+  /// Lists the caller's secrets, sorted by name.
+  case listSecrets
+  /// Removes the caller's secret with this name.
+  case removeSecret(String)
+  /// Looks up the secrets of an attempt that a node is about to start.
+  case readSecrets(TaskNumber, AttemptID, node: String)
+  /// Checks that a task may get a login of its owner.
+  case admitLogin(TaskNumber)
+  /// Counts an upload towards the caller's limits.
+  case admitUpload(UploadedArchive, AccessLevel)
+  /// Counts the new resources of an attempt towards its owner's limits.
+  case admitResize(TaskNumber, AttemptID, Resources, node: String)
 }

@@ -59,32 +59,22 @@ extension TaskView {
 }
 
 extension Answer {
-  /// The jobs of which the answer may contain private data.
-  package var jobsWithDetails: Set<JobID> {
-    switch self {
-    case .tasks(let views, _): Set(views.lazy.map(\.job))
-    case .explained(let explanation): [explanation.task.job]
-    case .jobs, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .fileNeeds,
-      .pools, .refused:
-      []
-    }
-  }
-
-  /// Redacts the tasks that the caller may not read. A job that is missing in `owners` has no owner.
-  package func redacted(for caller: Caller, owners: [JobID: String]) -> Answer {
-    func isPrivate(_ job: JobID) -> Bool { !caller.may(.readJob, owner: owners[job] ?? "") }
+  /// Redacts the tasks that the caller may not read.
+  package func redacted(for caller: Caller) -> Answer {
+    func isPrivate(_ task: TaskView) -> Bool { !caller.may(.readJob, owner: task.user) }
     switch self {
     case .tasks(var views, let next):
-      for i in views.indices where isPrivate(views[i].job) { views[i].redact() }
+      for i in views.indices where isPrivate(views[i]) { views[i].redact() }
       return .tasks(views, next: next)
     case .explained(var explanation):
-      if isPrivate(explanation.task.job) { explanation.redact() }
+      if isPrivate(explanation.task) { explanation.redact() }
       return .explained(explanation)
     case .pools(var view):
       guard !caller.may(.manageCluster, owner: "") else { return self }
       for i in view.pools.indices { view.pools[i].pool.redact() }
       return .pools(view)
-    case .jobs, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .fileNeeds,
+    case .jobs, .waitingJobs, .nodes, .racks, .policy, .frameworks, .offers, .roles, .users, .overview,
+      .fileNeeds, .usage,
       .refused:
       return self
     }

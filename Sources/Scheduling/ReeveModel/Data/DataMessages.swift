@@ -40,11 +40,14 @@ package struct DataExchange: Hashable, Sendable {
   package var holders: [InputHolder] = []
   /// From a rack: the ID of the last query that it has answered. 0: none in this message.
   package var lastAnswered: UInt64 = 0
+  /// From the master: outputs of tasks that run again, which nodes must delete. Paths can have wildcards.
+  package var withdrawn: [DataName] = []
 
   package init() {}
 
   package var isEmpty: Bool {
     soughtNames.isEmpty && located.isEmpty && queries.isEmpty && holders.isEmpty && lastAnswered == 0
+      && withdrawn.isEmpty
   }
 }
 

@@ -38,7 +38,13 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
       return
     }
     let set = colon == utf8.startIndex ? job.text : String(text[..<colon])
-    try self.init(set: set, path: String(text[utf8.index(after: colon)...]), field: field)
+    let path = text[utf8.index(after: colon)...]
+    // An upload can be followed by the digest of its files.
+    try self.init(
+      set: set,
+      path: String(Self.isUploadSet(set) ? path.prefix { $0 != "#" } : path),
+      field: field
+    )
   }
 
   /// The set of an input. The text may still contain placeholders.
@@ -72,7 +78,7 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
 
   /// Checks the name of a set by the rule for job IDs.
   package static func validate(set: String, field: String) throws(Refusal) {
-    do throws(Refusal) { try JobID(set).validate(field: field) } catch {
+    do throws(Refusal) { try JobID(set).validateReference(field: field) } catch {
       throw Refusal(
         .invalid,
         field: field,

@@ -23,7 +23,7 @@ package struct TarArchive: Sendable {
       addBlocks(Self.header(attributes, type: "x"))
       addBlocks(records)
     }
-    addBlocks(Self.header(file, type: file.target == nil ? "0" : "2"))
+    addBlocks(Self.header(file, type: file.isDirectory ? "5" : file.target == nil ? "0" : "2"))
     addBlocks(content)
   }
 

@@ -7,7 +7,7 @@ package struct TaskFile: Hashable, Sendable {
   }
 
   /// The number of files that one request can read. With the longest paths, it then has 4 MiB.
-  package static let readsMax = 1_000
+  package static let readsMax = 10_000
 
   /// Relative to the sandbox.
   package var path: String

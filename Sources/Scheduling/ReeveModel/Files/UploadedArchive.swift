@@ -32,6 +32,11 @@ extension DataName {
     path = text + Self.uploadEnding
   }
 
+  /// The input of a task for an archive. `digest` identifies the files of the whole upload without their times.
+  package static func input(upload checksum: DataChecksum, digest: DataChecksum?) -> String {
+    DataName(upload: checksum).description + (digest.map { "#\($0)" } ?? "")
+  }
+
   /// Whether the file is an uploaded archive, which tasks get unpacked.
   package var isUpload: Bool {
     guard set.hasPrefix(Self.uploadSet), path.hasSuffix(Self.uploadEnding),
@@ -49,5 +54,17 @@ extension DataName {
   /// Whether an input of a task, as it is in a template, is an uploaded archive.
   package static func isUpload(_ input: String) -> Bool {
     input.hasPrefix(uploadSet) && (try? DataName(parsing: input))?.isUpload == true
+  }
+}
+
+extension TaskTemplate {
+  /// The inputs, with uploads replaced by their digests. Files that were only touched don't change them.
+  package var inputsByContent: Set<String> {
+    Set(
+      inputs.map { input in
+        guard DataName.isUpload(input), let sign = input.firstIndex(of: "#") else { return input }
+        return String(input[sign...])
+      }
+    )
   }
 }

@@ -1,6 +1,6 @@
 /// A file that a user sends to the tasks of a job.
 package struct UploadedFile: Hashable, Sendable {
-  /// Relative to the directory that is sent.
+  /// Relative to the directory that is sent. The path of an empty directory ends with a slash.
   package var path: String
   /// Bytes. 0 for a link.
   package var size: Int64
@@ -9,6 +9,8 @@ package struct UploadedFile: Hashable, Sendable {
   package var isExecutable: Bool
   /// `nil`: the file isn't a link.
   package var target: String?
+
+  package var isDirectory: Bool { path.utf8.last == UInt8(ascii: "/") }
 
   package init(
     path: String,

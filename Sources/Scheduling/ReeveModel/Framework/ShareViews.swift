@@ -53,6 +53,11 @@ package struct UserView: Hashable, Sendable {
   package var used: ResourceSet
   package var now: SharePair
   package var history: ShareHistory
+  /// The limits that apply, including defaults.
+  package var limits = UserLimits()
+  package var isDisabled = false
+  package var pendingTasks = 0
+  package var storedBytes = 0
 
   package init(name: String, used: ResourceSet, now: SharePair, history: ShareHistory = ShareHistory()) {
     self.name = name

@@ -48,6 +48,18 @@ package struct FrameworkView: Hashable, Sendable {
   package var code: OfferCode
   /// The reason in a sentence for users.
   package var sentence: String
+  package var history = ShareHistory()
+  package var offerCounts = OfferCounts()
+
+  /// The offers that have ended in each way, since the master became the leader.
+  package struct OfferCounts: Hashable, Sendable {
+    package var accepted = 0
+    package var declined = 0
+    package var expired = 0
+    package var rescinded = 0
+
+    package init() {}
+  }
 
   package struct DemandView: Hashable, Sendable {
     package var key: UInt32

@@ -35,6 +35,7 @@ package struct JobSpec: Hashable, Sendable {
   package var arrays: [TaskArray]
   /// Sorted by entry.
   package var externalDependencies: [ExternalDependency]
+  var boxedFiles = JobFiles.Box.absent
 
   package init(id: JobID, name: String = "", user: String = "", labels: [TaskTemplate.Variable] = []) {
     self.id = id
@@ -63,8 +64,8 @@ package struct JobSpec: Hashable, Sendable {
   /// Number of tasks in all entries.
   package var count: Int { arrays.reduce(entryCount) { $0 + $1.count - 1 } }
 
-  /// Whether any task has a priority other than 0.
-  package var givesPriorities: Bool { templates.contains { $0.priority != 0 } }
+  /// The highest priority other than 0. `nil`: all tasks have 0.
+  package var highestGivenPriority: Int32? { templates.lazy.map(\.priority).filter { $0 != 0 }.max() }
 
   package var hasDependencies: Bool { !dependencies.isEmpty || !externalDependencies.isEmpty }
 
@@ -77,6 +78,7 @@ package struct JobSpec: Hashable, Sendable {
   private func comparable(with other: JobSpec) -> JobSpec {
     var job = self
     job.key = ""
+    job.boxedFiles = .absent
     for i in job.templates.indices {
       job.templates[i].inheritedEnvironment = []
       job.templates[i].umask = nil
@@ -163,7 +165,14 @@ extension JobSpec {
     ) {
       $0 + $1.wireBytesMax
     }
-    return totalBytes - sharedEnvironmentBytes
+    return totalBytes - sharedEnvironmentBytes + (hasFiles ? files.wireBytesMax : 0)
+  }
+
+  /// The size that counts towards the owner's limit, with 1 KiB for the master's tables.
+  ///
+  /// It leaves out the parts that can change after the submission.
+  package var storedBytes: Int {
+    1_024 + wireBytesMax - id.text.utf8.count - (hasFiles ? files.wireBytesMax : 0)
   }
 
   /// Size of inherited variables that a template shares with the previous one. They are sent only once.
@@ -188,7 +197,7 @@ extension TaskTemplate {
   /// Upper bound of the template's size on the wire, in bytes.
   package var wireBytesMax: Int {
     let files = [outputFiles.stdout, outputFiles.stderr].compactMap(\.self)
-    let texts = (command + inputs + outputs + files).reduce(0) { $0 + $1.utf8.count + 6 }
+    let texts = [command, secrets, inputs, outputs, files].joined().reduce(0) { $0 + $1.utf8.count + 6 }
     return 320 + placement.antiAffinity.utf8.count + texts + JobSpec.bytesMax(of: environment)
       + JobSpec.bytesMax(of: inheritedEnvironment) + JobSpec.bytesMax(of: labels)
       + constraints.wireBytesMax + placement.units.wireBytesMax + (directory?.utf8.count ?? 0)

@@ -91,7 +91,7 @@ extension JobSpec {
         )
       }
       last = external.entry
-      if !external.isOwn { try external.job.validate(field: field) }
+      if !external.isOwn { try external.job.validateReference(field: field) }
       if !external.task.isEmpty, !TaskName.isValid(external.task) {
         throw TaskName.refusal(external.task, field: field)
       }

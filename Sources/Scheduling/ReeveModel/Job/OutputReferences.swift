@@ -24,7 +24,9 @@ package struct OutputReferences: Hashable, Sendable {
   /// Sorted by entry.
   private let all: [Reference]
   /// Keys that other tasks refer to, by entry.
-  private let referred: [Int: Set<String>]
+  private var referred: [Int: Set<String>]
+  /// The tasks whose files the patterns among the inputs select, by entry.
+  package private(set) var producers: [Int: [InputProducer]] = [:]
 
   /// Creates an empty list.
   package init() { (all, referred) = ([], [:]) }
@@ -32,6 +34,13 @@ package struct OutputReferences: Hashable, Sendable {
   /// - Throws: a refusal if an entry refers to a task that it doesn't depend on.
   /// - Complexity: O(bytes of the commands + references). Without references, one fast pass over the bytes.
   package init(of spec: JobSpec) throws(Refusal) {
+    try self.init(toValuesIn: spec)
+    let (byEntry, reporting) = try spec.inputProducers()
+    producers = byEntry
+    for entry in reporting { referred[entry, default: []].insert(TaskOutputs.filesKey) }
+  }
+
+  private init(toValuesIn spec: JobSpec) throws(Refusal) {
     var templateReferences = spec.templates.map { template in
       Self.dotted(
         in: template.command + template.environment.map(\.value) + template.inputs + template.outputs
@@ -80,7 +89,7 @@ package struct OutputReferences: Hashable, Sendable {
     (self.all, self.referred) = (allReferences, referred)
   }
 
-  package var isEmpty: Bool { all.isEmpty }
+  package var isEmpty: Bool { all.isEmpty && producers.isEmpty }
 
   package subscript(entry: Int) -> ArraySlice<Reference> {
     let start = all.partitioningIndex { $0.entry >= entry }
@@ -102,7 +111,9 @@ package struct OutputReferences: Hashable, Sendable {
     var dottedWords: [String] = []
     var start: Int?
     for i in word.indices {
-      if word[i] == UInt8(ascii: "{"), i > 0, word[i - 1] == UInt8(ascii: "%") { start = i + 1 }
+      if word[i] == UInt8(ascii: "{"), i > 0, word[i - 1] == UInt8(ascii: "%") {
+        start = i > 1 && word[i - 2] == UInt8(ascii: "%") ? nil : i + 1
+      }
       guard word[i] == UInt8(ascii: "}"), let first = start else { continue }
       start = nil
       guard let dot = word[first..<i].lastIndex(of: UInt8(ascii: ".")), dot > first,
@@ -228,7 +239,7 @@ private struct Finder {
 
 extension [UInt8] {
   /// Whether a byte is `%`. The loop has no branch, so the compiler vectorises it.
-  fileprivate var hasPercent: Bool {
+  package var hasPercent: Bool {
     withUnsafeBufferPointer { $0.reduce(0 as UInt8) { $0 | ($1 == UInt8(ascii: "%") ? 1 : 0) } } != 0
   }
 }

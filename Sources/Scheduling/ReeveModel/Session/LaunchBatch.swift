@@ -220,6 +220,8 @@ package struct LaunchBatch: Hashable, Sendable {
 package struct NumberedTemplate: Hashable, Sendable {
   package var number: TemplateNumber
   package var job: JobID
+  /// See `JobSpec.fileID`.
+  package var fileID: JobID
   /// The role whose share the tasks count towards.
   package var role: RoleNumber
   /// The owner of the job.
@@ -229,12 +231,14 @@ package struct NumberedTemplate: Hashable, Sendable {
   package init(
     number: TemplateNumber,
     job: JobID,
+    fileID: JobID? = nil,
     role: RoleNumber = RoleNumber(0),
     user: String = "",
     template: TaskTemplate
   ) {
     self.number = number
     self.job = job
+    self.fileID = fileID ?? job
     self.role = role
     self.user = user
     self.template = template

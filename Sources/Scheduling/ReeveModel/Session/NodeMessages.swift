@@ -6,7 +6,7 @@ package struct NodeRegistration: Hashable, Sendable {
   package var incarnation: UInt64
   /// Grows with each registration of an incarnation, so that delayed ones are recognised.
   package var serial: UInt64
-  /// Address of the agent's file service, as `host:port`.
+  /// Address for other agents, as `node@host:port`.
   package var address: String
   package var total: Resources
   /// Attributes for constraints, besides node and rack. Sorted by name, which repeats for several values.

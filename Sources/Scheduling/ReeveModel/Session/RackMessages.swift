@@ -149,7 +149,7 @@ package struct NodeStatus: Hashable, Sendable {
   package var total: Resources
   package var free: Resources
   package var running: Int
-  /// Address of the agent's file service, as `host:port`.
+  /// Address for other agents, as `node@host:port`.
   package var address: String
   /// Attributes reported by the agent. Sorted by name, which repeats for several values.
   package var attributes: [TaskTemplate.Variable]
@@ -231,6 +231,8 @@ package struct RackCommands: Hashable, Sendable {
   package var recalls: [Recall]
   /// Shapes that this session hasn't defined yet.
   package var shapes: [NumberedShape] = []
+  /// Whether the rack drops the templates of earlier messages. Only messages with launches set it.
+  package var dropsTemplates = false
   /// All nodes that are reserved for tasks that don't fit yet. Only suggested launches may start there.
   ///
   /// `nil`: unchanged. A session starts with none.

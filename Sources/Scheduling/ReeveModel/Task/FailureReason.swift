@@ -98,3 +98,11 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
     }
   }
 }
+
+/// A set of reasons, with one bit for each raw value.
+package struct FailureReasons: OptionSet, Hashable, Sendable {
+  package let rawValue: UInt64
+
+  package init(rawValue: UInt64) { self.rawValue = rawValue }
+  package init(_ reason: FailureReason) { rawValue = reason == .none ? 0 : 1 << reason.rawValue }
+}

@@ -26,6 +26,10 @@ package enum Limits {
   package static let nodeImages = 256
   /// Inputs per task, and outputs per task.
   package static let dataNames = 10_000
+  /// Inputs with wildcards per task. The master compares each with all outputs of the task's dependencies.
+  package static let inputPatterns = 100
+  /// Total size of the paths that a task with a wildcard in its outputs reports with its result.
+  package static let outputPathBytes = 64 << 10
   /// Total size of a task's output values with their keys.
   package static let outputBytes = 4_096
   /// References to outputs of other tasks per job.
@@ -97,6 +101,8 @@ extension Limits {
   package static let count: UInt64 = 1 << 48
   /// Terms, because each attempt ID has 24 bits for its term.
   package static let terms: Range<UInt32> = 0..<1 << 24
-  /// Bytes of a message or of an output tail. Agents send at most 4 KiB, but later versions may send more.
+  /// Bytes of a message or of an output tail.
   package static let tail = 64 << 10
+  /// Bytes that an agent sends from the end of each output stream. A shorter tail is the whole stream.
+  package static let storedTail = 4 << 10
 }

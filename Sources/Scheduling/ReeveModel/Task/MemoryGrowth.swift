@@ -19,30 +19,15 @@ extension TaskTemplate {
   }
 
   /// Chooses the next memory step for a task that ran out of memory.
-  /// - Parameters:
-  ///   - step: the current step, counted from 1. 0: the original request.
-  ///   - peak: the highest known memory usage in bytes.
-  /// - Returns: the first step that `peak` wouldn't nearly fill, or the last step. `nil`: `step` is the last.
-  package func memoryStep(after step: Int, peak: Int64) -> Int? {
+  /// - Parameter peak: the highest known memory usage in bytes.
+  /// - Returns: the first step that `peak` wouldn't nearly fill, or the last step, counted from 1. 0: none is left.
+  package func memoryStep(forPeak peak: Int64) -> UInt8 {
     let steps = memorySteps
-    guard step < steps.count else { return nil }
-    let next = steps[step...].firstIndex { peak < MemoryGrowth.nearlyFull($0) } ?? steps.count - 1
-    return next + 1
+    return UInt8(steps.firstIndex { peak < MemoryGrowth.nearlyFull($0) }.map { $0 + 1 } ?? steps.count)
   }
 
-  /// Copies the template with another amount of memory.
-  fileprivate func with(memory: Int64) -> TaskTemplate {
-    var template = self
-    template.resources.memory = memory
-    template.memoryLimit = memory
-    return template
-  }
-}
-
-extension [TaskTemplate] {
-  /// The templates, followed by a copy of each for each of its memory steps.
-  package var withMemorySteps: [TaskTemplate] {
-    guard contains(where: { $0.memoryMax != nil }) else { return self }
-    return self + flatMap { template in template.memorySteps.map { template.with(memory: $0) } }
+  /// The change that gives a task the memory of a step, counted from 1.
+  package func change(forMemoryStep step: UInt8) -> ResourceChange {
+    ResourceChange(memory: memorySteps.prefix(Int(step)).last.map { .to($0) })
   }
 }

@@ -6,8 +6,6 @@ package struct MemoryShortage: Hashable, Sendable {
   package var used: Int64
   /// Bytes that the task has requested, or to which it has grown.
   package var requested: Int64
-  /// Whether the user has limited the growth by `--memory-max`.
-  package var mayGrow: Bool
   /// Whether the task has a limit, because its user has requested memory.
   package var hasLimit: Bool
   /// Whether the task was below its limit, but its node or container had no memory left.
@@ -17,39 +15,34 @@ package struct MemoryShortage: Hashable, Sendable {
     process: String,
     used: Int64,
     requested: Int64,
-    mayGrow: Bool,
     hasLimit: Bool = true,
     isNodeFull: Bool
   ) {
     self.process = process
     self.used = used
     self.requested = requested
-    self.mayGrow = mayGrow
     self.hasLimit = hasLimit
     self.isNodeFull = isNodeFull
   }
 
-  /// The message for users, with both amounts and the option to change.
+  /// The message for users, with both amounts.
   package var message: String {
     let victim = process.isEmpty ? "A process" : "Process \(process)"
     let requestedText = Quantity.text(bytes: requested)
     guard isNodeFull else {
       // Some kernels report a lower peak, although the task has reached its limit.
       let usedText = Self.text(max(used, requested))
-      let option = mayGrow ? "--memory-max" : "--memory"
       return
-        "\(victim) was killed because the task reached its memory limit (\(usedText) used of \(requestedText)). "
-        + "Raise the limit with \(option)."
+        "\(victim) was killed because the task reached its memory limit (\(usedText) used of \(requestedText))."
     }
     let start = "\(victim) was killed because the node or its container ran out of memory."
     let usedText = Self.text(self.used)
     guard hasLimit else {
       return
         "\(start) The task used \(usedText), and \(requestedText) was reserved for it. Tasks without --memory "
-        + "are killed first, so request enough memory."
+        + "are killed first."
     }
-    let advice = self.used > requested ? " Request more with --memory." : ""
-    return "\(start) The task used \(usedText) and had requested \(requestedText).\(advice)"
+    return "\(start) The task used \(usedText) and had requested \(requestedText)."
   }
 
   /// Rounds to whole MiB, because exact peaks have many digits.

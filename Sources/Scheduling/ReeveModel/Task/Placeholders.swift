@@ -1,7 +1,7 @@
 /// Replaces placeholders in a command, environment or path when a task is launched.
 ///
 /// Placeholders are `%{index}`, `%{value}`, `%{job}`, `%{task}`, `%{attempt}`, `%{node}`, and `%{fetch.rows}` for an
-/// output of another task. Any other `%` stays as it is.
+/// output of another task. `%%{name}` becomes `%{name}`. Any other `%` stays as it is.
 package struct Placeholders: Sendable {
   private let job: JobID
   private let task: String
@@ -29,7 +29,7 @@ package struct Placeholders: Sendable {
     node: String? = nil,
     outputs: [ReferredOutput] = []
   ) {
-    self.job = job
+    self.job = job.plain
     self.task = task
     self.attempt = attempt
     self.index = index
@@ -44,7 +44,9 @@ package struct Placeholders: Sendable {
     if let index { values.append(("%{index}", "\(index)")) }
     if let value { values.append(("%{value}", value)) }
     if let node { values.append(("%{node}", node)) }
-    for output in outputs { values.append(("%{\(output.name)}", output.value)) }
+    for output in outputs where output.name != TaskOutputs.filesKey {
+      values.append(("%{\(output.name)}", output.value))
+    }
     return values
   }
 
@@ -65,10 +67,36 @@ package struct Placeholders: Sendable {
         unparsed = unparsed.dropFirst(placeholder.name.count)
       } else {
         result.append("%")
-        unparsed = unparsed.dropFirst()
+        unparsed = unparsed.dropFirst(Self.name(atStartOf: unparsed.utf8.dropFirst()) == nil ? 1 : 2)
       }
     }
     return result + unparsed
+  }
+
+  /// The name in a `%{name}` at the start of a text. `nil`: the text starts otherwise.
+  package static func name(atStartOf text: some Collection<UInt8>) -> String? {
+    guard text.starts(with: "%{".utf8) else { return nil }
+    let name = text.dropFirst(2).prefix { $0 == UInt8(ascii: ".") || TaskOutputs.isKey(CollectionOfOne($0)) }
+    guard !name.isEmpty, text[name.endIndex...].first == UInt8(ascii: "}") else { return nil }
+    return String(decoding: name, as: UTF8.self)
+  }
+
+  /// Finds the placeholders of a text, without the escaped ones.
+  package static func find(in text: ArraySlice<UInt8>) -> [(name: String, range: Range<Int>)] {
+    let percent = UInt8(ascii: "%")
+    var found: [(name: String, range: Range<Int>)] = []
+    for i in text.indices where text[i] == percent && (i == text.startIndex || text[i - 1] != percent) {
+      if let name = name(atStartOf: text[i...]) { found.append((name, i..<i + name.utf8.count + 3)) }
+    }
+    return found
+  }
+
+  /// Replaces the placeholders in the inputs of a task, and its patterns by the files that the master has found.
+  package func expand(inputs: some Sequence<String>) -> [String] {
+    guard let list = outputs.last, list.name == TaskOutputs.filesKey else { return inputs.map { expand($0) } }
+    let named = inputs.filter { PathPattern.text(ofInput: $0) == nil }.map { expand($0) }
+    let paths = Set(named.compactMap(PathPattern.ownPath))
+    return named + list.value.pathLines.filter { !paths.contains($0) }.map { ":" + $0 }
   }
 
   /// Replaces the placeholders in the arguments or the variables of a task.

@@ -39,6 +39,20 @@ package struct PlacementRequest: Hashable, Sendable {
     )
   }
 
+  /// Puts the user before the anti-affinity name, so that tasks of different users never exclude each other.
+  package func owned(by user: String) -> PlacementRequest {
+    var request = self
+    if !antiAffinity.isEmpty, !user.isEmpty { request.antiAffinity = "\(user)@\(antiAffinity)" }
+    return request
+  }
+
+  /// The request as its user wrote it.
+  package var withoutOwner: PlacementRequest {
+    var request = self
+    request.antiAffinity = String(antiAffinity.split(separator: "@").last ?? "")
+    return request
+  }
+
   /// The anti-affinity name, if it applies to whole racks.
   package var rackAntiAffinity: String? {
     antiAffinityDomain == .rack && !antiAffinity.isEmpty ? antiAffinity : nil

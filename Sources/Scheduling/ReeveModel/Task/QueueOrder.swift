@@ -34,6 +34,8 @@ package struct PolicySetting: Hashable, Sendable {
   package var criteria: PriorityCriteria
   /// Placement rule for tasks that don't set one. `nil`: unchanged, initially `pack`.
   package var placement: PlacementRule?
+  /// Past usage adds to the share of a user, and counts half after this time. `nil`: it doesn't count.
+  package var halfLife: TimeSpan?
 
   package init(
     _ queueOrder: QueueOrder = .fcfs,
@@ -71,6 +73,27 @@ package struct PolicySetting: Hashable, Sendable {
         field: field,
         "a limit of \(reservationsMax) for reservations has no effect without backfilling",
         hint: "turn on backfill, or leave the limit out"
+      )
+    }
+  }
+
+  /// Rejects a half-life that has no effect, or that is shorter than the days of the usage sums.
+  package func validateHalfLife(field: String) throws(Refusal) {
+    guard let halfLife else { return }
+    guard halfLife >= .seconds(86_400), halfLife <= .seconds(365 * 86_400) else {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "the half-life \(Quantity.text(halfLife)) is out of range",
+        hint: "use 1d to 365d"
+      )
+    }
+    guard order == .priority || order == .fair else {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "a half-life has no effect under the policy \(order.word)",
+        hint: "leave it out, or use the policy priority or fair"
       )
     }
   }

@@ -1,4 +1,4 @@
-/// New resources for a running task.
+/// New resources for a task.
 package struct ResourceChange: Hashable, Sendable {
   package enum Amount: Hashable, Sendable {
     case to(Int64)
@@ -31,16 +31,48 @@ package struct ResourceChange: Hashable, Sendable {
   package var memory: Amount?
   /// Bytes. `nil`: unchanged.
   package var disk: Amount?
+  /// The time limit in microseconds. `nil`: unchanged.
+  package var time: Amount?
 
-  package init(cpuMillis: Amount? = nil, memory: Amount? = nil, disk: Amount? = nil) {
+  package init(cpuMillis: Amount? = nil, memory: Amount? = nil, disk: Amount? = nil, time: Amount? = nil) {
     self.cpuMillis = cpuMillis
     self.memory = memory
     self.disk = disk
+    self.time = time
   }
+
+  package var isEmpty: Bool { self == ResourceChange() }
 
   /// Whether applying the change twice has another result than applying it once.
   package var isRelative: Bool {
-    [cpuMillis, memory, disk].contains { if case .by = $0 { true } else { false } }
+    [cpuMillis, memory, disk, time].contains { if case .by = $0 { true } else { false } }
+  }
+
+  /// The new time limit. `nil`: none.
+  package func timeLimit(replacing oldLimit: TimeSpan?) -> TimeSpan? {
+    time.map { TimeSpan(microseconds: $0.applied(to: oldLimit?.microseconds ?? 0)) } ?? oldLimit
+  }
+
+  /// Rejects a time limit that a task with these settings can't get.
+  package func validateTime(replacing oldLimit: TimeSpan?, warning: TimeWarning?) throws(Refusal) {
+    guard let time, let limit = timeLimit(replacing: oldLimit) else { return }
+    if case .by = time, oldLimit == nil {
+      throw Refusal(
+        .conflict,
+        field: "time",
+        "the task has no time limit to change",
+        hint: "set one, such as 2h"
+      )
+    }
+    let least = warning?.before ?? .zero
+    guard limit <= least || limit > Limits.timeLimit else { return }
+    throw Refusal(
+      .invalid,
+      field: "time",
+      "time limit \(Quantity.text(limit)) is out of range",
+      hint:
+        "use more than \(warning == nil ? "" : "the warning time of ")\(Quantity.text(least)), and at most ten years"
+    )
   }
 
   package func applied(to oldResources: Resources) -> Resources {
@@ -49,5 +81,40 @@ package struct ResourceChange: Hashable, Sendable {
       memory: memory?.applied(to: oldResources.memory) ?? oldResources.memory,
       disk: disk?.applied(to: oldResources.disk) ?? oldResources.disk
     )
+  }
+}
+
+/// A template that was derived from another one after the submission of its job.
+package struct ResizedTemplate: Hashable, Sendable {
+  package var number: TemplateNumber
+  package var base: TemplateNumber
+  package var change: ResourceChange
+
+  package init(number: TemplateNumber, base: TemplateNumber, change: ResourceChange) {
+    self.number = number
+    self.base = base
+    self.change = change
+  }
+}
+
+extension TaskTemplate {
+  /// Copies the template with other resources. New memory is also the limit, as in a submission.
+  package func resized(by change: ResourceChange) -> TaskTemplate {
+    var template = self
+    template.resources = change.applied(to: resources)
+    template.timeLimit = change.timeLimit(replacing: timeLimit)
+    if change.memory != nil {
+      let memory = template.resources.memory
+      template.memoryLimit = memory > 0 ? memory : nil
+      template.memoryMax = memory > 0 ? memoryMax.map { max($0, memory) } : nil
+    }
+    // A constraint that follows from the time limit changes with it.
+    guard change.time != nil, let timeLimit,
+      let index = constraints.firstIndex(
+        of: AttributeConstraint(NodeLifetime.attribute, in: [Quantity.text(timeLimit)])
+      )
+    else { return template }
+    template.constraints.remove(at: index)
+    return template.needingTimeLeft
   }
 }

@@ -41,6 +41,8 @@ package struct RetryState: Hashable, Sendable {
   package var retries: UInt16 = 0
   /// Start of the last retry delay: a failure, or the report of a lost attempt.
   package var retriedAt = WallTime.none
+  /// The time up to which the last lost attempt is in the usage sums.
+  package var lostAt = WallTime.none
   package var reason = FailureReason.none
   package var status: Int32 = 0
   /// Number of preemptions.
@@ -82,6 +84,7 @@ package struct RetryState: Hashable, Sendable {
   package mutating func resume() {
     guard let missing else { preconditionFailure("no attempt is missing") }
     pastAttempts.removeLast()
+    lostAt = .none
     attempts &-= 1
     if missing.node != NodeNumber(0), losses > 0 { losses -= 1 }
   }

@@ -42,6 +42,14 @@ extension JobID {
         hint: "choose another ID"
       )
     }
+    if isFileID {
+      throw Refusal(
+        .invalid,
+        field: field,
+        "the job ID \(text.quoted) is reserved for the files of jobs, because it ends with \"--\" and a number",
+        hint: "write only one '-' before the number"
+      )
+    }
     // Parsing the indices is slow, and most IDs begin with a letter.
     guard let first = text.utf8.first, (0x30...0x39).contains(first) else { return }
     if isNumber {

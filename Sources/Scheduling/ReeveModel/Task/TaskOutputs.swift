@@ -2,13 +2,29 @@
 package struct TaskOutputs: Hashable, Sendable {
   package private(set) var values: [TaskTemplate.Variable]
 
+  /// The key under which the agent lists the published paths, one per line. Tasks can't set it.
+  package static let filesKey = "/"
+
   package init() { values = [] }
 
   /// - Throws: a refusal if a key or value is invalid, or if they are too large. The last value of a key
   ///   counts.
   package init(_ values: [TaskTemplate.Variable]) throws(Refusal) {
     self.init()
-    try set(values)
+    try set(values.filter { $0.name != Self.filesKey })
+    if let list = values.last(where: { $0.name == Self.filesKey }) { files = list.value.pathLines }
+  }
+
+  /// The published paths, if the task's outputs have a wildcard. Empty: they have none, or too many files.
+  package var files: [String] {
+    get { self[Self.filesKey]?.pathLines ?? [] }
+    set {
+      values.removeAll { $0.name == Self.filesKey }
+      let list = newValue.joined(separator: "\n")
+      guard (1...Limits.outputPathBytes).contains(list.utf8.count) else { return }
+      values.append(TaskTemplate.Variable(name: Self.filesKey, value: list))
+      values.sort { $0.name < $1.name }
+    }
   }
 
   package var isEmpty: Bool { values.isEmpty }
@@ -65,7 +81,7 @@ package struct TaskOutputs: Hashable, Sendable {
 
 /// The value of a placeholder such as `%{fetch.rows}` in a launch.
 package struct ReferredOutput: Hashable, Sendable {
-  /// `TASK.KEY`.
+  /// `TASK.KEY`, or `TaskOutputs.filesKey` for the paths that the patterns among the inputs match.
   package var name: String
   package var value: String
   /// Why the value is missing, as a sentence. The task then can't start. Empty: the value exists.
@@ -76,4 +92,9 @@ package struct ReferredOutput: Hashable, Sendable {
     self.value = value
     self.problem = problem
   }
+}
+
+extension String {
+  /// The paths of a list with one per line. No data name contains a control character.
+  var pathLines: [String] { utf8.split(separator: UInt8(ascii: "\n")).map { String(Substring($0)) } }
 }

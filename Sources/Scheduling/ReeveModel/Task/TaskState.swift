@@ -18,7 +18,7 @@
   ///
   /// `assigned → queued`: the rack returned the task. `assigned` or `running → queued`: the node was lost, or
   /// the task is retried after a failure. Failed, cancelled and skipped tasks start again when a user retries
-  /// them, and so do completed ones after a power cut. Their queued dependents are then blocked again.
+  /// them, and so do completed ones whose files are lost. Their queued dependents are then blocked again.
   package static let transitions: [TaskState: Set<TaskState>] = [
     .blocked: [.queued, .failed, .cancelled, .skipped],
     .queued: [.blocked, .assigned, .failed, .cancelled],

@@ -8,6 +8,8 @@ package struct TaskTemplate: Hashable, Sendable {
   package var command: [String] = []
   /// Variables besides those that every task gets. Sorted by name, without repeats.
   package var environment: [Variable] = []
+  /// Names of the owner's secrets, which the task gets as variables. Sorted, without repeats.
+  package var secrets: [String] = []
   /// Variables of the process that submitted the task. Sorted by name, without repeats.
   ///
   /// `environment` and the variables that Reeve sets win. Placeholders in the values stay as they are.
@@ -89,6 +91,7 @@ package struct TaskTemplate: Hashable, Sendable {
   package init(
     command: [String],
     environment: [Variable],
+    secrets: [String],
     inheritedEnvironment: [Variable],
     umask: UInt32?,
     standardInput: TaskInput,
@@ -115,6 +118,7 @@ package struct TaskTemplate: Hashable, Sendable {
   ) {
     self.command = command
     self.environment = environment
+    self.secrets = secrets
     self.inheritedEnvironment = inheritedEnvironment
     self.umask = umask
     self.standardInput = standardInput
@@ -168,6 +172,7 @@ extension TaskTemplate {
     try outputFiles.validate(at: path)
     try environment.validateEnvironment(field: "\(path).env")
     try inheritedEnvironment.validateEnvironment(field: "\(path).env")
+    if !secrets.isEmpty { try validateSecrets(field: "\(path).secrets") }
     try constraints.validate(field: "\(path).constraints")
     try placement.validate(at: path)
     try labels.validateLabels(field: "\(path).labels")

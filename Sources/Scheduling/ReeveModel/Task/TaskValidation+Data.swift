@@ -4,9 +4,20 @@ extension TaskTemplate {
 
   func validateInputs(field: String) throws(Refusal) {
     try refuseMany(inputs, field: field)
+    guard inputs.count(where: { PathPattern.text(ofInput: $0) != nil }) <= Limits.inputPatterns else {
+      throw Refusal(.tooLarge, field: field, "too many patterns", hint: "use at most \(Limits.inputPatterns)")
+    }
     var paths: [String: String] = [:]
     for text in inputs {
       let name = try DataName(parsing: text, of: Self.anyJob, field: field)
+      if text.utf8.contains(UInt8(ascii: "*")), PathPattern.ownPath(of: text) == nil {
+        throw Refusal(
+          .invalid,
+          field: field,
+          "the input \(text.quoted) is a pattern, but patterns only select outputs of the same job",
+          hint: name.isObject ? "name each object, or a prefix that ends with /" : "name each file"
+        )
+      }
       if !name.isPrefix, let other = paths.updateValue(text, forKey: name.path) {
         throw Refusal(
           .duplicate,

@@ -22,6 +22,13 @@ package struct ClusterOverview: Hashable, Sendable {
   package var policy = QueueOrder.fcfs
   /// Counted since this master became the leader.
   package var tally = Tally()
+  /// The failed tasks that never ran, because a dependency had failed.
+  package var dependencyFailures = 0
+  /// Tasks that ended without success, counted since the cluster was created.
+  package var unsuccessful: [FailureReason: Int] = [:]
+  package var term = Term(0)
+  package var leaderSince = WallTime.none
+  package var isStoreFull = false
 
   package init() {}
 }
@@ -37,6 +44,8 @@ package struct Tally: Hashable, Sendable {
   package var retried = ReasonCounts()
   /// Ended attempts with inputs.
   package var locality = LocalityCounts()
+  /// Times from the submission of tasks to the start of their first attempt, with buckets up to a week.
+  package var waits = TimeHistogram(bounds: [0.1, 1, 10, 60, 300, 900, 3_600, 14_400, 86_400, 604_800])
 
   package init() {}
 }

@@ -47,6 +47,20 @@ package struct NodeView: Hashable, Sendable {
   package var rack: String
   /// `nil`: the node isn't drained.
   package var drain: Drain?
+  /// Only the query `nodeLoads` sets them.
+  package var loads: [Load] = []
+
+  /// The running tasks of one framework and one user.
+  package struct Load: Hashable, Sendable {
+    package var framework: JobID
+    package var user: String
+    package var tasks: Int
+    package var cpuMillis: Int64
+
+    package init(framework: JobID, user: String, tasks: Int, cpuMillis: Int64) {
+      (self.framework, self.user, self.tasks, self.cpuMillis) = (framework, user, tasks, cpuMillis)
+    }
+  }
 
   package init(status: NodeStatus, rack: String, drain: Drain? = nil) {
     self.status = status

@@ -40,7 +40,7 @@ package struct Explanation: Hashable, Sendable {
     case preempting
     /// The task is next, and its reserved node still has to become free.
     case gathering
-    /// The role has reached its limit.
+    /// The role or the user has reached a limit.
     case limit
     /// The resources are reserved for a larger task or for a framework.
     case reserved

@@ -1,6 +1,7 @@
 /// A job with its task counts, as shown to users.
 package struct JobProgress: Hashable, Sendable {
   package var id: JobID
+  package var number = JobNumber(0)
   package var name: String
   package var user: String
   package var labels: [TaskTemplate.Variable]
@@ -9,6 +10,8 @@ package struct JobProgress: Hashable, Sendable {
   package var ended: WallTime
   /// The time until which files of the job are kept, unless space runs low. `.none`: not ended yet.
   package var keptUntil = WallTime.none
+  /// The latest job that has resumed this one and reuses its results. `nil`: none.
+  package var reuser: JobID?
   /// Whether tasks can be added.
   package var isOpen = false
   /// Whether the whole job was stopped while it was open.
@@ -16,6 +19,8 @@ package struct JobProgress: Hashable, Sendable {
   /// The final state and the progress that the job's framework has reported.
   package var outcome: FrameworkEnd.Outcome?
   package var work: FrameworkProgress?
+  /// `nil`: the built-in queue launches the tasks.
+  package var framework: JobID?
   /// The users that cancelled tasks of the job.
   package var cancelledBy: [String] = []
   package var counts: TaskCounts
@@ -25,6 +30,10 @@ package struct JobProgress: Hashable, Sendable {
   package var hitByPowerCut = 0
   /// Ended attempts with inputs.
   package var locality = LocalityCounts()
+  /// The sum of all ended attempts.
+  package var usage = UsageSum()
+  /// The reasons for which tasks have ended, in any round. Empty until the job has ended.
+  package var reasons: FailureReasons = []
   /// The result of a job with one task.
   package var reason: FailureReason
   /// The exit code of a job with one task, or the negated signal number.

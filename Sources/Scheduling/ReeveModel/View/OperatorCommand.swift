@@ -6,12 +6,18 @@ package enum OperatorCommand: Hashable, Sendable {
   case hold
   case release
   case priority(Int32)
-  /// Starts a new round of failed tasks, and optionally of cancelled ones.
-  case retry(alsoCancelled: Bool)
+  /// Starts a new round of failed tasks, and optionally of cancelled and completed ones.
+  case retry(alsoCancelled: Bool, alsoCompleted: Bool = false, change: ResourceChange = ResourceChange())
+  /// Changes the request of pending tasks.
+  case resize(ResourceChange)
+  /// Records the time limit that the nodes of running tasks have accepted.
+  case timeLimit(TimeSpan)
   /// Closes an open job. It ends with its last task.
   case close
   /// Deletes output, files and data of ended jobs on all nodes.
   case deleteFiles
+  /// Removes the records of ended jobs. Their files must be deleted first.
+  case forget
   /// Sets the scheduling policy of the cluster.
   case policy(PolicySetting)
   /// Sets the placement rule of the cluster, without changing the rest of the policy.
@@ -19,6 +25,7 @@ package enum OperatorCommand: Hashable, Sendable {
   case role(RoleChange)
   /// Returns a role to its default settings.
   case forgetRole(String)
+  indirect case user(UserChange)
   /// Removes a framework, as if it had done that itself.
   case removeFramework(JobID)
   /// Stops placing tasks on these nodes. After `within`, running tasks are stopped and requeued.
@@ -38,10 +45,12 @@ package enum OperatorCommand: Hashable, Sendable {
   /// Whether the command applies to the whole cluster and selects no tasks.
   package var isOfCluster: Bool {
     switch self {
-    case .policy, .placement, .role, .forgetRole, .removeFramework, .drain, .resume, .moveRack, .moveNodes,
+    case .policy, .placement, .role, .forgetRole, .user, .removeFramework, .drain, .resume, .moveRack,
+      .moveNodes,
       .removeNode, .pools:
       true
-    case .cancel, .hold, .release, .priority, .retry, .close, .deleteFiles: false
+    case .cancel, .hold, .release, .priority, .retry, .resize, .timeLimit, .close, .deleteFiles, .forget:
+      false
     }
   }
 }

@@ -7,20 +7,30 @@ package enum Query: Hashable, Sendable {
   case nodes
   /// The nodes with their images.
   case images
+  /// The nodes with their running tasks.
+  case nodeLoads
   case racks
   case policy
   /// Explains the state of a task.
   case explain(TaskSelector)
+  /// Explains the task of a `WaitingJob`.
+  case explainTask(TaskNumber)
+  /// Jobs with pending tasks. `nil`: all of them.
+  case waitingJobs(JobID?, limit: Int, onlyStuck: Bool)
   case frameworks
   /// Offers that aren't answered yet.
   case offers
   case roles
   case users
+  /// One user, even an unknown one, or the defaults.
+  case user(String)
   /// A summary of the cluster.
   case overview
   /// Which of these jobs still need their files. With `withInputs`, their data counts, too.
   case fileNeeds([JobID], withInputs: Bool)
   case pools
+  /// The sums of all ended attempts.
+  case usage
 
   package struct JobFilter: Hashable, Sendable {
     package var job: JobID?
@@ -28,6 +38,10 @@ package enum Query: Hashable, Sendable {
     /// A state as shown to users. `nil`: all.
     package var state: String?
     package var label: TaskTemplate.Variable?
+    /// The times of submission.
+    package var period = WallTime(microseconds: .min)..<WallTime(microseconds: .max)
+    /// Only jobs in which a task has ended for one of these reasons. Empty: all.
+    package var reasons: FailureReasons = []
     /// Whether to include jobs that ended more than an hour ago.
     package var all: Bool
     package var limit: Int
@@ -61,6 +75,8 @@ package enum Query: Hashable, Sendable {
     package var after: UInt64
     package var limit: Int
     package var details: Bool
+    /// Only the first tasks that are running or starting. The answer has no further pages.
+    package var onlyActive = false
 
     package init(
       selector: TaskSelector,
@@ -87,6 +103,7 @@ package enum Answer: Hashable, Sendable {
   case racks([RackView])
   case policy(PolicySetting)
   case explained(Explanation)
+  case waitingJobs([WaitingJob], omitted: Int)
   case frameworks([FrameworkView])
   case offers([OfferView])
   case roles([RoleView])
@@ -94,5 +111,19 @@ package enum Answer: Hashable, Sendable {
   case overview(ClusterOverview)
   case fileNeeds(FileNeeds)
   case pools(PoolsView)
+  case usage(UsageLedger)
   case refused(Refusal)
+}
+
+/// A job with pending tasks.
+package struct WaitingJob: Hashable, Sendable {
+  package var job: JobProgress
+  /// The task that best explains the wait.
+  package var task: TaskNumber
+  /// Whether the task can never start, unless the nodes or the limit of its role change.
+  package var isStuck: Bool
+
+  package init(_ job: JobProgress, task: TaskNumber, isStuck: Bool) {
+    (self.job, self.task, self.isStuck) = (job, task, isStuck)
+  }
 }

@@ -4,7 +4,7 @@ extension TaskSelector {
   /// Rejects names that no job, task, state, label or user can have.
   package func validate() throws(Refusal) {
     // Array indices may be separated by commas.
-    if !job.isEmpty { try JobID(Self.indexed(job)?.name ?? job).validate(field: "job") }
+    if !job.isEmpty { try JobID(Self.indexed(job)?.name ?? job).validateReference(field: "job") }
     if let task {
       if job.isEmpty {
         throw Refusal(
@@ -47,7 +47,7 @@ extension Query {
   package func validate() throws(Refusal) {
     switch self {
     case .jobs(let filter):
-      if let job = filter.job { try job.validate(field: "job") }
+      if let job = filter.job { try job.validateReference(field: "job") }
       // Jobs are filtered by the same fields as tasks.
       try TaskSelector(job: "", state: filter.state, label: filter.label, user: filter.user).validate()
     case .tasks(let filter):
@@ -56,7 +56,10 @@ extension Query {
     case .explain(let selector): try selector.validateNamed()
     case .fileNeeds(let jobs, withInputs: _):
       for job in jobs { try job.validate(field: "jobs") }
-    case .queue, .nodes, .images, .racks, .policy, .frameworks, .offers, .roles, .users, .overview, .pools:
+    case .waitingJobs(let job, _, _): try job?.validateReference(field: "job")
+    case .usage, .explainTask, .nodeLoads, .queue, .nodes, .images, .racks, .policy, .frameworks, .offers,
+      .roles,
+      .users, .user, .overview, .pools:
       break
     }
   }
@@ -110,6 +113,7 @@ extension OperatorCommand {
       if case .policy(let setting) = self {
         try setting.validate()
         try setting.validateReservations(field: "reservations")
+        try setting.validateHalfLife(field: "half_life")
       }
       if case .drain(let nodes, let span) = self {
         try Self.validate(nodes)

@@ -42,7 +42,45 @@ extension TaskView {
   }
 
   /// The next step after a failure. `nil`: none is known.
-  package var failureHint: String? { permissionHint ?? pipeHint }
+  package var failureHint: String? { permissionHint ?? pipeHint ?? limitHint }
+
+  /// Says why the task runs again after it had completed. `nil`: it doesn't, or a user has retried it.
+  package var rerunNote: String? {
+    details?.lostOutput.map {
+      let times = $0.repeats > 1 ? " (\($0.repeats) repeats)" : ""
+      return
+        "\(state.isTerminal ? "ran" : "runs") again because its output \($0.path.quoted) was lost\(times)"
+    }
+  }
+
+  /// The command that retries the task with twice the amount that it ran out of, or with all that a node has.
+  private var limitHint: String? {
+    guard let largest = details?.largestRequest else { return nil }
+    func hint(_ option: String, _ value: String) -> String {
+      "Give it more with `reeve retry \("\(job)/\(name)".shellWord) --\(option) \(value)`."
+    }
+    func hint(_ option: String, request: Int64, used: Int64, most: Int64) -> String {
+      // A peak at the limit can be slightly above it.
+      let mebibytes = min((used > request + request / 8 ? used : request) >> 19, most >> 20)
+      guard mebibytes << 20 > request else {
+        return "No suitable node has more. List the nodes with `reeve nodes`."
+      }
+      return hint(option, mebibytes % 1_024 == 0 ? "\(mebibytes >> 10)GiB" : "\(mebibytes)MiB")
+    }
+    switch reason {
+    case .outOfMemory:
+      return hint(
+        "memory",
+        request: resources.memory,
+        used: max(usage.memoryPeak, 1 << 20),
+        most: largest.memory
+      )
+    case .outOfDisk:
+      return hint("disk", request: resources.disk, used: max(usage.writeBytes, 512 << 20), most: largest.disk)
+    case .timedOut: return timeLimit.map { hint("time", Quantity.text(min($0 + $0, Limits.timeLimit))) }
+    default: return nil
+    }
+  }
 
   /// Says what a power cut may have destroyed. `nil`: none has hit the task.
   package var powerCutNote: String? {

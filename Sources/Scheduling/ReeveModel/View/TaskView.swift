@@ -3,6 +3,13 @@ package struct TaskView: Hashable, Sendable {
   package var number: TaskNumber
   package var name: String
   package var job: JobID
+  /// The owner of the job.
+  package var user = ""
+  /// The name `FILE_ID/TASK`, under which the files are kept. `nil`: it follows from `job` and `name`.
+  package var keptAs: String?
+  /// The task that ran instead of this reused one, and its selector. `nil` and empty: none.
+  package var origin: TaskNumber?
+  package var originName = ""
   /// Array index. `nil`: the task isn't part of an array.
   package var index: UInt32?
   /// The array value for tables, from `shortened`. Empty: the task has none.
@@ -77,6 +84,9 @@ package struct TaskView: Hashable, Sendable {
 
   package var shape: Shape { Shape(resources, constraints, placement) }
 
+  /// The number under which the history has the result.
+  package var resultNumber: TaskNumber { origin ?? number }
+
   /// Whether the result of the last attempt must still be added.
   package var needsOutcome: Bool { state.isTerminal && ended == .none }
 
@@ -99,6 +109,8 @@ package struct TaskView: Hashable, Sendable {
     package var command: [String]
     /// The task's own variables, with placeholders like those of the command.
     package var environment: [TaskTemplate.Variable]
+    /// Names of the secrets that the task gets.
+    package var secrets: [String] = []
     /// Array value. `nil`: the task has none.
     package var value: String?
     /// Names of all dependencies, including those that are met.
@@ -118,6 +130,10 @@ package struct TaskView: Hashable, Sendable {
     package var live: LiveUse?
     /// The user that cancelled the task. Empty: none did.
     package var cancelledBy = ""
+    /// `nil`: the task was never repeated because of a lost output.
+    package var lostOutput: LostOutput?
+    /// The most of each resource that a retry can request. `nil`: the task hasn't failed, or a framework owns it.
+    package var largestRequest: Resources?
     /// `nil`: the task runs directly on the node.
     package var container: ContainerSpec?
 

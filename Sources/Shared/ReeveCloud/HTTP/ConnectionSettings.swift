@@ -28,7 +28,7 @@ struct ConnectionSettings: Hashable {
     else { return }
     // The error doesn't repeat the value, because it may contain a password.
     guard let parts = URLComponents(string: url.contains("://") ? url : "http://\(url)"),
-      parts.scheme == "http", let host = parts.host, (1...65535).contains(parts.port ?? 1)
+      parts.scheme == "http", let host = parts.encodedHost, (1...65535).contains(parts.port ?? 1)
     else {
       throw CloudError(
         .invalid,

@@ -13,6 +13,7 @@ package import ReeveModel
 ///   - user: the owner of the job.
 ///   - submitter: what tasks take over from the submitting process. `nil`: nothing, so that they start in
 ///     their sandboxes.
+///   - options: values that take precedence over those in the file.
 /// - Returns: a valid job, whose ID may be empty.
 /// - Throws: a refusal whose message begins with the position, such as `line 12, column 7: `, and whose field
 ///   is a path such as `tasks[4].memory`.
@@ -22,9 +23,17 @@ package func readJobFile(
   id: JobID?,
   addition: String = "",
   user: String,
-  submitter: SubmitterContext? = nil
+  submitter: SubmitterContext? = nil,
+  options: JobFileOptions = JobFileOptions()
 ) throws(Refusal) -> JobSpec {
-  try readJob(from: Document.read(bytes), id: id, addition: addition, user: user, submitter: submitter)
+  try readJob(
+    from: Document.read(bytes),
+    id: id,
+    addition: addition,
+    user: user,
+    submitter: submitter,
+    options: options
+  )
 }
 
 /// Creates a job from a document that is already parsed.
@@ -33,9 +42,13 @@ package func readJob(
   id: JobID?,
   addition: String = "",
   user: String,
-  submitter: SubmitterContext? = nil
+  submitter: SubmitterContext? = nil,
+  options: JobFileOptions = JobFileOptions()
 ) throws(Refusal) -> JobSpec {
-  var reader = JobFileReader(document: document, submitter: submitter)
+  var reader = JobFileReader(
+    document: try document.replacingParameters(options.parameters),
+    submitter: submitter
+  )
   reader.job.user = user
   reader.job.addition = addition
   try reader.readHead()
@@ -44,6 +57,7 @@ package func readJob(
     reader.job.id = id
   }
   try reader.readTasks()
+  try reader.apply(options)
   try reader.validate()
   return reader.job
 }
@@ -109,6 +123,7 @@ struct JobFileReader {
       case .hold: job.isHeld = try flag(value, word)
       case .allowPending: job.mayWaitForNodes = try flag(value, word)
       case .open: job.isOpen = try flag(value, word)
+      case .params: break
       case .defaults: defaultsNode = value
       case .tasks: tasksNode = value
       }
@@ -169,6 +184,7 @@ struct JobFileReader {
     do throws(Refusal) {
       try job.validateID()
       try job.validateContents()
+      try job.validatePlaceholders()
     } catch {
       throw document.refusal(
         error.code,

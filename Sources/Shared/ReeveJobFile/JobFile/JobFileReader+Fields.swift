@@ -296,7 +296,10 @@ extension JobFileReader {
   ///
   /// Numbers are accepted, as in `id: 7`. Booleans aren't, because a program may expect `True` or `1` instead
   /// of `true`.
-  func isText(_ value: Int) -> Bool { document.kind(value) == .string || document.kind(value) == .number }
+  func isText(_ value: Int) -> Bool {
+    let kind = document.kind(value)
+    return kind == .string || kind == .number || kind == .bool && document.nodes[value].isParameter
+  }
 
   func text(of value: Int, _ path: @autoclosure () -> String) throws(Refusal) -> String {
     guard isText(value) else { throw invalidValue(value, path(), "a string in quotes") }

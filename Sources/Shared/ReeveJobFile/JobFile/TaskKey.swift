@@ -6,7 +6,7 @@ import ReeveModel
 package enum TaskKey: String, CaseIterable {
   case id, command, array, values, cpus, memory, disk, time, deadline, warning, priority, retries, env, after,
     directory
-  case begin, gpus
+  case begin, gpus, secrets
   case sandbox, stdin, grace, onNodeLoss, inputs, outputs, labels, constraints, placement, resources,
     exclusive,
     apart,
@@ -59,6 +59,7 @@ extension JobFileReader {
     case .env:
       let taskVariables = try variables(of: value, field.path)
       fields.template.environment = merged(fields.template.environment, taskVariables)
+    case .secrets: fields.template.add(secrets: try texts(of: value, field))
     case .onNodeLoss: fields.template.onNodeLoss = try nodeLossChoice(of: value, field)
     case .labels:
       let taskVariables = try variables(of: value, field.path)
@@ -126,6 +127,12 @@ extension TaskKey {
       [
         "description": "Environment variables for the command, such as {MODE: fast}.",
         "$ref": "#/$defs/variables",
+      ]
+    case .secrets:
+      [
+        "description":
+          "Secrets from `reeve secret set` that the command gets as variables, such as [API_KEY].",
+        "$ref": "#/$defs/texts",
       ]
     case .after: Self.afterSchema
     case .directory:
@@ -207,7 +214,8 @@ extension TaskKey {
       ]
     case .inputs:
       [
-        "description": "Files to put into the task's sandbox: outputs of tasks of the same job, or SET:PATH.",
+        "description":
+          "Files to put into the task's sandbox: outputs of the same job, also as patterns, or SET:PATH.",
         "$ref": "#/$defs/texts",
       ]
     case .outputs:

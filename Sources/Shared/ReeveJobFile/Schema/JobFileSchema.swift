@@ -27,9 +27,28 @@ package func jobFileSchema() -> String {
       "texts": ["type": "array", "items": ["$ref": "#/$defs/text"]],
       "variables": ["type": "object", "additionalProperties": ["$ref": "#/$defs/text"]],
       "cores": .cores, "size": .size, "duration": .duration, "dependency": .dependency,
+      "parameter": ["type": "string", "pattern": #"%\{params\.[A-Za-z0-9._-]+\}"#],
     ],
   ]
-  return schema.written() + "\n"
+  return schema.allowingParameters().written() + "\n"
+}
+
+extension SchemaValue {
+  /// Lets a text with a parameter stand for each property and list element, except those that hold tasks.
+  fileprivate func allowingParameters(isValue: Bool = false, hasValues: Bool = false) -> SchemaValue {
+    if case .list(let values) = self { return .list(values.map { $0.allowingParameters() }) }
+    guard case .object(let members) = self else { return self }
+    let changed = members.map { key, value -> (String, SchemaValue) in
+      if ["tasks", "defaults", "params"].contains(key) { return (key, value) }
+      let isValue = hasValues || key == "items" || key == "additionalProperties"
+      return (key, value.allowingParameters(isValue: isValue, hasValues: key == "properties"))
+    }
+    guard isValue else { return .object(changed) }
+    let choices: SchemaValue = [
+      .object(changed.filter { $0.0 != "description" }), ["$ref": "#/$defs/parameter"],
+    ]
+    return .object(changed.filter { $0.0 == "description" } + [("anyOf", choices)])
+  }
 }
 
 /// Each task has a command, or an image with a command of its own.
@@ -75,6 +94,12 @@ extension JobKey {
       ]
     case .open:
       ["description": "Allow adding tasks until `reeve close` (default: false).", "type": "boolean"]
+    case .params:
+      [
+        "description":
+          "Parameters with their defaults. Use them as %{params.NAME}, and set them with --param.",
+        "type": "object", "additionalProperties": ["type": ["string", "number", "boolean", "array", "null"]],
+      ]
     case .defaults:
       [
         "description": "Default settings for all tasks. Variables in env are merged with those of a task.",

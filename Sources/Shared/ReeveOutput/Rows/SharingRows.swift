@@ -169,7 +169,7 @@ package struct RoleRow: Row {
   }
 
   /// The resources that a quota limits.
-  private static func fields(of quota: Reeve_Api_V1_Quota) -> [Field] {
+  static func fields(of quota: Reeve_Api_V1_Quota) -> [Field] {
     [
       ("cpus", quota.hasCpus, Value.thousandths(quota.cpus.millis)),
       ("memory", quota.hasMemoryBytes, .integer(quota.memoryBytes)),
@@ -223,7 +223,7 @@ package struct RoleRow: Row {
     return amounts
   }
 
-  private static func text(_ quota: Reeve_Api_V1_Quota) -> String {
+  static func text(_ quota: Reeve_Api_V1_Quota) -> String {
     var parts: [String] = []
     if quota.hasCpus { parts.append("cpus=\(Amounts.cpus(quota.cpus.millis))") }
     if quota.hasMemoryBytes { parts.append("memory=\(Amounts.size(quota.memoryBytes))") }
@@ -236,7 +236,7 @@ package struct RoleRow: Row {
 }
 
 /// Used and offered resources.
-private enum Use {
+enum Use {
   static func fields(of sums: [String: Double]) -> [Field] {
     sums.sortedByKey.map { Field($0.key, .thousandths($0.value.millis)) }
   }
@@ -267,51 +267,8 @@ private enum Use {
   }
 }
 
-/// A user in `reeve roles --users`.
-package struct UserRow: Row {
-  package let user: Reeve_Api_V1_User
-
-  package init(_ user: Reeve_Api_V1_User) { self.user = user }
-
-  package var selector: String { user.name }
-  package var state: String { Share.state(user.share) }
-  package static var stateColumn: Int { 1 }
-
-  package var fields: [Field] {
-    [
-      Field("name", .text(user.name)),
-      Field("state", .text(state)),
-      Field("cpus", .thousandths(user.used.cpuMillis)),
-      Field("memory", .integer(user.used.memoryBytes)),
-      Field("disk", .integer(user.used.diskBytes)),
-      Field("resources", .object(Use.fields(of: user.usedCustomResources))),
-      Field("share", Share.value(user.share.actual)),
-      Field("fairShare", Share.value(user.share.fair)),
-    ] + Share.fields(of: user.history)
-  }
-
-  package static var columns: [Table.Column] {
-    [Table.Column("USER"), Table.Column("STATE")]
-      + ["CPUS", "MEMORY", "SHARE", "FAIR SHARE", "SHARE 1H", "FAIR 1H"].map {
-        Table.Column($0, isNumber: true)
-      }
-  }
-
-  package static var wideColumns: [Table.Column] { [] }
-
-  package func cells(at now: WallTime) -> [String] {
-    [
-      user.name, state, Amounts.cpus(user.used.cpuMillis), Amounts.size(user.used.memoryBytes),
-      Share.text(user.share.actual), Share.text(user.share.fair), Share.text(user.history.mean.actual),
-      Share.text(user.history.mean.fair),
-    ]
-  }
-
-  package func wideCells(at now: WallTime) -> [String] { [] }
-}
-
 /// A share of the cluster. Scripts get a number from 0 to 1, and people a percentage.
-private enum Share {
+enum Share {
   /// Compares a share with the fair share. Differences of up to 0.01 count as equal.
   static func state(_ pair: Reeve_Api_V1_Share) -> String {
     if pair.actual < pair.fair - 0.01 { return "below" }

@@ -53,6 +53,7 @@ package struct TaskRow: Row {
       Field("apartBy", .word(details.apartBy.shown)),
       Field("resources", .counts(details.units)),
       Field("memoryMax", details.maxMemoryBytes > 0 ? .integer(details.maxMemoryBytes) : .null),
+      Field("reusedFrom", .word(task.reusedFrom)),
       Field("powerCut", task.powerCut ? .flag(true) : .null),
     ]
     guard task.hasDetails, !details.settingsOnly else { return fields }
@@ -68,6 +69,7 @@ package struct TaskRow: Row {
       Field("command", .strings(details.command)),
       Field("value", details.hasArrayValue ? .text(details.arrayValue) : .null),
       Field("env", .variables(details.env)),
+      Field("secrets", .strings(details.secrets)),
       Field("stdoutFile", .word(task.outputFile(isStderr: false) ?? "")),
       Field("stderrFile", .word(task.outputFile(isStderr: true) ?? "")),
       Field("after", .strings(details.dependencies)),

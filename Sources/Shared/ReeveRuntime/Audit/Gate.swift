@@ -1,3 +1,4 @@
+import Metrics
 package import ReeveModel
 
 /// Authorizes the requests of users, and records them in the audit file. gRPC and HTTP use the same gate.
@@ -76,6 +77,7 @@ package struct Permit: Sendable {
   /// Records the result of a request. `refusal`: `nil` if it succeeded.
   package func record(_ verb: String, object: String, refusal: Refusal? = nil) {
     let result = refusal?.code.rawValue ?? AuditRecord.success
+    if refusal != nil, verb == "submit" { Metric.rejected.counter(reason: result).increment() }
     audit.record(AuditRecord(actor: caller.user, peer: address, action: verb, object: object, result: result))
   }
 

@@ -17,11 +17,21 @@ package enum Metric: String, Sendable, CaseIterable {
   case retried = "reeve_attempts_retried_total"
   case inputStarts = "reeve_input_starts_total"
   case remoteBytes = "reeve_input_remote_bytes_total"
+  case cpuUsage = "reeve_usage_cpu_seconds_total"
+  case memoryUsage = "reeve_usage_memory_byte_seconds_total"
+  case gpuUsage = "reeve_usage_gpu_seconds_total"
   case offers = "reeve_offers_total"
   case journal = "reeve_journal_seconds"
   case journalBytes = "reeve_journal_bytes_total"
   case behind = "reeve_master_behind"
   case listeners = "reeve_event_listeners"
+  case waits = "reeve_task_wait_seconds"
+  case rejected = "reeve_jobs_rejected_total"
+  case storeFull = "reeve_store_full"
+  // All masters.
+  case leader = "reeve_master_leader"
+  case term = "reeve_master_term"
+  case store = "reeve_store_bytes"
   // All roles.
   case decisions = "reeve_decision_seconds"
   case refused = "reeve_sessions_refused_total"
@@ -49,11 +59,20 @@ package enum Metric: String, Sendable, CaseIterable {
     case .retried: "Attempts that were followed by a retry, by reason."
     case .inputStarts: "Ended attempts with inputs, by the source of most of their input bytes."
     case .remoteBytes: "Bytes of inputs fetched from other racks, S3 or the object storage."
+    case .cpuUsage: "CPU seconds of ended attempts."
+    case .memoryUsage: "Memory of ended attempts, multiplied by their run times."
+    case .gpuUsage: "GPU seconds of ended attempts."
     case .offers: "Offers made to frameworks."
     case .journal: "Time to make one batch of journal entries durable, in seconds."
     case .journalBytes: "Bytes of journal entries before compression."
     case .behind: "Journal positions that a standby master is behind the leader."
     case .listeners: "Number of open event streams."
+    case .waits: "Time from the submission of a task to its first start, in seconds."
+    case .rejected: "Submissions rejected, by error code."
+    case .storeFull: "1 if the leader accepts no jobs because its disk or etcd is nearly full."
+    case .leader: "1 if this master is the leader, 0 if it is a standby."
+    case .term: "Term of the latest leader that this master knows."
+    case .store: "Space on the master's disk and in etcd, in bytes."
     case .decisions: "Time that the scheduler takes for one batch of events, in seconds."
     case .refused:
       "Sessions closed because a newer session replaced them."
@@ -66,6 +85,9 @@ package enum Metric: String, Sendable, CaseIterable {
   }
 
   package var counter: Counter { Counter(label: rawValue, dimensions: [], factory: MetricsRegistry.shared) }
+  package func counter(reason: String) -> Counter {
+    Counter(label: rawValue, dimensions: [("reason", reason)], factory: MetricsRegistry.shared)
+  }
   package var timer: Metrics.Timer {
     Metrics.Timer(label: rawValue, dimensions: [], factory: MetricsRegistry.shared)
   }

@@ -1,4 +1,5 @@
 package import CoreMetrics
+import ReeveModel
 import Synchronization
 
 /// Stores the metrics that a process records through swift-metrics, so that Prometheus can fetch them.
@@ -109,28 +110,11 @@ private final class Level: MeterHandler, RecorderHandler {
 }
 
 private final class Times: TimerHandler {
-  private let state = Mutex(TimeCounts())
-  var counted: TimeCounts { state.withLock { $0 } }
-  func recordNanoseconds(_ duration: Int64) { state.withLock { $0.count(duration) } }
-}
-
-/// A histogram of durations.
-package struct TimeCounts: Sendable {
-  /// The upper bounds of the buckets, in nanoseconds. Longer durations are counted in one more bucket.
-  package static let bounds: [Int64] =
-    (4...9).flatMap { power in
-      let unit = (0..<power).reduce(1 as Int64) { unit, _ in unit * 10 }
-      return [unit, unit * 5 / 2, unit * 5]
-    } + [10_000_000_000]
-
-  package private(set) var counts = Array(repeating: 0, count: bounds.count + 1)
-  /// The sum of all durations, in nanoseconds.
-  package private(set) var sum: Int64 = 0
-
-  package init() {}
-
-  package mutating func count(_ nanoseconds: Int64) {
-    counts[Self.bounds.firstIndex { nanoseconds <= $0 } ?? Self.bounds.count] += 1
-    sum += nanoseconds
-  }
+  private static let bounds: [Double] = [
+    1e-5, 2.5e-5, 5e-5, 1e-4, 2.5e-4, 5e-4, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5,
+    5, 10,
+  ]
+  private let state = Mutex(TimeHistogram(bounds: Times.bounds))
+  var counted: TimeHistogram { state.withLock { $0 } }
+  func recordNanoseconds(_ duration: Int64) { state.withLock { $0.record(seconds: Double(duration) / 1e9) } }
 }

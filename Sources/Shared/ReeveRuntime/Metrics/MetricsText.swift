@@ -1,3 +1,5 @@
+package import ReeveModel
+
 extension Metric {
   fileprivate var kind: MetricsText.MetricType { rawValue.hasSuffix("_total") ? .counter : .gauge }
 }
@@ -24,9 +26,11 @@ package struct MetricsText: Sendable {
     }
   }
 
-  package mutating func add(_ metric: Metric, _ value: Double) {
-    add(metric.rawValue, metric.kind, [], value)
+  package mutating func add(_ metric: Metric, _ value: Double, labels: KeyValuePairs<String, String> = [:]) {
+    add(metric.rawValue, metric.kind, labels.map { "\($0.key)=\(Self.quoted($0.value))" }, value)
   }
+
+  package mutating func add(_ metric: Metric, _ times: TimeHistogram) { add(metric.rawValue, [], times) }
 
   mutating func add(_ name: String, _ kind: MetricType, _ labels: [String], _ value: Double) {
     let name = Self.legal(name)
@@ -34,15 +38,15 @@ package struct MetricsText: Sendable {
     line(name, labels, Self.number(value))
   }
 
-  mutating func add(_ name: String, _ labels: [String], _ times: TimeCounts) {
+  mutating func add(_ name: String, _ labels: [String], _ times: TimeHistogram) {
     let name = Self.legal(name)
     begin(name, .histogram)
     var count = 0
-    for (i, bound) in (TimeCounts.bounds.map { Self.number(Double($0) / 1e9) } + ["+Inf"]).enumerated() {
+    for (i, bound) in (times.bounds.map(Self.number) + ["+Inf"]).enumerated() {
       count += times.counts[i]
       line("\(name)_bucket", labels + ["le=\"\(bound)\""], "\(count)")
     }
-    line("\(name)_sum", labels, Self.number(Double(times.sum) / 1e9))
+    line("\(name)_sum", labels, Self.number(times.sum))
     line("\(name)_count", labels, "\(count)")
   }
 

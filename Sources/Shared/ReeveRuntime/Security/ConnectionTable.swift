@@ -1,5 +1,6 @@
 import GRPCCore
 import NIOCore
+import NIOSSL
 import OrderedCollections
 import ReeveModel
 import Synchronization
@@ -10,6 +11,8 @@ final class ConnectionTable: Sendable {
     let channel: any NIOCore.Channel
     /// `nil`: the client has sent no certificate.
     var certificate: Result<CertifiedProcess, Refusal>?
+    /// The last token with a correct signature, so that further calls don't compute it again.
+    var login: (header: Token?, token: UserToken)?
     /// The first client that has logged in.
     var client: String?
     var isLimited = false
@@ -82,9 +85,9 @@ final class ConnectionTable: Sendable {
   }
 
   /// Closes the socket at once. An orderly end of TLS would wait for the client.
-  private static func abort(_ channel: any NIOCore.Channel) {
+  static func abort(_ channel: any NIOCore.Channel) {
     channel.eventLoop.execute {
-      let first = try? channel.pipeline.syncOperations.context(name: tlsHandlerName)
+      let first = try? channel.pipeline.syncOperations.context(handlerType: NIOSSLHandler.self)
       if let first { first.close(promise: nil) } else { channel.close(promise: nil) }
     }
   }
@@ -96,8 +99,11 @@ final class ConnectionTable: Sendable {
     channel.closeFuture.whenComplete { _ in timer.cancel() }
   }
 
-  /// The name of the TLS handler, which is the first in each pipeline.
-  static let tlsHandlerName = "tls"
+  /// Sends heartbeats on a connection from now on. Its client may be silent, because users suspend commands.
+  func sendHeartbeats(on number: UInt64) {
+    guard let socket = state.withLock({ $0.entries[number]?.channel }) else { return }
+    SilenceDetector.start(on: socket, limit: nil)
+  }
 
   /// Records the result of the check of a client's certificate.
   ///
@@ -106,9 +112,20 @@ final class ConnectionTable: Sendable {
     state.withLock { $0.entries[number]?.certificate = certificate }
   }
 
+  func record(_ token: UserToken, in header: String?, of number: UInt64) {
+    state.withLock { $0.entries[number]?.login = (header.map { Token(text: $0) }, token) }
+  }
+
+  /// The recorded token, if the header is the same. It may have expired or been revoked since.
+  func verifiedToken(of number: UInt64, in header: String?) -> UserToken? {
+    guard let header, let login = state.withLock({ $0.entries[number]?.login }) else { return nil }
+    return login.header?.matches(header.utf8) == true ? login.token : nil
+  }
+
   /// Marks the call of a new stream with the number of its connection. Call it on the stream's event loop.
   func mark(_ stream: any NIOCore.Channel) throws {
     let number = stream.parent.flatMap { parent in state.withLock { $0.numbers[ObjectIdentifier(parent)] } }
+    try stream.pipeline.syncOperations.addHandler(StreamTap(), position: .first)
     try stream.pipeline.syncOperations.addHandler(StreamMeter(number ?? 0, in: self), position: .first)
   }
 

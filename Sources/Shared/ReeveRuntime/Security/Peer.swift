@@ -2,7 +2,7 @@ package import GRPCCore
 package import ReeveModel
 
 /// The authenticated client of a call.
-package struct Peer: Sendable, ServerContext.TransportSpecific {
+package struct Peer: Sendable {
   package enum Identity: Hashable, Sendable {
     case anonymous
     case user(UserToken)
@@ -61,6 +61,17 @@ package struct Peer: Sendable, ServerContext.TransportSpecific {
 }
 
 extension ServerContext {
-  /// The client of this call. `PeerCheck` sets it.
-  package var peer: Peer { transportSpecific as? Peer ?? Peer(.anonymous, address: remotePeer) }
+  /// The values that `PeerCheck` adds to an admitted call.
+  struct Admission: TransportSpecific {
+    let peer: Peer
+    let metadata: Metadata
+  }
+
+  private var admission: Admission? { transportSpecific as? Admission }
+
+  /// The client of this call.
+  package var peer: Peer { admission?.peer ?? Peer(.anonymous, address: remotePeer) }
+
+  /// Opens the faster way for the messages of this call.
+  package func directStream() -> DirectStream { DirectStream(admission?.metadata ?? [:]) }
 }

@@ -18,6 +18,7 @@ package final class PeerCheck: ServerInterceptor {
   private let allowed: @Sendable (MethodDescriptor) -> Set<Peer.Category>
   private let onRejection: @Sendable (Rejection) -> Void
   private let log: Logger
+  private let masters: LatestValue<String>?
   /// The number of rejected calls, and the time of the last log line about one.
   private let rejections = Mutex<(count: Int, logged: Instant?)>((0, nil))
 
@@ -27,12 +28,14 @@ package final class PeerCheck: ServerInterceptor {
   /// - Parameters:
   ///   - tokens: Verifies the tokens of users. `nil`: the server has no methods for users.
   ///   - active: The valid tokens and certificates. `nil`: the server doesn't know of revocations.
+  ///   - masters: The addresses of the current masters, for a header of each answer to a known client.
   ///   - log: Gets a line about rejected calls, at most every ten seconds.
   ///   - onRejection: Gets each rejected call.
   ///   - allowed: Returns the clients that may call a method.
   package init(
     tokens: TokenVerifier? = nil,
     active: ActiveCredentials? = nil,
+    masters: LatestValue<String>? = nil,
     log: Logger,
     onRejection: @escaping @Sendable (Rejection) -> Void = { _ in },
     allowed: @escaping @Sendable (MethodDescriptor) -> Set<Peer.Category>
@@ -40,6 +43,7 @@ package final class PeerCheck: ServerInterceptor {
     self.tokens = tokens
     self.active = active
     self.log = log
+    self.masters = masters
     self.onRejection = onRejection
     self.allowed = allowed
     active?.observeRemovals { [connections] in connections.close(using: $0) }
@@ -62,6 +66,9 @@ package final class PeerCheck: ServerInterceptor {
       call = try connections.begin(on: connection, by: peer)
       // A revocation during `identify` hasn't found this connection yet.
       try checkIsActive(peer)
+      if request.metadata.contains(where: { $0.key == SilenceDetector.header }) {
+        connections.sendHeartbeats(on: connection)
+      }
     } catch {
       reject(Rejection(peer: peer, method: "\(context.descriptor)", refusal: error))
       let isUnknown = error.code == .denied && peer.identity == .anonymous
@@ -70,10 +77,13 @@ package final class PeerCheck: ServerInterceptor {
       )
     }
     var context = context
-    context.transportSpecific = peer
+    context.transportSpecific = ServerContext.Admission(peer: peer, metadata: request.metadata)
     var response = try await next(request, context)
     response.accepted = response.accepted.map { contents in
       var contents = contents
+      if peer.identity != .anonymous, let list = masters?.value {
+        contents.metadata.addString(list, forKey: MasterEndpoints.header)
+      }
       contents.producer = { [produce = contents.producer] writer in
         defer { withExtendedLifetime(call) {} }
         return try await produce(writer)
@@ -81,6 +91,18 @@ package final class PeerCheck: ServerInterceptor {
       return contents
     }
     return response
+  }
+
+  /// Authenticates the agent that has opened a tunnel. If its node is removed later, the tunnel is closed.
+  /// - Returns: The name of the node.
+  func identifyNode(on connection: UInt64) throws(Refusal) -> String {
+    guard let process = try connections.certificate(of: connection), process.name.kind == .node else {
+      throw Refusal(.denied, field: "certificate", "only agents can open a tunnel")
+    }
+    let peer = Peer(.process(process), address: "")
+    _ = try connections.begin(on: connection, by: peer)
+    try checkIsActive(peer)
+    return process.name.name
   }
 
   private func identify(
@@ -98,7 +120,13 @@ package final class PeerCheck: ServerInterceptor {
         hint: "use the address of a master"
       )
     }
-    return .user(try tokens.verify(header: header))
+    if let token = connections.verifiedToken(of: connection, in: header) {
+      try tokens.check(token)
+      return .user(token)
+    }
+    let token = try tokens.verify(header: header)
+    connections.record(token, in: header, of: connection)
+    return .user(token)
   }
 
   private func checkIsActive(_ peer: Peer) throws(Refusal) {

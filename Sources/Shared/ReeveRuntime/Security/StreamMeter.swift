@@ -17,8 +17,6 @@ final class StreamMeter: ChannelDuplexHandler {
   private static let anonymousPaths = [
     "reeve.internal.v1.Access/Join", "grpc.health.v1.Health/Check", "grpc.health.v1.Health/Watch",
   ]
-  /// Each gRPC message begins with a flag and four bytes for its length.
-  private static let prefixBytes = 5
 
   private let connection: UInt64
   private let table: ConnectionTable
@@ -26,11 +24,7 @@ final class StreamMeter: ChannelDuplexHandler {
   private var isPublic = false
   private var hasSentHeaders = false
   private var isRejected = false
-  /// The bytes that have arrived of the current prefix.
-  private var receivedPrefixBytes = 0
-  private var length = 0
-  /// The missing bytes of the current message.
-  private var missingMessageBytes = 0
+  private var messages = MessageCounter()
   private var claim: ConnectionTable.LimitTicket?
 
   init(_ connection: UInt64, in table: ConnectionTable) {
@@ -49,7 +43,9 @@ final class StreamMeter: ChannelDuplexHandler {
       return context.fireChannelRead(wrapInboundOut(.headers(frame)))
     case .data(let frame):
       if case .byteBuffer(let bytes) = frame.data, !admit(bytes) { return context.close(promise: nil) }
-      if isPublic, missingMessageBytes > 0, length > messageBytesMax { return rejectLargeMessage(context) }
+      if isPublic, messages.missingBytes > 0, messages.length > messageBytesMax {
+        return rejectLargeMessage(context)
+      }
     default: break
     }
     context.fireChannelRead(data)
@@ -66,7 +62,7 @@ final class StreamMeter: ChannelDuplexHandler {
     let error = RPCError(
       Refusal(
         .tooLarge,
-        "the request has \(length) bytes, and the limit is \(messageBytesMax >> 20) MiB",
+        "the request has \(messages.length) bytes, and the limit is \(messageBytesMax >> 20) MiB",
         hint: "send the tasks of a large job in several messages of CreateJobFromStream"
       )
     )
@@ -85,22 +81,14 @@ final class StreamMeter: ChannelDuplexHandler {
 
   /// Follows the messages in a frame. Returns `false` if the client exceeds a limit.
   private func admit(_ frame: ByteBuffer) -> Bool {
-    var remainingFrame = frame
-    while remainingFrame.readableBytes > 0 {
-      if missingMessageBytes > 0 {
-        let count = min(missingMessageBytes, remainingFrame.readableBytes)
-        remainingFrame.moveReaderIndex(forwardBy: count)
-        missingMessageBytes -= count
-        if missingMessageBytes == 0 { claim = nil }
-      } else if let byte: UInt8 = remainingFrame.readInteger() {
-        length = receivedPrefixBytes == 0 ? 0 : length << 8 | Int(byte)
-        receivedPrefixBytes = (receivedPrefixBytes + 1) % Self.prefixBytes
-        if receivedPrefixBytes == 0 { missingMessageBytes = length }
-      }
-    }
-    guard missingMessageBytes > 0, length > Self.smallBytes, claim == nil else { return true }
+    let count = messages.count
+    messages.add(frame)
+    if messages.count > count { claim = nil }
+    guard messages.missingBytes > 0, messages.length > Self.smallBytes, claim == nil else { return true }
     guard !isAnonymous else { return false }
-    do { claim = try table.reserve(min(length, messageBytesMax), on: connection) } catch { return false }
+    do { claim = try table.reserve(min(messages.length, messageBytesMax), on: connection) } catch {
+      return false
+    }
     return true
   }
 }

@@ -119,6 +119,8 @@ extension Reeve_V1_EndDetail {
     self.init()
     self.place = index
     message = detail.message
+    missingInputs = detail.missingInputs
+    inputDigest = detail.inputDigest
     stdoutTail = Data(detail.stdoutTail)
     stderrTail = Data(detail.stderrTail)
     if let imageUse = detail.image { image = Reeve_V1_ImageUse(imageUse) }
@@ -131,8 +133,10 @@ extension Reeve_V1_EndDetail {
 extension TaskEnd.Detail {
   init(wire: Reeve_V1_EndDetail) throws(WireError) {
     self.init(message: wire.message, stdoutTail: wire.stdoutTail, stderrTail: wire.stderrTail)
+    inputDigest = wire.inputDigest
     if wire.hasImage { image = ImageUse(wire: wire.image) }
     if wire.hasLocality { locality = try LocalityCounts("locality", wire: wire.locality) }
+    missingInputs = wire.missingInputs
     pastAttempts = try parts("past", wire.past, PastAttempt.init(wire:))
     outputs = try TaskOutputs("outputs", wire: wire.outputs)
   }

@@ -8,11 +8,13 @@ extension Reeve_V1_SnapshotJobs {
     endedMicros = snapshotJobs.map { $0.ended.microseconds }
     states = snapshotJobs.map { Data($0.states.bytes) }
     lastReasons = snapshotJobs.map { UInt32($0.lastEnd.reason.rawValue) }
+    reasonSets = snapshotJobs.map(\.reasons.rawValue)
+    usages = snapshotJobs.map { Reeve_V1_UsageSum($0.usage) }
     lastStatuses = snapshotJobs.map(\.lastEnd.status)
     for (index, job) in snapshotJobs.enumerated() {
       priorities += job.priorities.map { Reeve_V1_SnapshotPriority($0, of: index) }
       calledOff += job.unstartedEnds.map { Reeve_V1_SnapshotCalledOff($0, of: index) }
-      memorySteps += job.memorySteps.map { Reeve_V1_SnapshotMemoryStep($0, of: index) }
+      resized += job.resized.map { Reeve_V1_SnapshotResized($0, of: index) }
       if job.hasRetriedEndedTasks { reopened.append(UInt32(index)) }
       if !job.locality.isEmpty { localities.append(Reeve_V1_SnapshotLocality(job.locality, of: index)) }
       if job.closed != .none { closed.append(Reeve_V1_SnapshotClosed(job, of: index)) }
@@ -27,6 +29,8 @@ extension Array where Element == SnapshotJob {
     try check("ended_micros", length: endedMicros.count, is: wire.jobs.count)
     try check("states", length: states.count, is: wire.jobs.count)
     try check("last_reasons", length: reasons.count, is: wire.jobs.count)
+    try check("reason_sets", length: wire.reasonSets.count, is: wire.jobs.count)
+    try check("usages", length: wire.usages.count, is: wire.jobs.count)
     try check("last_statuses", length: statuses.count, is: wire.jobs.count)
     self = []
     reserveCapacity(endedMicros.count)
@@ -40,6 +44,8 @@ extension Array where Element == SnapshotJob {
         append(
           SnapshotJob(job: job, ended: WallTime(microseconds: endedMicros[i]), states: states, lastEnd: last)
         )
+        self[i].usage = try UsageSum(wire: wire.usages[i])
+        self[i].reasons = FailureReasons(rawValue: wire.reasonSets[i])
       } catch { throw error.inside("jobs[\(i)]") }
     }
     for change in wire.priorities {
@@ -52,11 +58,10 @@ extension Array where Element == SnapshotJob {
       try check("called_off", indices: [run.job], of: count)
       self[Int(run.job)].unstartedEnds.append(try RunLengthMap.ValueRun(wire: run))
     }
-    for change in wire.memorySteps {
-      try check("memory_steps", indices: [change.job], of: count)
-      try check("memory_steps", [change.step], bits: UInt8.bitWidth)
-      self[Int(change.job)].memorySteps.append(
-        RunLengthMap.ValueRun(first: change.first, count: change.count, UInt8(change.step))
+    for change in wire.resized {
+      try check("resized", indices: [change.job], of: count)
+      self[Int(change.job)].resized.append(
+        RunLengthMap.ValueRun(first: change.first, count: change.count, TemplateNumber(change.template))
       )
     }
     for row in wire.localities {
@@ -99,13 +104,13 @@ extension Reeve_V1_SnapshotPriority {
   }
 }
 
-extension Reeve_V1_SnapshotMemoryStep {
-  fileprivate init(_ change: RunLengthMap<UInt8>.ValueRun, of index: Int) {
+extension Reeve_V1_SnapshotResized {
+  fileprivate init(_ change: RunLengthMap<TemplateNumber>.ValueRun, of index: Int) {
     self.init()
     job = UInt32(index)
     first = change.first
     count = change.count
-    step = UInt32(change.value)
+    template = change.value.rawValue
   }
 }
 
@@ -199,6 +204,7 @@ extension Reeve_V1_SnapshotSetbacks {
     attempts = rows.map { UInt32($0.value.attempts) }
     losses = rows.map { UInt32($0.value.losses) }
     retries = rows.map { UInt32($0.value.retries) }
+    lostMicros = rows.map { $0.value.lostAt.microseconds }
     retriedMicros = rows.map { $0.value.retriedAt.microseconds }
     reasons = rows.map { UInt32($0.value.reason.rawValue) }
     statuses = rows.map(\.value.status)
@@ -219,7 +225,8 @@ extension Array where Element == NumberedTask<RetryState> {
     let (retried, statuses) = (try check("retried_micros", amounts: wire.retriedMicros), wire.statuses)
     for (field, length) in [
       ("attempts", attempts.count), ("losses", losses.count), ("retries", retries.count),
-      ("retried_micros", retried.count), ("reasons", wire.reasons.count), ("statuses", statuses.count),
+      ("retried_micros", retried.count), ("lost_micros", wire.lostMicros.count),
+      ("reasons", wire.reasons.count), ("statuses", statuses.count),
     ] {
       try check(field, length: length, is: tasks.count)
     }
@@ -231,6 +238,7 @@ extension Array where Element == NumberedTask<RetryState> {
     try check("preemptions", sparse: preemptions.count, is: tasks.count)
     try check("preemptors", sparse: preemptors.count, is: tasks.count)
     try check("preemptions", preemptions, bits: UInt8.bitWidth)
+    let lost = try check("lost_micros", amounts: wire.lostMicros)
     try check("preemptors", preemptors, bits: Limits.numberBits)
     let reasons = try [FailureReason]("reasons", wire: wire.reasons)
     self = tasks.indices.map { i in
@@ -238,6 +246,7 @@ extension Array where Element == NumberedTask<RetryState> {
       retryState.attempts = UInt16(attempts[i])
       retryState.losses = UInt8(losses[i])
       retryState.retries = UInt16(retries[i])
+      retryState.lostAt = WallTime(microseconds: lost[i])
       retryState.retriedAt = WallTime(microseconds: retried[i])
       retryState.reason = reasons[i]
       retryState.status = statuses[i]

@@ -1,3 +1,4 @@
+import FoundationEssentials
 package import ReeveModel
 
 extension Reeve_V1_CredentialRecord {
@@ -9,6 +10,9 @@ extension Reeve_V1_CredentialRecord {
     case .user(let caller): (user.name, user.access) = (caller.user, caller.access.rawValue)
     case .invitation(let usesLeft): invitationUses = usesLeft
     case .node(let name, let keyDigest): (node.name, node.keyDigest) = (name, keyDigest)
+    case .secret(let model):
+      (secret.user, secret.name) = (model.user, model.name)
+      (secret.ciphertext, secret.updatedMicros) = (Data(model.ciphertext), model.updated.microseconds)
     }
   }
 }
@@ -24,6 +28,12 @@ extension CredentialRecord {
       purpose = .user(Caller(user: user.name, access: access))
     case .invitationUses(let count): purpose = .invitation(usesLeft: count)
     case .node(let node): purpose = .node(name: node.name, keyDigest: node.keyDigest)
+    case .secret(let secret):
+      let ciphertext = [UInt8](secret.ciphertext)
+      let updated = try WallTime("secret.updated_micros", wire: secret.updatedMicros)
+      purpose = .secret(
+        EncryptedSecret(user: secret.user, name: secret.name, ciphertext: ciphertext, updated: updated)
+      )
     case nil: throw WireError("purpose", "missing, or unknown to this version")
     }
     self.init(id: wire.id, purpose, expires: try WallTime("expires_micros", wire: wire.expiresMicros))

@@ -52,6 +52,7 @@ extension Reeve_V1_DataExchange {
     if !exchange.queries.isEmpty { queries = Reeve_V1_InputQueryColumns(exchange.queries) }
     if !exchange.holders.isEmpty { holders = Reeve_V1_InputHolderColumns(exchange.holders) }
     lastAnswered = exchange.lastAnswered
+    if !exchange.withdrawn.isEmpty { withdrawn = Reeve_V1_PackedStrings(exchange.withdrawn) }
   }
 }
 
@@ -64,6 +65,7 @@ extension DataExchange {
       exchange.queries = try [InputQuery]("queries", wire: wire.queries)
       exchange.holders = try [InputHolder]("holders", wire: wire.holders)
       exchange.lastAnswered = wire.lastAnswered
+      exchange.withdrawn = try [DataName]("withdrawn", wire: wire.withdrawn)
       return exchange
     }
   }

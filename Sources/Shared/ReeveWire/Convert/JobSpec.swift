@@ -1,3 +1,4 @@
+import FoundationEssentials
 package import ReeveModel
 
 extension Reeve_V1_JobSpec {
@@ -20,6 +21,7 @@ extension Reeve_V1_JobSpec {
     mayWaitForNodes = spec.mayWaitForNodes
     open = spec.isOpen
     addition = spec.addition
+    if spec.hasFiles { files = Reeve_V1_JobFiles(spec.files) }
     outerDependencies = spec.externalDependencies.map { Reeve_V1_OuterDependency($0) }
   }
 }
@@ -45,6 +47,7 @@ extension JobSpec {
     mayWaitForNodes = wire.mayWaitForNodes
     isOpen = wire.open
     addition = wire.addition
+    if wire.hasFiles { files = try JobFiles(wire: wire.files) }
     templates = try [TaskTemplate](wire: wire.templates)
     externalDependencies = try parts(
       "outer_dependencies",
@@ -71,5 +74,48 @@ extension ExternalDependency {
       throw WireError("kind", "unknown value \(wire.kind)")
     }
     self.init(entry: wire.entry, job: JobID(wire.job), task: wire.task, kind)
+  }
+}
+
+extension Reeve_V1_JobFiles {
+  fileprivate init(_ files: JobFiles) {
+    self.init()
+    id = files.id?.text ?? ""
+    deleted = files.isDeleted
+    source = files.source.rawValue
+    sourceEndedMicros = files.sourceEnded.microseconds
+    reused = files.reused.runs.map { run in
+      var wire = Reeve_V1_ReusedTasks()
+      (wire.first, wire.count, wire.offset) = (run.first, run.count, Int64(run.value))
+      return wire
+    }
+    for (taskIndex, outputs) in files.values {
+      values[UInt32(taskIndex)] = Data((try? outputs.encoded()) ?? [])
+    }
+    keptIds = files.keptIDs.map(\.text)
+  }
+}
+
+extension JobFiles {
+  fileprivate init(wire: Reeve_V1_JobFiles) throws(WireError) {
+    self.init()
+    id = wire.id.isEmpty ? nil : JobID(wire.id)
+    isDeleted = wire.deleted
+    source = JobNumber(wire.source)
+    sourceEnded = WallTime(microseconds: wire.sourceEndedMicros)
+    let runs = wire.reused.map {
+      RunLengthMap<Int>.ValueRun(first: $0.first, count: $0.count, Int($0.offset))
+    }
+    guard let map = RunLengthMap(runs, end: .max), runs.allSatisfy({ $0.value > -Int($0.first) }) else {
+      throw WireError("files.reused", "invalid ranges")
+    }
+    reused = map
+    for (taskIndex, bytes) in wire.values {
+      guard let outputs = try? TaskOutputs(bytes: [UInt8](bytes)) else {
+        throw WireError("files.values", "invalid values of task \(taskIndex)")
+      }
+      values[Int(taskIndex)] = outputs
+    }
+    keptIDs = wire.keptIds.map { JobID($0) }
   }
 }

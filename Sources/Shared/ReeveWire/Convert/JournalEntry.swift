@@ -1,3 +1,4 @@
+import FoundationEssentials
 package import ReeveModel
 
 extension Reeve_V1_Fact {
@@ -11,7 +12,8 @@ extension Reeve_V1_Fact {
       assigned.firstAttempt = first.rawValue
       assigned.tasks = tasks.map { $0.rawValue }
     case .returned(let attempts): returned = Reeve_V1_AttemptColumns(attempts)
-    case .lost(let attempts): lost = Reeve_V1_AttemptColumns(attempts)
+    case .lost(let attempts, let wall):
+      (lost.attempts, lost.wallMicros) = (Reeve_V1_AttemptColumns(attempts), wall.microseconds)
     case .started(let starts): started = Reeve_V1_StartColumns(starts)
     case .resumed(let starts): resumed = Reeve_V1_StartColumns(starts)
     case .ended(let ends): ended = Reeve_V1_EndColumns(ends)
@@ -29,6 +31,9 @@ extension Reeve_V1_Fact {
       prioritySet.tasks = Reeve_V1_TaskRuns(runs)
       prioritySet.priority = priority
     case .roundBegan(let runs): roundBegan = Reeve_V1_TaskRuns(runs)
+    case .resized(let runs, let change):
+      (resized.tasks, resized.change) = (Reeve_V1_TaskRuns(runs), Reeve_V1_ResourceChange(change))
+    case .outputsLost(let rows): outputsLost = Reeve_V1_LostOutputs(rows)
     case .policySet(let setting): policySet = Reeve_V1_PolicySet(setting)
     case .jobClosed(let job, let reason, let wall):
       jobClosed.job = job.rawValue
@@ -39,6 +44,7 @@ extension Reeve_V1_Fact {
       (frameworkRemoved.framework, frameworkRemoved.end) = (number.rawValue, Reeve_V1_FrameworkEnd(end))
     case .endsAcknowledged(let tasks): endsAcknowledged.tasks = tasks.map { $0.rawValue }
     case .roleSet(let role): roleSet = Reeve_V1_Role(role)
+    case .limitChanged(let change): limitChanged = Reeve_V1_LimitChange(change)
     case .roleForgotten(let name): roleForgotten.name = name
     case .rackGranted(let grant): rackGranted = Reeve_V1_RackGranted(grant)
     case .nodePlaced(let node, let rack):
@@ -46,14 +52,16 @@ extension Reeve_V1_Fact {
       nodePlaced.name = node.name
       nodePlaced.rack = rack.rawValue
       if node.lowestGeneration != .none { nodePlaced.since = Reeve_V1_Generation(node.lowestGeneration) }
-    case .nodeMarked(let node, let isLost):
-      nodeMarked.node = node.rawValue
-      nodeMarked.lost = isLost
+    case .nodeMarked(let node, let isLost): (nodeMarked.node, nodeMarked.lost) = (node.rawValue, isLost)
     case .nodeAwaited(let attempts): nodeAwaited = Reeve_V1_LostColumns(attempts)
     case .nodeReturned(let tasks): nodeReturned.tasks = tasks.map { $0.rawValue }
     case .nodeDrained(let node, let drain):
-      nodeDrained.node = node.rawValue
-      nodeDrained.drain = Reeve_V1_Drain(drain)
+      (nodeDrained.node, nodeDrained.drain) = (node.rawValue, Reeve_V1_Drain(drain))
+    case .filesDeleted(let job): filesDeleted = job.rawValue
+    case .jobsArchived(let jobs): jobsArchived.jobs = jobs.map { $0.rawValue }
+    // The job was encoded before, for the archive.
+    case .jobUnarchived(let job): jobUnarchived = Data((try? encodeArchivedJob(job)) ?? [])
+    case .jobsForgotten(let jobs): jobsForgotten.jobs = jobs.map { $0.rawValue }
     case .nodeResumed(let node): nodeResumed.node = node.rawValue
     case .nodeKept(let node, let isKept): (nodeKept.node, nodeKept.kept) = (node.rawValue, isKept)
     case .nodeForgotten(let node): nodeForgotten.node = node.rawValue
@@ -71,32 +79,30 @@ extension JournalEntry {
     switch wire.fact {
     case .termBegan(let began): self = .termBegan(try Term("term_began.term", wire: began.term))
     case .jobSubmitted(let job):
-      self = .jobSubmitted(
-        try part("job_submitted") { () throws(WireError) in try SubmittedJob(wire: job) }
-      )
+      self = .jobSubmitted(try part("job_submitted") { () throws(WireError) in try SubmittedJob(wire: job) })
     case .assigned(let assigned):
       self = try part("assigned") { () throws(WireError) in try JournalEntry(assigned: assigned) }
     case .returned(let columns): self = .returned(try [TaskAttempt]("returned", wire: columns))
-    case .lost(let columns): self = .lost(try [TaskAttempt]("lost", wire: columns))
+    case .lost(let row):
+      self = try .lost([TaskAttempt]("lost", wire: row.attempts), at: WallTime("lost", wire: row.wallMicros))
     case .started(let columns): self = .started(try [TaskStart]("started", wire: columns))
     case .resumed(let columns): self = .resumed(try [TaskStart]("resumed", wire: columns))
     case .ended(let columns): self = .ended(try [TaskEnd]("ended", wire: columns))
     case .retried(let columns): self = .retried(try [TaskEnd]("retried", wire: columns))
     case .calledOff(let unstartedEnds): self = try JournalEntry(calledOff: unstartedEnds)
     case .endOrdered(let ordered):
-      self = .endOrdered(
-        try [TaskNumber]("end_ordered.tasks", wire: ordered.tasks),
-        try FailureReason("end_ordered.reason", number: ordered.reason)
-      )
+      let tasks = try [TaskNumber]("end_ordered.tasks", wire: ordered.tasks)
+      self = .endOrdered(tasks, try FailureReason("end_ordered.reason", number: ordered.reason))
     case .held(let runs): self = .held(try [TaskRange]("held", wire: runs))
     case .released(let runs): self = .released(try [TaskRange]("released", wire: runs))
     case .prioritySet(let set):
       self = .prioritySet(try [TaskRange]("priority_set.tasks", wire: set.tasks), set.priority)
     case .roundBegan(let runs): self = .roundBegan(try [TaskRange]("round_began", wire: runs))
+    case .resized(let row):
+      self = .resized(try [TaskRange]("resized.tasks", wire: row.tasks), try ResourceChange(wire: row.change))
+    case .outputsLost(let columns): self = .outputsLost(try [NumberedTask<LostOutput>](wire: columns))
     case .policySet(let set):
-      self = .policySet(
-        try part("policy_set") { () throws(WireError) in try PolicySetting(wire: set) }
-      )
+      self = .policySet(try part("policy_set") { () throws(WireError) in try PolicySetting(wire: set) })
     case .jobClosed(let closedJob): self = try JournalEntry(closed: closedJob)
     case .frameworkSubscribed(let framework):
       self = .frameworkSubscribed(
@@ -108,6 +114,7 @@ extension JournalEntry {
       self = .endsAcknowledged(try [TaskNumber]("ends_acknowledged.tasks", wire: list.tasks))
     case .roleSet(let role):
       self = .roleSet(try part("role_set") { () throws(WireError) in try Role(wire: role) })
+    case .limitChanged(let change): self = .limitChanged(try LimitChange(wire: change))
     case .roleForgotten(let forgotten): self = .roleForgotten(forgotten.name)
     case .rackGranted(let grant):
       self = .rackGranted(try part("rack_granted") { () throws(WireError) in try RackOwnership(wire: grant) })
@@ -119,10 +126,12 @@ extension JournalEntry {
     case .nodeReturned(let list):
       self = .nodeReturned(try [TaskNumber]("node_returned.tasks", wire: list.tasks))
     case .nodeDrained(let drained):
-      self = .nodeDrained(
-        NodeNumber(drained.node),
-        try part("node_drained.drain") { () throws(WireError) in try Drain(wire: drained.drain) }
-      )
+      let drain = try part("node_drained.drain") { () throws(WireError) in try Drain(wire: drained.drain) }
+      self = .nodeDrained(NodeNumber(drained.node), drain)
+    case .filesDeleted(let job): self = .filesDeleted(JobNumber(job))
+    case .jobsArchived(let list): self = .jobsArchived(list.jobs.map { JobNumber($0) })
+    case .jobUnarchived(let bytes): self = .jobUnarchived(try ArchivedJob(encoded: [UInt8](bytes)))
+    case .jobsForgotten(let list): self = .jobsForgotten(list.jobs.map { JobNumber($0) })
     case .nodeResumed(let resumed): self = .nodeResumed(NodeNumber(resumed.node))
     case .nodeKept(let keptNode): self = .nodeKept(NodeNumber(keptNode.node), keptNode.kept)
     case .nodeForgotten(let forgotten): self = .nodeForgotten(NodeNumber(forgotten.node))
@@ -220,7 +229,7 @@ extension Reeve_V1_OuterTarget {
 extension SubmittedJob {
   package init(wire: Reeve_V1_JobSubmitted) throws(WireError) {
     let spec = try part("spec") { () throws(WireError) in try JobSpec(wire: wire.spec) }
-    let templates = spec.templates.withMemorySteps.count
+    let templates = spec.templates.count
     guard UInt64(wire.firstTemplate) + UInt64(templates) <= UInt64(UInt32.max) else {
       throw WireError("first_template", "\(wire.firstTemplate) is too large for the templates")
     }

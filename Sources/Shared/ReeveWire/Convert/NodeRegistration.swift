@@ -70,9 +70,8 @@ extension NodeRegistration {
         throw WireError("claims", "index \(claim.place) is out of range for \(attempts.count) attempts")
       }
       attempts[Int(claim.place)].claim = try PlacementRequest("claims", wire: claim.claim)
-      if claim.hasSharedGpu, attempts[Int(claim.place)].claim.claims {
-        attempts[Int(claim.place)].sharedGPU = Int(claim.sharedGpu)
-      }
+      let sharesGPU = claim.hasSharedGpu && attempts[Int(claim.place)].claim.claims
+      attempts[Int(claim.place)].sharedGPU = sharesGPU ? Int(claim.sharedGpu) : nil
     }
     return attempts
   }

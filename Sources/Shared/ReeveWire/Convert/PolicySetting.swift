@@ -8,6 +8,7 @@ extension Reeve_V1_PolicySet {
     backfill = setting.backfills
     if let reservationLimit = setting.reservationsMax { reservationsMax = Int64(reservationLimit) }
     preempt = setting.preempts
+    if let halfLife = setting.halfLife { halfLifeMicros = halfLife.microseconds }
     if setting.criteria != .plain { criteria = Reeve_V1_PriorityCriteria(setting.criteria) }
     placement = setting.placement.number
   }
@@ -27,6 +28,7 @@ extension PolicySetting {
         ? try part("criteria") { () throws(WireError) in try PriorityCriteria(wire: wire.criteria) } : .plain,
       placement: try PlacementRule.numbered("placement", wire.placement)
     )
+    if wire.hasHalfLifeMicros { halfLife = TimeSpan(microseconds: wire.halfLifeMicros) }
   }
 }
 

@@ -4,6 +4,7 @@ extension Reeve_V1_RackOrders {
   package init(_ commands: RackCommands) {
     self.init()
     batch = commands.batch
+    dropsTemplates = commands.dropsTemplates
     if !commands.launches.isNothing { launches = Reeve_V1_LaunchColumns(commands.launches) }
     if !commands.kills.isEmpty { kills = Reeve_V1_KillColumns(commands.kills) }
     acknowledged = commands.acknowledged.map { $0.rawValue }
@@ -34,6 +35,7 @@ extension RackCommands {
   package init(wire: Reeve_V1_RackOrders) throws(WireError) {
     self.init()
     batch = try check("batch", number: wire.batch)
+    dropsTemplates = wire.dropsTemplates
     launches = try LaunchBatch("launches", wire: wire.launches)
     kills = try [KillCommand]("kills", wire: wire.kills)
     acknowledged = wire.acknowledged.map { AttemptID($0) }

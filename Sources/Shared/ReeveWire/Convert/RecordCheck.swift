@@ -10,13 +10,15 @@ extension JournalEntry {
   package func checkRecord() throws(WireError) {
     switch self {
     case .assigned, .returned, .lost, .nodeAwaited, .nodeReturned, .started, .resumed, .ended, .retried,
-      .calledOff,
+      .calledOff, .jobsArchived, .jobUnarchived, .jobsForgotten,
       .endOrdered,
       .held, .released, .prioritySet, .roundBegan, .endsAcknowledged, .jobSubmitted, .commanded:
       break
     case .termBegan, .policySet, .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten,
-      .jobClosed, .accessChanged, .poolChanged, .writesSettled,
-      .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .nodeKept, .nodeForgotten:
+      .limitChanged,
+      .jobClosed, .accessChanged, .poolChanged, .writesSettled, .resized, .outputsLost,
+      .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .filesDeleted, .nodeKept,
+      .nodeForgotten:
       _ = try JournalEntry(wire: Reeve_V1_Fact(self))
     }
   }
@@ -46,6 +48,8 @@ extension OperatorCommand {
       switch self {
       case .policy(let setting): _ = try PolicySetting(wire: Reeve_V1_PolicySet(setting))
       case .role(let change): _ = try Role(wire: Reeve_V1_Role(change.applied(to: Role(name: change.name))))
+      case .user(let change):
+        try JournalEntry.limitChanged(.user(change.applied(to: UserRecord(name: change.name)))).checkRecord()
       default: break
       }
     } catch { throw Refusal(ofRecord: error) }

@@ -6,6 +6,7 @@ extension Reeve_V1_ResourceChange {
     if let amount = change.cpuMillis { cpuMillis = Reeve_V1_AmountChange(amount) }
     if let amount = change.memory { memory = Reeve_V1_AmountChange(amount) }
     if let amount = change.disk { disk = Reeve_V1_AmountChange(amount) }
+    if let amount = change.time { timeMicros = Reeve_V1_AmountChange(amount) }
   }
 }
 
@@ -24,7 +25,8 @@ extension ResourceChange {
     self.init(
       cpuMillis: wire.hasCpuMillis ? try Amount("cpu_millis", wire: wire.cpuMillis) : nil,
       memory: wire.hasMemory ? try Amount("memory", wire: wire.memory) : nil,
-      disk: wire.hasDisk ? try Amount("disk", wire: wire.disk) : nil
+      disk: wire.hasDisk ? try Amount("disk", wire: wire.disk) : nil,
+      time: wire.hasTimeMicros ? try Amount("time_micros", wire: wire.timeMicros) : nil
     )
   }
 }
@@ -44,5 +46,23 @@ extension ResourceChange.Amount {
     let bounds = wire.relative ? Limits.freeAmounts : Limits.amounts
     let amount = try check(field, wire.amount, in: bounds)
     self = wire.relative ? .by(amount) : .to(amount)
+  }
+}
+
+extension Reeve_V1_ResizedTemplate {
+  init(_ template: ResizedTemplate) {
+    self.init()
+    (number, base) = (template.number.rawValue, template.base.rawValue)
+    change = Reeve_V1_ResourceChange(template.change)
+  }
+}
+
+extension ResizedTemplate {
+  init(wire: Reeve_V1_ResizedTemplate) throws(WireError) {
+    self.init(
+      number: TemplateNumber(wire.number),
+      base: TemplateNumber(wire.base),
+      change: try ResourceChange(wire: wire.change)
+    )
   }
 }

@@ -26,7 +26,7 @@ extension Role {
 
 /// Encodes a quota. -1: the resource has no quota.
 extension Reeve_V1_ResourceSet {
-  fileprivate init(quota: ResourceQuota) {
+  init(quota: ResourceQuota) {
     func named(_ amount: Int64) -> Int64 { amount == .max ? -1 : amount }
     self.init()
     cpuMillis = named(quota.standard.cpuMillis)
@@ -44,7 +44,7 @@ extension Reeve_V1_CustomSum {
 }
 
 extension ResourceQuota {
-  fileprivate init(_ field: String, quota wire: Reeve_V1_ResourceSet) throws(WireError) {
+  init(_ field: String, quota wire: Reeve_V1_ResourceSet) throws(WireError) {
     func named(_ name: String, _ amount: Int64) throws(WireError) -> Int64 {
       amount == -1 ? .max : try check("\(field).\(name)", amount, in: Limits.amounts)
     }

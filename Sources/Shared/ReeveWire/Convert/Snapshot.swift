@@ -3,7 +3,7 @@ import SwiftProtobuf
 
 /// The format version of snapshot parts. The manifest contains it, so that other versions of Reeve reject the
 /// snapshot.
-package let snapshotContentVersion: UInt32 = 10
+package let snapshotContentVersion: UInt32 = 12
 
 /// Encodes a part of a snapshot for its file.
 package func encodeSnapshotPart(_ part: SnapshotPart) throws -> [UInt8] {
@@ -72,6 +72,8 @@ extension SnapshotPart {
   }
 }
 
+private let finalStates: [TaskState] = [.succeeded, .failed, .cancelled, .skipped]
+
 extension Reeve_V1_SnapshotHead {
   fileprivate init(_ head: SnapshotHead) {
     self.init()
@@ -80,12 +82,7 @@ extension Reeve_V1_SnapshotHead {
     lastGeneration = Reeve_V1_Generation(head.lastGeneration)
     racks = head.racks.map { Reeve_V1_RackGranted($0) }
     nodes = head.nodes.map { Reeve_V1_SnapshotNode($0) }
-    frameworks = head.frameworks.map {
-      var framework = Reeve_V1_SnapshotFramework()
-      framework.framework = Reeve_V1_SubscribedFramework($0.framework)
-      if let end = $0.end { (framework.removed, framework.end) = (true, Reeve_V1_FrameworkEnd(end)) }
-      return framework
-    }
+    frameworks = head.frameworks.map { Reeve_V1_SnapshotFramework($0) }
     roles = head.roles.map { Reeve_V1_Role($0) }
     jobs = UInt64(head.jobCount)
     tasks = UInt64(head.taskCount)
@@ -96,6 +93,16 @@ extension Reeve_V1_SnapshotHead {
     wallMicros = head.wall.microseconds
     credentials = head.credentials.map { Reeve_V1_CredentialRecord($0) }
     blockedNames = head.blockedNames
+    ledger = head.ledger.series.map { Reeve_V1_UsageSeries($0) }
+    limits = head.limits.map { Reeve_V1_LimitChange($0) }
+    resizedTemplates = head.resizedTemplates.map { Reeve_V1_ResizedTemplate($0) }
+    lostOutputs = Reeve_V1_LostOutputs(head.lostOutputs)
+    unsuccessful = Array(repeating: 0, count: head.unsuccessful.keys.map { Int($0.rawValue) + 1 }.max() ?? 0)
+    for (reason, count) in head.unsuccessful { unsuccessful[Int(reason.rawValue)] = UInt64(count) }
+    (nextJob, nextTask) = (head.nextJob.rawValue, head.nextTask.rawValue)
+    (nextTemplate, nextFramework) = (head.nextTemplate.rawValue, head.nextFramework.rawValue)
+    let taskCounts: [Int] = finalStates.map { head.removed.tasks[$0] }
+    removed = ([head.removed.jobs, head.removed.dependencyFailures] + taskCounts).map { UInt64(clamping: $0) }
   }
 }
 
@@ -121,11 +128,36 @@ extension SnapshotHead {
     )
     credentials = try parts("credentials", wire.credentials, CredentialRecord.init(wire:))
     blockedNames = wire.blockedNames
+    ledger = UsageLedger(try parts("ledger", wire.ledger, UsageLedger.Series.init(wire:)))
+    limits = try parts("limits", wire.limits, LimitChange.init(wire:))
+    resizedTemplates = try parts("resized_templates", wire.resizedTemplates, ResizedTemplate.init(wire:))
+    lostOutputs = try [NumberedTask<LostOutput>](wire: wire.lostOutputs)
+    for (number, count) in wire.unsuccessful.enumerated() where count > 0 {
+      guard let reason = FailureReason(rawValue: UInt8(clamping: number)), count < 1 << 60 else {
+        throw WireError("unsuccessful", "invalid count \(count) of reason \(number)")
+      }
+      unsuccessful[reason] = Int(count)
+    }
+    nextTask = TaskNumber(try check("next_task", number: wire.nextTask))
+    (nextJob, nextTemplate) = (JobNumber(wire.nextJob), TemplateNumber(wire.nextTemplate))
+    nextFramework = FrameworkNumber(wire.nextFramework)
+    try check("removed", length: wire.removed.count, is: 2 + finalStates.count)
+    try check("removed", wire.removed, bits: 60)
+    (removed.jobs, removed.dependencyFailures) = (Int(wire.removed[0]), Int(wire.removed[1]))
+    for (state, count) in zip(finalStates, wire.removed.dropFirst(2)) { removed.tasks[state] = Int(count) }
+  }
+}
+
+extension Reeve_V1_SnapshotFramework {
+  init(_ saved: SnapshotFramework) {
+    self.init()
+    framework = Reeve_V1_SubscribedFramework(saved.framework)
+    if let end = saved.end { (removed, self.end) = (true, Reeve_V1_FrameworkEnd(end)) }
   }
 }
 
 extension SnapshotFramework {
-  fileprivate init(wire: Reeve_V1_SnapshotFramework) throws(WireError) {
+  init(wire: Reeve_V1_SnapshotFramework) throws(WireError) {
     self.init(
       framework: try part("framework") { () throws(WireError) in
         try SubscribedFramework(wire: wire.framework)

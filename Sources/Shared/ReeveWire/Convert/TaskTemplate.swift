@@ -60,6 +60,7 @@ extension Reeve_V1_TaskTemplate {
     self.init()
     command = template.command
     environment = template.environment.map { Reeve_V1_Variable($0) }
+    secrets = template.secrets
     inheritsAlike =
       !template.inheritedEnvironment.isEmpty
       && template.inheritedEnvironment == previous?.inheritedEnvironment
@@ -157,6 +158,7 @@ extension TaskTemplate {
     self.init(
       command: wire.command,
       environment: wire.environment.map { Variable(wire: $0) },
+      secrets: wire.secrets,
       inheritedEnvironment: wire.inheritedEnvironment.map { Variable(wire: $0) },
       umask: wire.umaskPlusOne == 0 ? nil : wire.umaskPlusOne - 1,
       standardInput: TaskInput(wire: wire),
@@ -222,6 +224,7 @@ extension Reeve_V1_NumberedTemplate {
     self.init()
     number = numbered.number.rawValue
     job = numbered.job.text
+    if numbered.fileID != numbered.job { fileID = numbered.fileID.text }
     role = numbered.role.rawValue
     user = numbered.user
     template = Reeve_V1_TaskTemplate(numbered.template)
@@ -233,6 +236,7 @@ extension NumberedTemplate {
     self.init(
       number: TemplateNumber(wire.number),
       job: JobID(wire.job),
+      fileID: wire.fileID.isEmpty ? nil : JobID(wire.fileID),
       role: RoleNumber(wire.role),
       user: wire.user,
       template: try part("template") { () throws(WireError) in try TaskTemplate(wire: wire.template) }

@@ -149,6 +149,9 @@ package nonisolated struct Reeve_V1_NumberedTemplate: Sendable {
   /// the owner of the job
   package var user: String = String()
 
+  /// the name under which files are stored. Empty: `job`
+  package var fileID: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -423,6 +426,12 @@ package nonisolated struct Reeve_V1_EndDetail: Sendable {
   /// Clears the value of `locality`. Subsequent reads from it will return its default value.
   package mutating func clearLocality() {self._locality = nil}
 
+  /// paths in the data set of its job
+  package var missingInputs: [String] = []
+
+  /// 0: no inputs from outside the job
+  package var inputDigest: UInt64 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -595,6 +604,16 @@ package nonisolated struct Reeve_V1_DataExchange: @unchecked Sendable {
     get {_storage._lastAnswered}
     set {_uniqueStorage()._lastAnswered = newValue}
   }
+
+  /// to a rack: SET:PATTERN of outdated files to delete
+  package var withdrawn: Reeve_V1_PackedStrings {
+    get {_storage._withdrawn ?? Reeve_V1_PackedStrings()}
+    set {_uniqueStorage()._withdrawn = newValue}
+  }
+  /// Returns true if `withdrawn` has been explicitly set.
+  package var hasWithdrawn: Bool {_storage._withdrawn != nil}
+  /// Clears the value of `withdrawn`. Subsequent reads from it will return its default value.
+  package mutating func clearWithdrawn() {_uniqueStorage()._withdrawn = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1035,7 +1054,7 @@ nonisolated extension Reeve_V1_ReferredOutput: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_V1_NumberedTemplate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NumberedTemplate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}job\0\u{1}template\0\u{1}role\0\u{1}user\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}job\0\u{1}template\0\u{1}role\0\u{1}user\0\u{4}A\u{1}file_id\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1048,6 +1067,7 @@ nonisolated extension Reeve_V1_NumberedTemplate: SwiftProtobuf.Message, SwiftPro
       case 3: try { try decoder.decodeSingularMessageField(value: &self._template) }()
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.role) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 70: try { try decoder.decodeSingularStringField(value: &self.fileID) }()
       default: break
       }
     }
@@ -1073,6 +1093,9 @@ nonisolated extension Reeve_V1_NumberedTemplate: SwiftProtobuf.Message, SwiftPro
     if !self.user.isEmpty {
       try visitor.visitSingularStringField(value: self.user, fieldNumber: 5)
     }
+    if !self.fileID.isEmpty {
+      try visitor.visitSingularStringField(value: self.fileID, fieldNumber: 70)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1082,6 +1105,7 @@ nonisolated extension Reeve_V1_NumberedTemplate: SwiftProtobuf.Message, SwiftPro
     if lhs._template != rhs._template {return false}
     if lhs.role != rhs.role {return false}
     if lhs.user != rhs.user {return false}
+    if lhs.fileID != rhs.fileID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1484,7 +1508,7 @@ nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EndDetail"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0\u{1}locality\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0\u{1}locality\0\u{4}\u{7}missing_inputs\0\u{4}\u{14}input_digest\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1500,6 +1524,8 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
       case 41: try { try decoder.decodeRepeatedMessageField(value: &self.outputs) }()
       case 42: try { try decoder.decodeSingularMessageField(value: &self._image) }()
       case 43: try { try decoder.decodeSingularMessageField(value: &self._locality) }()
+      case 50: try { try decoder.decodeRepeatedStringField(value: &self.missingInputs) }()
+      case 70: try { try decoder.decodeSingularFixed64Field(value: &self.inputDigest) }()
       default: break
       }
     }
@@ -1534,6 +1560,12 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._locality {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 43)
     } }()
+    if !self.missingInputs.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.missingInputs, fieldNumber: 50)
+    }
+    if self.inputDigest != 0 {
+      try visitor.visitSingularFixed64Field(value: self.inputDigest, fieldNumber: 70)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1546,6 +1578,8 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.outputs != rhs.outputs {return false}
     if lhs._image != rhs._image {return false}
     if lhs._locality != rhs._locality {return false}
+    if lhs.missingInputs != rhs.missingInputs {return false}
+    if lhs.inputDigest != rhs.inputDigest {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1756,7 +1790,7 @@ nonisolated extension Reeve_V1_LocationColumns: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DataExchange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sought\0\u{1}located\0\u{1}queries\0\u{1}holders\0\u{3}last_answered\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sought\0\u{1}located\0\u{1}queries\0\u{1}holders\0\u{3}last_answered\0\u{2}-withdrawn\0")
 
   fileprivate class _StorageClass {
     var _sought: Reeve_V1_PackedStrings? = nil
@@ -1764,6 +1798,7 @@ nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobu
     var _queries: Reeve_V1_InputQueryColumns? = nil
     var _holders: Reeve_V1_InputHolderColumns? = nil
     var _lastAnswered: UInt64 = 0
+    var _withdrawn: Reeve_V1_PackedStrings? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1779,6 +1814,7 @@ nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobu
       _queries = source._queries
       _holders = source._holders
       _lastAnswered = source._lastAnswered
+      _withdrawn = source._withdrawn
     }
   }
 
@@ -1802,6 +1838,7 @@ nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobu
         case 3: try { try decoder.decodeSingularMessageField(value: &_storage._queries) }()
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._holders) }()
         case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastAnswered) }()
+        case 50: try { try decoder.decodeSingularMessageField(value: &_storage._withdrawn) }()
         default: break
         }
       }
@@ -1829,6 +1866,9 @@ nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobu
       if _storage._lastAnswered != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._lastAnswered, fieldNumber: 5)
       }
+      try { if let v = _storage._withdrawn {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1843,6 +1883,7 @@ nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobu
         if _storage._queries != rhs_storage._queries {return false}
         if _storage._holders != rhs_storage._holders {return false}
         if _storage._lastAnswered != rhs_storage._lastAnswered {return false}
+        if _storage._withdrawn != rhs_storage._withdrawn {return false}
         return true
       }
       if !storagesAreEqual {return false}

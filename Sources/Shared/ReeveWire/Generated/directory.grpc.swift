@@ -59,6 +59,32 @@ package enum Reeve_V1_Directory: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ReadSecrets" metadata.
+        package enum ReadSecrets: Sendable {
+            /// Request type for "ReadSecrets".
+            package typealias Input = Reeve_V1_ReadSecretsRequest
+            /// Response type for "ReadSecrets".
+            package typealias Output = Reeve_V1_ReadSecretsReply
+            /// Descriptor for "ReadSecrets".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Directory"),
+                method: "ReadSecrets",
+                type: .unary
+            )
+        }
+        /// Namespace for "AdmitResize" metadata.
+        package enum AdmitResize: Sendable {
+            /// Request type for "AdmitResize".
+            package typealias Input = Reeve_V1_AdmitResizeRequest
+            /// Response type for "AdmitResize".
+            package typealias Output = Reeve_V1_AdmitResizeReply
+            /// Descriptor for "AdmitResize".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Directory"),
+                method: "AdmitResize",
+                type: .unary
+            )
+        }
         /// Namespace for "FindFileNeeds" metadata.
         package enum FindFileNeeds: Sendable {
             /// Request type for "FindFileNeeds".
@@ -103,6 +129,8 @@ package enum Reeve_V1_Directory: Sendable {
             Locate.descriptor,
             FindHolders.descriptor,
             LoginTask.descriptor,
+            ReadSecrets.descriptor,
+            AdmitResize.descriptor,
             FindFileNeeds.descriptor,
             FindStored.descriptor,
             ReadStored.descriptor
@@ -189,6 +217,42 @@ extension Reeve_V1_Directory {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_LoginTaskRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LoginTaskReply>
+
+        /// Handle the "ReadSecrets" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the secrets of an attempt that is about to start. It must be assigned to the rack of the node that asks.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_ReadSecretsRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_ReadSecretsReply` messages.
+        func readSecrets(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_ReadSecretsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ReadSecretsReply>
+
+        /// Handle the "AdmitResize" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Counts the new resources of an attempt towards the limit of its owner. Fails if they exceed it.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_AdmitResizeRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_AdmitResizeReply` messages.
+        func admitResize(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_AdmitResizeRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_AdmitResizeReply>
 
         /// Handle the "FindFileNeeds" method.
         ///
@@ -311,6 +375,42 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_LoginTaskReply>
 
+        /// Handle the "ReadSecrets" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the secrets of an attempt that is about to start. It must be assigned to the rack of the node that asks.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ReadSecretsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_ReadSecretsReply` message.
+        func readSecrets(
+            request: GRPCCore.ServerRequest<Reeve_V1_ReadSecretsRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ReadSecretsReply>
+
+        /// Handle the "AdmitResize" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Counts the new resources of an attempt towards the limit of its owner. Fails if they exceed it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_AdmitResizeRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_AdmitResizeReply` message.
+        func admitResize(
+            request: GRPCCore.ServerRequest<Reeve_V1_AdmitResizeRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_AdmitResizeReply>
+
         /// Handle the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -430,6 +530,42 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_LoginTaskReply
 
+        /// Handle the "ReadSecrets" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the secrets of an attempt that is about to start. It must be assigned to the rack of the node that asks.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_ReadSecretsRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_ReadSecretsReply` to respond with.
+        func readSecrets(
+            request: Reeve_V1_ReadSecretsRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_ReadSecretsReply
+
+        /// Handle the "AdmitResize" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Counts the new resources of an attempt towards the limit of its owner. Fails if they exceed it.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_AdmitResizeRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_AdmitResizeReply` to respond with.
+        func admitResize(
+            request: Reeve_V1_AdmitResizeRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_AdmitResizeReply
+
         /// Handle the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -525,6 +661,28 @@ extension Reeve_V1_Directory.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Reeve_V1_Directory.Method.ReadSecrets.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ReadSecretsRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ReadSecretsReply>(),
+            handler: { request, context in
+                try await self.readSecrets(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Reeve_V1_Directory.Method.AdmitResize.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_AdmitResizeRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_AdmitResizeReply>(),
+            handler: { request, context in
+                try await self.admitResize(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Reeve_V1_Directory.Method.FindFileNeeds.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_FindFileNeedsRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FileNeeds>(),
@@ -590,6 +748,28 @@ extension Reeve_V1_Directory.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LoginTaskReply> {
         let response = try await self.loginTask(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func readSecrets(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_ReadSecretsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ReadSecretsReply> {
+        let response = try await self.readSecrets(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func admitResize(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_AdmitResizeRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_AdmitResizeReply> {
+        let response = try await self.admitResize(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -665,6 +845,32 @@ extension Reeve_V1_Directory.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Reeve_V1_LoginTaskReply> {
         return GRPCCore.ServerResponse<Reeve_V1_LoginTaskReply>(
             message: try await self.loginTask(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func readSecrets(
+        request: GRPCCore.ServerRequest<Reeve_V1_ReadSecretsRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_ReadSecretsReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_ReadSecretsReply>(
+            message: try await self.readSecrets(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func admitResize(
+        request: GRPCCore.ServerRequest<Reeve_V1_AdmitResizeRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_AdmitResizeReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_AdmitResizeReply>(
+            message: try await self.admitResize(
                 request: request.message,
                 context: context
             ),
@@ -796,6 +1002,52 @@ extension Reeve_V1_Directory {
             deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_LoginTaskReply>,
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_LoginTaskReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "ReadSecrets" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the secrets of an attempt that is about to start. It must be assigned to the rack of the node that asks.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ReadSecretsRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_ReadSecretsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_ReadSecretsReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func readSecrets<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_ReadSecretsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ReadSecretsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ReadSecretsReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ReadSecretsReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "AdmitResize" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Counts the new resources of an attempt towards the limit of its owner. Fails if they exceed it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_AdmitResizeRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_AdmitResizeRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_AdmitResizeReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func admitResize<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_AdmitResizeRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_AdmitResizeRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_AdmitResizeReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_AdmitResizeReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
         /// Call the "FindFileNeeds" method.
@@ -983,6 +1235,74 @@ extension Reeve_V1_Directory {
             try await self.client.unary(
                 request: request,
                 descriptor: Reeve_V1_Directory.Method.LoginTask.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "ReadSecrets" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Returns the secrets of an attempt that is about to start. It must be assigned to the rack of the node that asks.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ReadSecretsRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_ReadSecretsRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_ReadSecretsReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func readSecrets<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_ReadSecretsRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ReadSecretsRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ReadSecretsReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ReadSecretsReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_Directory.Method.ReadSecrets.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "AdmitResize" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Counts the new resources of an attempt towards the limit of its owner. Fails if they exceed it.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_AdmitResizeRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_AdmitResizeRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_AdmitResizeReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func admitResize<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_AdmitResizeRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_AdmitResizeRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_AdmitResizeReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_AdmitResizeReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_Directory.Method.AdmitResize.descriptor,
                 serializer: serializer,
                 deserializer: deserializer,
                 options: options,
@@ -1182,6 +1502,64 @@ extension Reeve_V1_Directory.ClientProtocol {
         )
     }
 
+    /// Call the "ReadSecrets" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the secrets of an attempt that is about to start. It must be assigned to the rack of the node that asks.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_ReadSecretsRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func readSecrets<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_ReadSecretsRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ReadSecretsReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.readSecrets(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ReadSecretsRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ReadSecretsReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "AdmitResize" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Counts the new resources of an attempt towards the limit of its owner. Fails if they exceed it.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_AdmitResizeRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func admitResize<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_AdmitResizeRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_AdmitResizeReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.admitResize(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_AdmitResizeRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_AdmitResizeReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "FindFileNeeds" method.
     ///
     /// > Source IDL Documentation:
@@ -1364,6 +1742,72 @@ extension Reeve_V1_Directory.ClientProtocol {
             metadata: metadata
         )
         return try await self.loginTask(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ReadSecrets" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Returns the secrets of an attempt that is about to start. It must be assigned to the rack of the node that asks.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func readSecrets<Result>(
+        _ message: Reeve_V1_ReadSecretsRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_ReadSecretsReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_ReadSecretsRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.readSecrets(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "AdmitResize" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Counts the new resources of an attempt towards the limit of its owner. Fails if they exceed it.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func admitResize<Result>(
+        _ message: Reeve_V1_AdmitResizeRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_AdmitResizeReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_AdmitResizeRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.admitResize(
             request: request,
             options: options,
             onResponse: handleResponse

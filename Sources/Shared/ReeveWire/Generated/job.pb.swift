@@ -271,6 +271,12 @@ package nonisolated struct Reeve_V1_TaskTemplate: @unchecked Sendable {
     set {_uniqueStorage()._environment = newValue}
   }
 
+  /// names; sorted
+  package var secrets: [String] {
+    get {_storage._secrets}
+    set {_uniqueStorage()._secrets = newValue}
+  }
+
   package var resources: Reeve_V1_Resources {
     get {_storage._resources ?? Reeve_V1_Resources()}
     set {_uniqueStorage()._resources = newValue}
@@ -548,7 +554,7 @@ package nonisolated struct Reeve_V1_OutputFiles: Sendable {
   package init() {}
 }
 
-/// New resources for a running task.
+/// New resources for a task.
 package nonisolated struct Reeve_V1_ResourceChange: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -582,6 +588,16 @@ package nonisolated struct Reeve_V1_ResourceChange: Sendable {
   /// Clears the value of `disk`. Subsequent reads from it will return its default value.
   package mutating func clearDisk() {self._disk = nil}
 
+  /// the time limit
+  package var timeMicros: Reeve_V1_AmountChange {
+    get {_timeMicros ?? Reeve_V1_AmountChange()}
+    set {_timeMicros = newValue}
+  }
+  /// Returns true if `timeMicros` has been explicitly set.
+  package var hasTimeMicros: Bool {self._timeMicros != nil}
+  /// Clears the value of `timeMicros`. Subsequent reads from it will return its default value.
+  package mutating func clearTimeMicros() {self._timeMicros = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -589,6 +605,7 @@ package nonisolated struct Reeve_V1_ResourceChange: Sendable {
   fileprivate var _cpuMillis: Reeve_V1_AmountChange? = nil
   fileprivate var _memory: Reeve_V1_AmountChange? = nil
   fileprivate var _disk: Reeve_V1_AmountChange? = nil
+  fileprivate var _timeMicros: Reeve_V1_AmountChange? = nil
 }
 
 package nonisolated struct Reeve_V1_AmountChange: Sendable {
@@ -822,6 +839,16 @@ package nonisolated struct Reeve_V1_JobSpec: @unchecked Sendable {
     set {_uniqueStorage()._key = newValue}
   }
 
+  /// set by the master
+  package var files: Reeve_V1_JobFiles {
+    get {_storage._files ?? Reeve_V1_JobFiles()}
+    set {_uniqueStorage()._files = newValue}
+  }
+  /// Returns true if `files` has been explicitly set.
+  package var hasFiles: Bool {_storage._files != nil}
+  /// Clears the value of `files`. Subsequent reads from it will return its default value.
+  package mutating func clearFiles() {_uniqueStorage()._files = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -932,6 +959,52 @@ package nonisolated struct Reeve_V1_TaskColumns: Sendable {
 
   fileprivate var _names: Reeve_V1_PackedStrings? = nil
   fileprivate var _arguments: Reeve_V1_PackedLists? = nil
+}
+
+/// The files of a job that has resumed another one, has given its ID away, or was deleted.
+package nonisolated struct Reeve_V1_JobFiles: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// the name under which they are stored. Empty: the job's ID
+  package var id: String = String()
+
+  package var deleted: Bool = false
+
+  /// the resumed job
+  package var source: UInt32 = 0
+
+  package var sourceEndedMicros: Int64 = 0
+
+  package var reused: [Reeve_V1_ReusedTasks] = []
+
+  /// encoded TaskOutputs of reused tasks, by their index
+  package var values: Dictionary<UInt32,Data> = [:]
+
+  /// the files of other jobs that must stay with these
+  package var keptIds: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_ReusedTasks: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var first: UInt32 = 0
+
+  package var count: UInt32 = 0
+
+  /// added to an index, it gives the number of the task that ran
+  package var offset: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -1383,11 +1456,12 @@ nonisolated extension Reeve_V1_PlacementRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskTemplate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{1}container\0\u{3}umask_plus_one\0\u{4}K\u{1}begin_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{1}container\0\u{3}umask_plus_one\0\u{2}\u{19}secrets\0\u{4}2begin_micros\0")
 
   fileprivate class _StorageClass {
     var _command: [String] = []
     var _environment: [Reeve_V1_Variable] = []
+    var _secrets: [String] = []
     var _resources: Reeve_V1_Resources? = nil
     var _timeLimitMicros: Int64 = 0
     var _graceMicros: Int64 = 0
@@ -1425,6 +1499,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
     init(copying source: _StorageClass) {
       _command = source._command
       _environment = source._environment
+      _secrets = source._secrets
       _resources = source._resources
       _timeLimitMicros = source._timeLimitMicros
       _graceMicros = source._graceMicros
@@ -1494,6 +1569,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         case 33: try { try decoder.decodeSingularBoolField(value: &_storage._streamsInput) }()
         case 34: try { try decoder.decodeSingularMessageField(value: &_storage._container) }()
         case 35: try { try decoder.decodeSingularUInt32Field(value: &_storage._umaskPlusOne) }()
+        case 60: try { try decoder.decodeRepeatedStringField(value: &_storage._secrets) }()
         case 110: try { try decoder.decodeSingularInt64Field(value: &_storage._beginMicros) }()
         default: break
         }
@@ -1585,6 +1661,9 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       if _storage._umaskPlusOne != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._umaskPlusOne, fieldNumber: 35)
       }
+      if !_storage._secrets.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._secrets, fieldNumber: 60)
+      }
       if _storage._beginMicros != 0 {
         try visitor.visitSingularInt64Field(value: _storage._beginMicros, fieldNumber: 110)
       }
@@ -1599,6 +1678,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         let rhs_storage = _args.1
         if _storage._command != rhs_storage._command {return false}
         if _storage._environment != rhs_storage._environment {return false}
+        if _storage._secrets != rhs_storage._secrets {return false}
         if _storage._resources != rhs_storage._resources {return false}
         if _storage._timeLimitMicros != rhs_storage._timeLimitMicros {return false}
         if _storage._graceMicros != rhs_storage._graceMicros {return false}
@@ -1845,7 +1925,7 @@ nonisolated extension Reeve_V1_OutputFiles: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_ResourceChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ResourceChange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cpu_millis\0\u{1}memory\0\u{1}disk\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cpu_millis\0\u{1}memory\0\u{1}disk\0\u{3}time_micros\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1856,6 +1936,7 @@ nonisolated extension Reeve_V1_ResourceChange: SwiftProtobuf.Message, SwiftProto
       case 1: try { try decoder.decodeSingularMessageField(value: &self._cpuMillis) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._memory) }()
       case 3: try { try decoder.decodeSingularMessageField(value: &self._disk) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._timeMicros) }()
       default: break
       }
     }
@@ -1875,6 +1956,9 @@ nonisolated extension Reeve_V1_ResourceChange: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._disk {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     } }()
+    try { if let v = self._timeMicros {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1882,6 +1966,7 @@ nonisolated extension Reeve_V1_ResourceChange: SwiftProtobuf.Message, SwiftProto
     if lhs._cpuMillis != rhs._cpuMillis {return false}
     if lhs._memory != rhs._memory {return false}
     if lhs._disk != rhs._disk {return false}
+    if lhs._timeMicros != rhs._timeMicros {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2208,7 +2293,7 @@ nonisolated extension Reeve_V1_TimeWarning: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}templates\0\u{1}tasks\0\u{3}failures_max\0\u{1}held\0\u{3}may_wait_for_nodes\0\u{3}outer_dependencies\0\u{1}open\0\u{1}addition\0\u{2}N\u{1}key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}templates\0\u{1}tasks\0\u{3}failures_max\0\u{1}held\0\u{3}may_wait_for_nodes\0\u{3}outer_dependencies\0\u{1}open\0\u{1}addition\0\u{2}:files\0\u{2}\u{14}key\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2224,6 +2309,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _open: Bool = false
     var _addition: String = String()
     var _key: String = String()
+    var _files: Reeve_V1_JobFiles? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2247,6 +2333,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
       _open = source._open
       _addition = source._addition
       _key = source._key
+      _files = source._files
     }
   }
 
@@ -2277,6 +2364,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._outerDependencies) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._open) }()
         case 12: try { try decoder.decodeSingularStringField(value: &_storage._addition) }()
+        case 70: try { try decoder.decodeSingularMessageField(value: &_storage._files) }()
         case 90: try { try decoder.decodeSingularStringField(value: &_storage._key) }()
         default: break
         }
@@ -2326,6 +2414,9 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._addition.isEmpty {
         try visitor.visitSingularStringField(value: _storage._addition, fieldNumber: 12)
       }
+      try { if let v = _storage._files {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
+      } }()
       if !_storage._key.isEmpty {
         try visitor.visitSingularStringField(value: _storage._key, fieldNumber: 90)
       }
@@ -2351,6 +2442,7 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._open != rhs_storage._open {return false}
         if _storage._addition != rhs_storage._addition {return false}
         if _storage._key != rhs_storage._key {return false}
+        if _storage._files != rhs_storage._files {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2523,6 +2615,106 @@ nonisolated extension Reeve_V1_TaskColumns: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.dependencies != rhs.dependencies {return false}
     if lhs.dependencyKinds != rhs.dependencyKinds {return false}
     if lhs.arrays != rhs.arrays {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_JobFiles: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".JobFiles"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}deleted\0\u{1}source\0\u{3}source_ended_micros\0\u{1}reused\0\u{1}values\0\u{3}kept_ids\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.deleted) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.source) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.sourceEndedMicros) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.reused) }()
+      case 6: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufUInt32,SwiftProtobuf.ProtobufBytes>.self, value: &self.values) }()
+      case 7: try { try decoder.decodeRepeatedStringField(value: &self.keptIds) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    if self.deleted != false {
+      try visitor.visitSingularBoolField(value: self.deleted, fieldNumber: 2)
+    }
+    if self.source != 0 {
+      try visitor.visitSingularUInt32Field(value: self.source, fieldNumber: 3)
+    }
+    if self.sourceEndedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.sourceEndedMicros, fieldNumber: 4)
+    }
+    if !self.reused.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.reused, fieldNumber: 5)
+    }
+    if !self.values.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufUInt32,SwiftProtobuf.ProtobufBytes>.self, value: self.values, fieldNumber: 6)
+    }
+    if !self.keptIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.keptIds, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_JobFiles, rhs: Reeve_V1_JobFiles) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.deleted != rhs.deleted {return false}
+    if lhs.source != rhs.source {return false}
+    if lhs.sourceEndedMicros != rhs.sourceEndedMicros {return false}
+    if lhs.reused != rhs.reused {return false}
+    if lhs.values != rhs.values {return false}
+    if lhs.keptIds != rhs.keptIds {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ReusedTasks: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ReusedTasks"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}first\0\u{1}count\0\u{1}offset\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.first) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      case 3: try { try decoder.decodeSingularSInt64Field(value: &self.offset) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.first != 0 {
+      try visitor.visitSingularUInt32Field(value: self.first, fieldNumber: 1)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 2)
+    }
+    if self.offset != 0 {
+      try visitor.visitSingularSInt64Field(value: self.offset, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ReusedTasks, rhs: Reeve_V1_ReusedTasks) -> Bool {
+    if lhs.first != rhs.first {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs.offset != rhs.offset {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

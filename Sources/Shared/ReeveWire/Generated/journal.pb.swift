@@ -8,6 +8,11 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
+#if canImport(FoundationEssentials)
+package import FoundationEssentials
+#else
+package import Foundation
+#endif
 package import SwiftProtobuf
 
 // If the compiler emits an error on this type, it is because this file
@@ -74,10 +79,10 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .returned(newValue)}
   }
 
-  package var lost: Reeve_V1_AttemptColumns {
+  package var lost: Reeve_V1_AttemptsLost {
     get {
       if case .lost(let v)? = fact {return v}
-      return Reeve_V1_AttemptColumns()
+      return Reeve_V1_AttemptsLost()
     }
     set {fact = .lost(newValue)}
   }
@@ -274,6 +279,15 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .nodeResumed(newValue)}
   }
 
+  /// the number of the job
+  package var filesDeleted: UInt32 {
+    get {
+      if case .filesDeleted(let v)? = fact {return v}
+      return 0
+    }
+    set {fact = .filesDeleted(newValue)}
+  }
+
   package var nodeKept: Reeve_V1_NodeKept {
     get {
       if case .nodeKept(let v)? = fact {return v}
@@ -322,6 +336,55 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .writesSettled(newValue)}
   }
 
+  package var resized: Reeve_V1_Resized {
+    get {
+      if case .resized(let v)? = fact {return v}
+      return Reeve_V1_Resized()
+    }
+    set {fact = .resized(newValue)}
+  }
+
+  package var outputsLost: Reeve_V1_LostOutputs {
+    get {
+      if case .outputsLost(let v)? = fact {return v}
+      return Reeve_V1_LostOutputs()
+    }
+    set {fact = .outputsLost(newValue)}
+  }
+
+  package var limitChanged: Reeve_V1_LimitChange {
+    get {
+      if case .limitChanged(let v)? = fact {return v}
+      return Reeve_V1_LimitChange()
+    }
+    set {fact = .limitChanged(newValue)}
+  }
+
+  package var jobsArchived: Reeve_V1_JobList {
+    get {
+      if case .jobsArchived(let v)? = fact {return v}
+      return Reeve_V1_JobList()
+    }
+    set {fact = .jobsArchived(newValue)}
+  }
+
+  /// an ArchivedJob of snapshot.proto, which imports this file
+  package var jobUnarchived: Data {
+    get {
+      if case .jobUnarchived(let v)? = fact {return v}
+      return Data()
+    }
+    set {fact = .jobUnarchived(newValue)}
+  }
+
+  package var jobsForgotten: Reeve_V1_JobList {
+    get {
+      if case .jobsForgotten(let v)? = fact {return v}
+      return Reeve_V1_JobList()
+    }
+    set {fact = .jobsForgotten(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Fact: Equatable, Sendable {
@@ -329,7 +392,7 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     case jobSubmitted(Reeve_V1_JobSubmitted)
     case assigned(Reeve_V1_Assigned)
     case returned(Reeve_V1_AttemptColumns)
-    case lost(Reeve_V1_AttemptColumns)
+    case lost(Reeve_V1_AttemptsLost)
     case started(Reeve_V1_StartColumns)
     case ended(Reeve_V1_EndColumns)
     case endOrdered(Reeve_V1_EndOrdered)
@@ -354,19 +417,28 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     case roleForgotten(Reeve_V1_RoleForgotten)
     case nodeDrained(Reeve_V1_NodeDrained)
     case nodeResumed(Reeve_V1_NodeResumed)
+    /// the number of the job
+    case filesDeleted(UInt32)
     case nodeKept(Reeve_V1_NodeKept)
     case resumed(Reeve_V1_StartColumns)
     case accessChanged(Reeve_V1_AccessChange)
     case commanded(Reeve_V1_CommandRecord)
     case poolChanged(Reeve_V1_PoolChange)
     case writesSettled(Reeve_V1_WritesSettled)
+    case resized(Reeve_V1_Resized)
+    case outputsLost(Reeve_V1_LostOutputs)
+    case limitChanged(Reeve_V1_LimitChange)
+    case jobsArchived(Reeve_V1_JobList)
+    /// an ArchivedJob of snapshot.proto, which imports this file
+    case jobUnarchived(Data)
+    case jobsForgotten(Reeve_V1_JobList)
 
   }
 
   package init() {}
 }
 
-/// A user's token, an invitation or a joined node. It contains no secret.
+/// A user's token or secret, an invitation or a joined node. It contains no secret in plain text.
 package nonisolated struct Reeve_V1_CredentialRecord: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -404,6 +476,14 @@ package nonisolated struct Reeve_V1_CredentialRecord: Sendable {
     set {purpose = .node(newValue)}
   }
 
+  package var secret: Reeve_V1_EncryptedSecret {
+    get {
+      if case .secret(let v)? = purpose {return v}
+      return Reeve_V1_EncryptedSecret()
+    }
+    set {purpose = .secret(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Purpose: Equatable, Sendable {
@@ -411,8 +491,28 @@ package nonisolated struct Reeve_V1_CredentialRecord: Sendable {
     /// the number of machines that can still join
     case invitationUses(UInt32)
     case node(Reeve_V1_JoinedNode)
+    case secret(Reeve_V1_EncryptedSecret)
 
   }
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_EncryptedSecret: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var user: String = String()
+
+  package var name: String = String()
+
+  /// AES-GCM: nonce, encrypted value and tag
+  package var ciphertext: Data = Data()
+
+  package var updatedMicros: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
@@ -538,6 +638,134 @@ package nonisolated struct Reeve_V1_CommandRecord: Sendable {
   package init() {}
 
   fileprivate var _cancelled: Reeve_V1_TaskRuns? = nil
+}
+
+package nonisolated struct Reeve_V1_LimitChange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var change: Reeve_V1_LimitChange.OneOf_Change? = nil
+
+  package var user: Reeve_V1_UserRecord {
+    get {
+      if case .user(let v)? = change {return v}
+      return Reeve_V1_UserRecord()
+    }
+    set {change = .user(newValue)}
+  }
+
+  package var operatorHold: Reeve_V1_TaskRuns {
+    get {
+      if case .operatorHold(let v)? = change {return v}
+      return Reeve_V1_TaskRuns()
+    }
+    set {change = .operatorHold(newValue)}
+  }
+
+  package var growth: Reeve_V1_Resources {
+    get {
+      if case .growth(let v)? = change {return v}
+      return Reeve_V1_Resources()
+    }
+    set {change = .growth(newValue)}
+  }
+
+  /// only with `growth`
+  package var task: UInt64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package nonisolated enum OneOf_Change: Equatable, Sendable {
+    case user(Reeve_V1_UserRecord)
+    case operatorHold(Reeve_V1_TaskRuns)
+    case growth(Reeve_V1_Resources)
+
+  }
+
+  package init() {}
+}
+
+/// For an absent limit, the default applies. The largest number means no limit.
+package nonisolated struct Reeve_V1_UserRecord: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var disabled: Bool = false
+
+  package var ordinary: Bool = false
+
+  package var revokedMicros: Int64 = 0
+
+  package var resources: Reeve_V1_ResourceSet {
+    get {_resources ?? Reeve_V1_ResourceSet()}
+    set {_resources = newValue}
+  }
+  /// Returns true if `resources` has been explicitly set.
+  package var hasResources: Bool {self._resources != nil}
+  /// Clears the value of `resources`. Subsequent reads from it will return its default value.
+  package mutating func clearResources() {self._resources = nil}
+
+  package var pendingTasks: Int64 {
+    get {_pendingTasks ?? 0}
+    set {_pendingTasks = newValue}
+  }
+  /// Returns true if `pendingTasks` has been explicitly set.
+  package var hasPendingTasks: Bool {self._pendingTasks != nil}
+  /// Clears the value of `pendingTasks`. Subsequent reads from it will return its default value.
+  package mutating func clearPendingTasks() {self._pendingTasks = nil}
+
+  package var storedBytes: Int64 {
+    get {_storedBytes ?? 0}
+    set {_storedBytes = newValue}
+  }
+  /// Returns true if `storedBytes` has been explicitly set.
+  package var hasStoredBytes: Bool {self._storedBytes != nil}
+  /// Clears the value of `storedBytes`. Subsequent reads from it will return its default value.
+  package mutating func clearStoredBytes() {self._storedBytes = nil}
+
+  package var defaultMicros: Int64 {
+    get {_defaultMicros ?? 0}
+    set {_defaultMicros = newValue}
+  }
+  /// Returns true if `defaultMicros` has been explicitly set.
+  package var hasDefaultMicros: Bool {self._defaultMicros != nil}
+  /// Clears the value of `defaultMicros`. Subsequent reads from it will return its default value.
+  package mutating func clearDefaultMicros() {self._defaultMicros = nil}
+
+  package var longestMicros: Int64 {
+    get {_longestMicros ?? 0}
+    set {_longestMicros = newValue}
+  }
+  /// Returns true if `longestMicros` has been explicitly set.
+  package var hasLongestMicros: Bool {self._longestMicros != nil}
+  /// Clears the value of `longestMicros`. Subsequent reads from it will return its default value.
+  package mutating func clearLongestMicros() {self._longestMicros = nil}
+
+  package var priority: Int32 {
+    get {_priority ?? 0}
+    set {_priority = newValue}
+  }
+  /// Returns true if `priority` has been explicitly set.
+  package var hasPriority: Bool {self._priority != nil}
+  /// Clears the value of `priority`. Subsequent reads from it will return its default value.
+  package mutating func clearPriority() {self._priority = nil}
+
+  package var roles: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _resources: Reeve_V1_ResourceSet? = nil
+  fileprivate var _pendingTasks: Int64? = nil
+  fileprivate var _storedBytes: Int64? = nil
+  fileprivate var _defaultMicros: Int64? = nil
+  fileprivate var _longestMicros: Int64? = nil
+  fileprivate var _priority: Int32? = nil
 }
 
 package nonisolated struct Reeve_V1_TermBegan: Sendable {
@@ -711,6 +939,16 @@ package nonisolated struct Reeve_V1_PolicySet: Sendable {
   /// how nodes are chosen: 1 pack, 2 spread; 0: pack
   package var placement: UInt32 = 0
 
+  /// absent: past usage doesn't count
+  package var halfLifeMicros: Int64 {
+    get {_halfLifeMicros ?? 0}
+    set {_halfLifeMicros = newValue}
+  }
+  /// Returns true if `halfLifeMicros` has been explicitly set.
+  package var hasHalfLifeMicros: Bool {self._halfLifeMicros != nil}
+  /// Clears the value of `halfLifeMicros`. Subsequent reads from it will return its default value.
+  package mutating func clearHalfLifeMicros() {self._halfLifeMicros = nil}
+
   /// nodes that backfilling reserves at a time; absent: no limit
   package var reservationsMax: Int64 {
     get {_reservationsMax ?? 0}
@@ -726,6 +964,7 @@ package nonisolated struct Reeve_V1_PolicySet: Sendable {
   package init() {}
 
   fileprivate var _criteria: Reeve_V1_PriorityCriteria? = nil
+  fileprivate var _halfLifeMicros: Int64? = nil
   fileprivate var _reservationsMax: Int64? = nil
 }
 
@@ -1046,6 +1285,92 @@ package nonisolated struct Reeve_V1_WritesSettled: Sendable {
   fileprivate var _writes: Reeve_V1_NodeWrites? = nil
 }
 
+package nonisolated struct Reeve_V1_Resized: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var tasks: Reeve_V1_TaskRuns {
+    get {_tasks ?? Reeve_V1_TaskRuns()}
+    set {_tasks = newValue}
+  }
+  /// Returns true if `tasks` has been explicitly set.
+  package var hasTasks: Bool {self._tasks != nil}
+  /// Clears the value of `tasks`. Subsequent reads from it will return its default value.
+  package mutating func clearTasks() {self._tasks = nil}
+
+  package var change: Reeve_V1_ResourceChange {
+    get {_change ?? Reeve_V1_ResourceChange()}
+    set {_change = newValue}
+  }
+  /// Returns true if `change` has been explicitly set.
+  package var hasChange: Bool {self._change != nil}
+  /// Clears the value of `change`. Subsequent reads from it will return its default value.
+  package mutating func clearChange() {self._change = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _tasks: Reeve_V1_TaskRuns? = nil
+  fileprivate var _change: Reeve_V1_ResourceChange? = nil
+}
+
+/// Columns of tasks that run again, or did, because one of their outputs was lost.
+package nonisolated struct Reeve_V1_LostOutputs: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var tasks: [UInt64] = []
+
+  package var paths: [String] = []
+
+  package var repeats: [UInt32] = []
+
+  /// an attempt
+  package var remadeBefore: [UInt64] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_JobList: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var jobs: [UInt32] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_AttemptsLost: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var attempts: Reeve_V1_AttemptColumns {
+    get {_attempts ?? Reeve_V1_AttemptColumns()}
+    set {_attempts = newValue}
+  }
+  /// Returns true if `attempts` has been explicitly set.
+  package var hasAttempts: Bool {self._attempts != nil}
+  /// Clears the value of `attempts`. Subsequent reads from it will return its default value.
+  package mutating func clearAttempts() {self._attempts = nil}
+
+  package var wallMicros: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _attempts: Reeve_V1_AttemptColumns? = nil
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
@@ -1087,7 +1412,7 @@ nonisolated extension Reeve_V1_JournalGroup: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Fact"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{2}\u{f}resized\0\u{3}outputs_lost\0\u{4}\u{13}files_deleted\0\u{3}limit_changed\0\u{4}1jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1148,7 +1473,7 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
         }
       }()
       case 5: try {
-        var v: Reeve_V1_AttemptColumns?
+        var v: Reeve_V1_AttemptsLost?
         var hadOneofValue = false
         if let current = self.fact {
           hadOneofValue = true
@@ -1550,6 +1875,87 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
           self.fact = .writesSettled(v)
         }
       }()
+      case 50: try {
+        var v: Reeve_V1_Resized?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .resized(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .resized(v)
+        }
+      }()
+      case 51: try {
+        var v: Reeve_V1_LostOutputs?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .outputsLost(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .outputsLost(v)
+        }
+      }()
+      case 70: try {
+        var v: UInt32?
+        try decoder.decodeSingularUInt32Field(value: &v)
+        if let v = v {
+          if self.fact != nil {try decoder.handleConflictingOneOf()}
+          self.fact = .filesDeleted(v)
+        }
+      }()
+      case 71: try {
+        var v: Reeve_V1_LimitChange?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .limitChanged(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .limitChanged(v)
+        }
+      }()
+      case 120: try {
+        var v: Reeve_V1_JobList?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .jobsArchived(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .jobsArchived(v)
+        }
+      }()
+      case 121: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.fact != nil {try decoder.handleConflictingOneOf()}
+          self.fact = .jobUnarchived(v)
+        }
+      }()
+      case 122: try {
+        var v: Reeve_V1_JobList?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .jobsForgotten(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .jobsForgotten(v)
+        }
+      }()
       default: break
       }
     }
@@ -1701,6 +2107,34 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
       guard case .writesSettled(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 35)
     }()
+    case .resized?: try {
+      guard case .resized(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+    }()
+    case .outputsLost?: try {
+      guard case .outputsLost(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 51)
+    }()
+    case .filesDeleted?: try {
+      guard case .filesDeleted(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularUInt32Field(value: v, fieldNumber: 70)
+    }()
+    case .limitChanged?: try {
+      guard case .limitChanged(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 71)
+    }()
+    case .jobsArchived?: try {
+      guard case .jobsArchived(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 120)
+    }()
+    case .jobUnarchived?: try {
+      guard case .jobUnarchived(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 121)
+    }()
+    case .jobsForgotten?: try {
+      guard case .jobsForgotten(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 122)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -1715,7 +2149,7 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension Reeve_V1_CredentialRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CredentialRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}expires_micros\0\u{1}user\0\u{3}invitation_uses\0\u{1}node\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}expires_micros\0\u{1}user\0\u{3}invitation_uses\0\u{1}node\0\u{1}secret\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1759,6 +2193,19 @@ nonisolated extension Reeve_V1_CredentialRecord: SwiftProtobuf.Message, SwiftPro
           self.purpose = .node(v)
         }
       }()
+      case 6: try {
+        var v: Reeve_V1_EncryptedSecret?
+        var hadOneofValue = false
+        if let current = self.purpose {
+          hadOneofValue = true
+          if case .secret(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.purpose = .secret(v)
+        }
+      }()
       default: break
       }
     }
@@ -1788,6 +2235,10 @@ nonisolated extension Reeve_V1_CredentialRecord: SwiftProtobuf.Message, SwiftPro
       guard case .node(let v)? = self.purpose else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     }()
+    case .secret?: try {
+      guard case .secret(let v)? = self.purpose else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -1797,6 +2248,51 @@ nonisolated extension Reeve_V1_CredentialRecord: SwiftProtobuf.Message, SwiftPro
     if lhs.id != rhs.id {return false}
     if lhs.expiresMicros != rhs.expiresMicros {return false}
     if lhs.purpose != rhs.purpose {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_EncryptedSecret: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".EncryptedSecret"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}name\0\u{1}ciphertext\0\u{3}updated_micros\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.ciphertext) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.updatedMicros) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 1)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if !self.ciphertext.isEmpty {
+      try visitor.visitSingularBytesField(value: self.ciphertext, fieldNumber: 3)
+    }
+    if self.updatedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.updatedMicros, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_EncryptedSecret, rhs: Reeve_V1_EncryptedSecret) -> Bool {
+    if lhs.user != rhs.user {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.ciphertext != rhs.ciphertext {return false}
+    if lhs.updatedMicros != rhs.updatedMicros {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2032,6 +2528,179 @@ nonisolated extension Reeve_V1_CommandRecord: SwiftProtobuf.Message, SwiftProtob
     if lhs.user != rhs.user {return false}
     if lhs.command != rhs.command {return false}
     if lhs._cancelled != rhs._cancelled {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_LimitChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LimitChange"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{3}operator_hold\0\u{1}growth\0\u{1}task\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: Reeve_V1_UserRecord?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .user(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .user(v)
+        }
+      }()
+      case 2: try {
+        var v: Reeve_V1_TaskRuns?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .operatorHold(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .operatorHold(v)
+        }
+      }()
+      case 3: try {
+        var v: Reeve_V1_Resources?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .growth(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .growth(v)
+        }
+      }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.change {
+    case .user?: try {
+      guard case .user(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    }()
+    case .operatorHold?: try {
+      guard case .operatorHold(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .growth?: try {
+      guard case .growth(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case nil: break
+    }
+    if self.task != 0 {
+      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_LimitChange, rhs: Reeve_V1_LimitChange) -> Bool {
+    if lhs.change != rhs.change {return false}
+    if lhs.task != rhs.task {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UserRecord"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}disabled\0\u{1}ordinary\0\u{3}revoked_micros\0\u{1}resources\0\u{3}pending_tasks\0\u{3}stored_bytes\0\u{3}default_micros\0\u{3}longest_micros\0\u{1}priority\0\u{1}roles\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.disabled) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.ordinary) }()
+      case 4: try { try decoder.decodeSingularInt64Field(value: &self.revokedMicros) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._resources) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self._pendingTasks) }()
+      case 7: try { try decoder.decodeSingularInt64Field(value: &self._storedBytes) }()
+      case 8: try { try decoder.decodeSingularInt64Field(value: &self._defaultMicros) }()
+      case 9: try { try decoder.decodeSingularInt64Field(value: &self._longestMicros) }()
+      case 10: try { try decoder.decodeSingularSInt32Field(value: &self._priority) }()
+      case 11: try { try decoder.decodeRepeatedStringField(value: &self.roles) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.disabled != false {
+      try visitor.visitSingularBoolField(value: self.disabled, fieldNumber: 2)
+    }
+    if self.ordinary != false {
+      try visitor.visitSingularBoolField(value: self.ordinary, fieldNumber: 3)
+    }
+    if self.revokedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.revokedMicros, fieldNumber: 4)
+    }
+    try { if let v = self._resources {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._pendingTasks {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
+    } }()
+    try { if let v = self._storedBytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 7)
+    } }()
+    try { if let v = self._defaultMicros {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 8)
+    } }()
+    try { if let v = self._longestMicros {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 9)
+    } }()
+    try { if let v = self._priority {
+      try visitor.visitSingularSInt32Field(value: v, fieldNumber: 10)
+    } }()
+    if !self.roles.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.roles, fieldNumber: 11)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_UserRecord, rhs: Reeve_V1_UserRecord) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.disabled != rhs.disabled {return false}
+    if lhs.ordinary != rhs.ordinary {return false}
+    if lhs.revokedMicros != rhs.revokedMicros {return false}
+    if lhs._resources != rhs._resources {return false}
+    if lhs._pendingTasks != rhs._pendingTasks {return false}
+    if lhs._storedBytes != rhs._storedBytes {return false}
+    if lhs._defaultMicros != rhs._defaultMicros {return false}
+    if lhs._longestMicros != rhs._longestMicros {return false}
+    if lhs._priority != rhs._priority {return false}
+    if lhs.roles != rhs.roles {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2331,7 +3000,7 @@ nonisolated extension Reeve_V1_PrioritySet: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_PolicySet: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".PolicySet"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}order\0\u{1}backfill\0\u{1}criteria\0\u{1}preempt\0\u{1}placement\0\u{3}reservations_max\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}order\0\u{1}backfill\0\u{1}criteria\0\u{1}preempt\0\u{1}placement\0\u{3}reservations_max\0\u{4}\"half_life_micros\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2345,6 +3014,7 @@ nonisolated extension Reeve_V1_PolicySet: SwiftProtobuf.Message, SwiftProtobuf._
       case 4: try { try decoder.decodeSingularBoolField(value: &self.preempt) }()
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.placement) }()
       case 6: try { try decoder.decodeSingularInt64Field(value: &self._reservationsMax) }()
+      case 40: try { try decoder.decodeSingularInt64Field(value: &self._halfLifeMicros) }()
       default: break
       }
     }
@@ -2373,6 +3043,9 @@ nonisolated extension Reeve_V1_PolicySet: SwiftProtobuf.Message, SwiftProtobuf._
     try { if let v = self._reservationsMax {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
     } }()
+    try { if let v = self._halfLifeMicros {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 40)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2382,6 +3055,7 @@ nonisolated extension Reeve_V1_PolicySet: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._criteria != rhs._criteria {return false}
     if lhs.preempt != rhs.preempt {return false}
     if lhs.placement != rhs.placement {return false}
+    if lhs._halfLifeMicros != rhs._halfLifeMicros {return false}
     if lhs._reservationsMax != rhs._reservationsMax {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
@@ -3032,6 +3706,159 @@ nonisolated extension Reeve_V1_WritesSettled: SwiftProtobuf.Message, SwiftProtob
   package static func ==(lhs: Reeve_V1_WritesSettled, rhs: Reeve_V1_WritesSettled) -> Bool {
     if lhs.node != rhs.node {return false}
     if lhs._writes != rhs._writes {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_Resized: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".Resized"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}change\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._tasks) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._change) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._tasks {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._change {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_Resized, rhs: Reeve_V1_Resized) -> Bool {
+    if lhs._tasks != rhs._tasks {return false}
+    if lhs._change != rhs._change {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_LostOutputs: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LostOutputs"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}paths\0\u{1}repeats\0\u{3}remade_before\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.tasks) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.paths) }()
+      case 3: try { try decoder.decodeRepeatedUInt32Field(value: &self.repeats) }()
+      case 4: try { try decoder.decodeRepeatedFixed64Field(value: &self.remadeBefore) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.tasks.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.tasks, fieldNumber: 1)
+    }
+    if !self.paths.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.paths, fieldNumber: 2)
+    }
+    if !self.repeats.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.repeats, fieldNumber: 3)
+    }
+    if !self.remadeBefore.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.remadeBefore, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_LostOutputs, rhs: Reeve_V1_LostOutputs) -> Bool {
+    if lhs.tasks != rhs.tasks {return false}
+    if lhs.paths != rhs.paths {return false}
+    if lhs.repeats != rhs.repeats {return false}
+    if lhs.remadeBefore != rhs.remadeBefore {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_JobList: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".JobList"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedUInt32Field(value: &self.jobs) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.jobs.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.jobs, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_JobList, rhs: Reeve_V1_JobList) -> Bool {
+    if lhs.jobs != rhs.jobs {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_AttemptsLost: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".AttemptsLost"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{3}wall_micros\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._attempts) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.wallMicros) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._attempts {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.wallMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.wallMicros, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_AttemptsLost, rhs: Reeve_V1_AttemptsLost) -> Bool {
+    if lhs._attempts != rhs._attempts {return false}
+    if lhs.wallMicros != rhs.wallMicros {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

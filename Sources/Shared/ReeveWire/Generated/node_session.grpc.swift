@@ -434,6 +434,32 @@ package enum Reeve_V1_NodeFiles: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "ListData" metadata.
+        package enum ListData: Sendable {
+            /// Request type for "ListData".
+            package typealias Input = Reeve_V1_ListDataRequest
+            /// Response type for "ListData".
+            package typealias Output = Reeve_V1_ListDataReply
+            /// Descriptor for "ListData".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.NodeFiles"),
+                method: "ListData",
+                type: .serverStreaming
+            )
+        }
+        /// Namespace for "LinkData" metadata.
+        package enum LinkData: Sendable {
+            /// Request type for "LinkData".
+            package typealias Input = Reeve_V1_LinkDataRequest
+            /// Response type for "LinkData".
+            package typealias Output = Reeve_V1_LinkDataReply
+            /// Descriptor for "LinkData".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.NodeFiles"),
+                method: "LinkData",
+                type: .unary
+            )
+        }
         /// Descriptors for all methods in the "reeve.internal.v1.NodeFiles" service.
         package static let descriptors: [GRPCCore.MethodDescriptor] = [
             ReadLog.descriptor,
@@ -443,7 +469,9 @@ package enum Reeve_V1_NodeFiles: Sendable {
             WriteInput.descriptor,
             DeleteFiles.descriptor,
             SaveFiles.descriptor,
-            KeepData.descriptor
+            KeepData.descriptor,
+            ListData.descriptor,
+            LinkData.descriptor
         ]
     }
 }
@@ -472,7 +500,7 @@ extension Reeve_V1_NodeFiles {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Read by the master on behalf of its clients, and by other agents.
+    /// > Called by the master through a tunnel that the agent opens, and by other agents.
     package protocol StreamingServiceProtocol: GRPCCore.RegistrableRPCService {
         /// Handle the "ReadLog" method.
         ///
@@ -601,6 +629,42 @@ extension Reeve_V1_NodeFiles {
             request: GRPCCore.StreamingServerRequest<Reeve_V1_KeepDataRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_KeepDataReply>
+
+        /// Handle the "ListData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists intact files, so that the master knows which tasks a job can reuse.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_ListDataRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_ListDataReply` messages.
+        func listData(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_ListDataRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ListDataReply>
+
+        /// Handle the "LinkData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Gives files a second name in another data set. Answers when that is durable.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_LinkDataRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_LinkDataReply` messages.
+        func linkData(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_LinkDataRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LinkDataReply>
     }
 
     /// Service protocol for the "reeve.internal.v1.NodeFiles" service.
@@ -613,7 +677,7 @@ extension Reeve_V1_NodeFiles {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Read by the master on behalf of its clients, and by other agents.
+    /// > Called by the master through a tunnel that the agent opens, and by other agents.
     package protocol ServiceProtocol: Reeve_V1_NodeFiles.StreamingServiceProtocol {
         /// Handle the "ReadLog" method.
         ///
@@ -742,6 +806,42 @@ extension Reeve_V1_NodeFiles {
             request: GRPCCore.ServerRequest<Reeve_V1_KeepDataRequest>,
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_KeepDataReply>
+
+        /// Handle the "ListData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists intact files, so that the master knows which tasks a job can reuse.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ListDataRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_ListDataReply` messages.
+        func listData(
+            request: GRPCCore.ServerRequest<Reeve_V1_ListDataRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ListDataReply>
+
+        /// Handle the "LinkData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Gives files a second name in another data set. Answers when that is durable.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_LinkDataRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_LinkDataReply` message.
+        func linkData(
+            request: GRPCCore.ServerRequest<Reeve_V1_LinkDataRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_LinkDataReply>
     }
 
     /// Simple service protocol for the "reeve.internal.v1.NodeFiles" service.
@@ -752,7 +852,7 @@ extension Reeve_V1_NodeFiles {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Read by the master on behalf of its clients, and by other agents.
+    /// > Called by the master through a tunnel that the agent opens, and by other agents.
     package protocol SimpleServiceProtocol: Reeve_V1_NodeFiles.ServiceProtocol {
         /// Handle the "ReadLog" method.
         ///
@@ -883,6 +983,43 @@ extension Reeve_V1_NodeFiles {
             request: Reeve_V1_KeepDataRequest,
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_KeepDataReply
+
+        /// Handle the "ListData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists intact files, so that the master knows which tasks a job can reuse.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_ListDataRequest` message.
+        ///   - response: A response stream of `Reeve_V1_ListDataReply` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func listData(
+            request: Reeve_V1_ListDataRequest,
+            response: GRPCCore.RPCWriter<Reeve_V1_ListDataReply>,
+            context: GRPCCore.ServerContext
+        ) async throws
+
+        /// Handle the "LinkData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Gives files a second name in another data set. Answers when that is durable.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_LinkDataRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_LinkDataReply` to respond with.
+        func linkData(
+            request: Reeve_V1_LinkDataRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_LinkDataReply
     }
 }
 
@@ -978,6 +1115,28 @@ extension Reeve_V1_NodeFiles.StreamingServiceProtocol {
                 )
             }
         )
+        router.registerHandler(
+            forMethod: Reeve_V1_NodeFiles.Method.ListData.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ListDataRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ListDataReply>(),
+            handler: { request, context in
+                try await self.listData(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
+            forMethod: Reeve_V1_NodeFiles.Method.LinkData.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_LinkDataRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_LinkDataReply>(),
+            handler: { request, context in
+                try await self.linkData(
+                    request: request,
+                    context: context
+                )
+            }
+        )
     }
 }
 
@@ -1066,6 +1225,28 @@ extension Reeve_V1_NodeFiles.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_KeepDataReply> {
         let response = try await self.keepData(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func listData(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_ListDataRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ListDataReply> {
+        let response = try await self.listData(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return response
+    }
+
+    package func linkData(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_LinkDataRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_LinkDataReply> {
+        let response = try await self.linkData(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -1187,6 +1368,36 @@ extension Reeve_V1_NodeFiles.SimpleServiceProtocol {
             metadata: [:]
         )
     }
+
+    package func listData(
+        request: GRPCCore.ServerRequest<Reeve_V1_ListDataRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_ListDataReply> {
+        return GRPCCore.StreamingServerResponse<Reeve_V1_ListDataReply>(
+            metadata: [:],
+            producer: { writer in
+                try await self.listData(
+                    request: request.message,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+
+    package func linkData(
+        request: GRPCCore.ServerRequest<Reeve_V1_LinkDataRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_LinkDataReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_LinkDataReply>(
+            message: try await self.linkData(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
 }
 
 // MARK: reeve.internal.v1.NodeFiles (client)
@@ -1200,7 +1411,7 @@ extension Reeve_V1_NodeFiles {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Read by the master on behalf of its clients, and by other agents.
+    /// > Called by the master through a tunnel that the agent opens, and by other agents.
     package protocol ClientProtocol: Sendable {
         /// Call the "ReadLog" method.
         ///
@@ -1369,6 +1580,52 @@ extension Reeve_V1_NodeFiles {
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_KeepDataReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
+
+        /// Call the "ListData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists intact files, so that the master knows which tasks a job can reuse.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ListDataRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_ListDataRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_ListDataReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func listData<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_ListDataRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ListDataRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ListDataReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_ListDataReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
+        /// Call the "LinkData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Gives files a second name in another data set. Answers when that is durable.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_LinkDataRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_LinkDataRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_LinkDataReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func linkData<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_LinkDataRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_LinkDataRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_LinkDataReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_LinkDataReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
     }
 
     /// Generated client for the "reeve.internal.v1.NodeFiles" service.
@@ -1379,7 +1636,7 @@ extension Reeve_V1_NodeFiles {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Read by the master on behalf of its clients, and by other agents.
+    /// > Called by the master through a tunnel that the agent opens, and by other agents.
     package struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 
@@ -1642,6 +1899,72 @@ extension Reeve_V1_NodeFiles {
                 onResponse: handleResponse
             )
         }
+
+        /// Call the "ListData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Lists intact files, so that the master knows which tasks a job can reuse.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_ListDataRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_ListDataRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_ListDataReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func listData<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_ListDataRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_ListDataRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_ListDataReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_ListDataReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.serverStreaming(
+                request: request,
+                descriptor: Reeve_V1_NodeFiles.Method.ListData.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
+        /// Call the "LinkData" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Gives files a second name in another data set. Answers when that is durable.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_LinkDataRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_LinkDataRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_LinkDataReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func linkData<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_LinkDataRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_LinkDataRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_LinkDataReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_LinkDataReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_NodeFiles.Method.LinkData.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
     }
 }
 
@@ -1855,6 +2178,62 @@ extension Reeve_V1_NodeFiles.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_KeepDataRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_KeepDataReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListData" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists intact files, so that the master knows which tasks a job can reuse.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_ListDataRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listData<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_ListDataRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_ListDataReply>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.listData(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_ListDataRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_ListDataReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "LinkData" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Gives files a second name in another data set. Answers when that is durable.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_LinkDataRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func linkData<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_LinkDataRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_LinkDataReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.linkData(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_LinkDataRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_LinkDataReply>(),
             options: options,
             onResponse: handleResponse
         )
@@ -2102,6 +2481,70 @@ extension Reeve_V1_NodeFiles.ClientProtocol {
             metadata: metadata
         )
         return try await self.keepData(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "ListData" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lists intact files, so that the master knows which tasks a job can reuse.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func listData<Result>(
+        _ message: Reeve_V1_ListDataRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_ListDataReply>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_ListDataRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.listData(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "LinkData" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Gives files a second name in another data set. Answers when that is durable.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func linkData<Result>(
+        _ message: Reeve_V1_LinkDataRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_LinkDataReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_LinkDataRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.linkData(
             request: request,
             options: options,
             onResponse: handleResponse

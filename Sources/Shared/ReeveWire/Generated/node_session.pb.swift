@@ -91,6 +91,15 @@ package nonisolated struct Reeve_V1_NodeDown: Sendable {
     set {message = .orders(newValue)}
   }
 
+  /// the ID of the master's request for a tunnel
+  package var tunnel: UInt64 {
+    get {
+      if case .tunnel(let v)? = message {return v}
+      return 0
+    }
+    set {message = .tunnel(newValue)}
+  }
+
   package var heartbeat: Reeve_V1_Heartbeat {
     get {
       if case .heartbeat(let v)? = message {return v}
@@ -104,6 +113,8 @@ package nonisolated struct Reeve_V1_NodeDown: Sendable {
   package nonisolated enum OneOf_Message: Equatable, Sendable {
     case welcome(Reeve_V1_NodeWelcome)
     case orders(Reeve_V1_NodeOrders)
+    /// the ID of the master's request for a tunnel
+    case tunnel(UInt64)
     case heartbeat(Reeve_V1_Heartbeat)
 
   }
@@ -142,7 +153,7 @@ package nonisolated struct Reeve_V1_NodeStatement: @unchecked Sendable {
     set {_uniqueStorage()._incarnation = newValue}
   }
 
-  /// where logs can be read
+  /// for other agents, as NODE@HOST:PORT
   package var address: String {
     get {_storage._address}
     set {_uniqueStorage()._address = newValue}
@@ -1294,6 +1305,89 @@ package nonisolated struct Reeve_V1_TaskFile: Sendable {
   package init() {}
 }
 
+package nonisolated struct Reeve_V1_ListDataRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// all files that its tasks have published
+  package var job: String = String()
+
+  /// more files
+  package var names: [String] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_ListDataReply: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var originals: Reeve_V1_DataColumns {
+    get {_originals ?? Reeve_V1_DataColumns()}
+    set {_originals = newValue}
+  }
+  /// Returns true if `originals` has been explicitly set.
+  package var hasOriginals: Bool {self._originals != nil}
+  /// Clears the value of `originals`. Subsequent reads from it will return its default value.
+  package mutating func clearOriginals() {self._originals = nil}
+
+  package var copies: Reeve_V1_DataColumns {
+    get {_copies ?? Reeve_V1_DataColumns()}
+    set {_copies = newValue}
+  }
+  /// Returns true if `copies` has been explicitly set.
+  package var hasCopies: Bool {self._copies != nil}
+  /// Clears the value of `copies`. Subsequent reads from it will return its default value.
+  package mutating func clearCopies() {self._copies = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _originals: Reeve_V1_DataColumns? = nil
+  fileprivate var _copies: Reeve_V1_DataColumns? = nil
+}
+
+package nonisolated struct Reeve_V1_LinkDataRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var items: Reeve_V1_DataColumns {
+    get {_items ?? Reeve_V1_DataColumns()}
+    set {_items = newValue}
+  }
+  /// Returns true if `items` has been explicitly set.
+  package var hasItems: Bool {self._items != nil}
+  /// Clears the value of `items`. Subsequent reads from it will return its default value.
+  package mutating func clearItems() {self._items = nil}
+
+  package var job: String = String()
+
+  /// the object storage has the files already
+  package var stored: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _items: Reeve_V1_DataColumns? = nil
+}
+
+package nonisolated struct Reeve_V1_LinkDataReply: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
@@ -1384,7 +1478,7 @@ nonisolated extension Reeve_V1_NodeUp: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeDown"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}welcome\0\u{1}orders\0\u{1}heartbeat\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}welcome\0\u{1}orders\0\u{1}heartbeat\0\u{2}9tunnel\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1431,6 +1525,14 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
           self.message = .heartbeat(v)
         }
       }()
+      case 60: try {
+        var v: UInt64?
+        try decoder.decodeSingularFixed64Field(value: &v)
+        if let v = v {
+          if self.message != nil {try decoder.handleConflictingOneOf()}
+          self.message = .tunnel(v)
+        }
+      }()
       default: break
       }
     }
@@ -1453,6 +1555,10 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
     case .heartbeat?: try {
       guard case .heartbeat(let v)? = self.message else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .tunnel?: try {
+      guard case .tunnel(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularFixed64Field(value: v, fieldNumber: 60)
     }()
     case nil: break
     }
@@ -3382,4 +3488,141 @@ nonisolated extension Reeve_V1_TaskFile: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_TaskFile.Kind: SwiftProtobuf._ProtoNameProviding {
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FILE\0\u{1}DIRECTORY\0\u{1}LINK\0\u{1}OTHER\0")
+}
+
+nonisolated extension Reeve_V1_ListDataRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListDataRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}names\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.job) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.job.isEmpty {
+      try visitor.visitSingularStringField(value: self.job, fieldNumber: 1)
+    }
+    if !self.names.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ListDataRequest, rhs: Reeve_V1_ListDataRequest) -> Bool {
+    if lhs.job != rhs.job {return false}
+    if lhs.names != rhs.names {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ListDataReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ListDataReply"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}originals\0\u{1}copies\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._originals) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._copies) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._originals {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._copies {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ListDataReply, rhs: Reeve_V1_ListDataReply) -> Bool {
+    if lhs._originals != rhs._originals {return false}
+    if lhs._copies != rhs._copies {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_LinkDataRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LinkDataRequest"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}items\0\u{1}job\0\u{1}stored\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._items) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.job) }()
+      case 3: try { try decoder.decodeSingularBoolField(value: &self.stored) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._items {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.job.isEmpty {
+      try visitor.visitSingularStringField(value: self.job, fieldNumber: 2)
+    }
+    if self.stored != false {
+      try visitor.visitSingularBoolField(value: self.stored, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_LinkDataRequest, rhs: Reeve_V1_LinkDataRequest) -> Bool {
+    if lhs._items != rhs._items {return false}
+    if lhs.job != rhs.job {return false}
+    if lhs.stored != rhs.stored {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_LinkDataReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LinkDataReply"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap()
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    // Load everything into unknown fields
+    while try decoder.nextFieldNumber() != nil {}
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_LinkDataReply, rhs: Reeve_V1_LinkDataReply) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
 }

@@ -100,6 +100,14 @@ package nonisolated struct Reeve_V1_RackDown: Sendable {
     set {message = .orders(newValue)}
   }
 
+  package var tunnels: Reeve_V1_TunnelRequests {
+    get {
+      if case .tunnels(let v)? = message {return v}
+      return Reeve_V1_TunnelRequests()
+    }
+    set {message = .tunnels(newValue)}
+  }
+
   package var heartbeat: Reeve_V1_Heartbeat {
     get {
       if case .heartbeat(let v)? = message {return v}
@@ -113,9 +121,24 @@ package nonisolated struct Reeve_V1_RackDown: Sendable {
   package nonisolated enum OneOf_Message: Equatable, Sendable {
     case assignment(Reeve_V1_RackAssignment)
     case orders(Reeve_V1_RackOrders)
+    case tunnels(Reeve_V1_TunnelRequests)
     case heartbeat(Reeve_V1_Heartbeat)
 
   }
+
+  package init() {}
+}
+
+/// Asks agents to open tunnels. All racks get it, until the tunnels are open.
+package nonisolated struct Reeve_V1_TunnelRequests: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// by node; a repeated request has the same ID
+  package var ids: Dictionary<UInt32,UInt64> = [:]
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 }
@@ -127,6 +150,9 @@ package nonisolated struct Reeve_V1_Heartbeat: Sendable {
 
   /// from a rack: it has no master, so the node may have been moved
   package var withoutMaster: Bool = false
+
+  /// to a rack or a node: the addresses of the current masters, comma-separated
+  package var masters: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -154,6 +180,9 @@ package nonisolated struct Reeve_V1_RackHello: Sendable {
 
   /// RackHello.Claim
   package var claim: UInt32 = 0
+
+  /// the additional silence that a slow link to the master can cause
+  package var allowanceMicros: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -648,6 +677,12 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
+  /// these and later launches use no template of an earlier message
+  package var dropsTemplates: Bool {
+    get {_storage._dropsTemplates}
+    set {_uniqueStorage()._dropsTemplates = newValue}
+  }
+
   /// counts the batches of launches of this session; 0: no launches
   package var batch: UInt64 {
     get {_storage._batch}
@@ -1125,7 +1160,7 @@ nonisolated extension Reeve_V1_RackUp: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Reeve_V1_RackDown: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackDown"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}assignment\0\u{1}orders\0\u{1}heartbeat\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}assignment\0\u{1}orders\0\u{1}heartbeat\0\u{2}9tunnels\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1172,6 +1207,19 @@ nonisolated extension Reeve_V1_RackDown: SwiftProtobuf.Message, SwiftProtobuf._M
           self.message = .heartbeat(v)
         }
       }()
+      case 60: try {
+        var v: Reeve_V1_TunnelRequests?
+        var hadOneofValue = false
+        if let current = self.message {
+          hadOneofValue = true
+          if case .tunnels(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.message = .tunnels(v)
+        }
+      }()
       default: break
       }
     }
@@ -1195,6 +1243,10 @@ nonisolated extension Reeve_V1_RackDown: SwiftProtobuf.Message, SwiftProtobuf._M
       guard case .heartbeat(let v)? = self.message else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     }()
+    case .tunnels?: try {
+      guard case .tunnels(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 60)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -1207,9 +1259,39 @@ nonisolated extension Reeve_V1_RackDown: SwiftProtobuf.Message, SwiftProtobuf._M
   }
 }
 
+nonisolated extension Reeve_V1_TunnelRequests: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".TunnelRequests"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ids\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufUInt32,SwiftProtobuf.ProtobufFixed64>.self, value: &self.ids) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.ids.isEmpty {
+      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufUInt32,SwiftProtobuf.ProtobufFixed64>.self, value: self.ids, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_TunnelRequests, rhs: Reeve_V1_TunnelRequests) -> Bool {
+    if lhs.ids != rhs.ids {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension Reeve_V1_Heartbeat: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Heartbeat"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}without_master\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}without_master\0\u{1}masters\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1218,6 +1300,7 @@ nonisolated extension Reeve_V1_Heartbeat: SwiftProtobuf.Message, SwiftProtobuf._
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularBoolField(value: &self.withoutMaster) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.masters) }()
       default: break
       }
     }
@@ -1227,11 +1310,15 @@ nonisolated extension Reeve_V1_Heartbeat: SwiftProtobuf.Message, SwiftProtobuf._
     if self.withoutMaster != false {
       try visitor.visitSingularBoolField(value: self.withoutMaster, fieldNumber: 1)
     }
+    if !self.masters.isEmpty {
+      try visitor.visitSingularStringField(value: self.masters, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_Heartbeat, rhs: Reeve_V1_Heartbeat) -> Bool {
     if lhs.withoutMaster != rhs.withoutMaster {return false}
+    if lhs.masters != rhs.masters {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1239,7 +1326,7 @@ nonisolated extension Reeve_V1_Heartbeat: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_RackHello: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackHello"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}rack\0\u{1}address\0\u{1}incarnation\0\u{1}claim\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}protocol\0\u{1}cluster\0\u{1}rack\0\u{1}address\0\u{1}incarnation\0\u{1}claim\0\u{3}allowance_micros\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1253,6 +1340,7 @@ nonisolated extension Reeve_V1_RackHello: SwiftProtobuf.Message, SwiftProtobuf._
       case 4: try { try decoder.decodeSingularStringField(value: &self.address) }()
       case 5: try { try decoder.decodeSingularFixed64Field(value: &self.incarnation) }()
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.claim) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.allowanceMicros) }()
       default: break
       }
     }
@@ -1277,6 +1365,9 @@ nonisolated extension Reeve_V1_RackHello: SwiftProtobuf.Message, SwiftProtobuf._
     if self.claim != 0 {
       try visitor.visitSingularUInt32Field(value: self.claim, fieldNumber: 6)
     }
+    if self.allowanceMicros != 0 {
+      try visitor.visitSingularUInt32Field(value: self.allowanceMicros, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1287,6 +1378,7 @@ nonisolated extension Reeve_V1_RackHello: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.address != rhs.address {return false}
     if lhs.incarnation != rhs.incarnation {return false}
     if lhs.claim != rhs.claim {return false}
+    if lhs.allowanceMicros != rhs.allowanceMicros {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2081,9 +2173,10 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}reserved\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0\u{3}recorded_power_cuts\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}reserved\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0\u{3}recorded_power_cuts\0\u{4}Y\u{1}drops_templates\0")
 
   fileprivate class _StorageClass {
+    var _dropsTemplates: Bool = false
     var _batch: UInt64 = 0
     var _launches: Reeve_V1_LaunchColumns? = nil
     var _kills: Reeve_V1_KillColumns? = nil
@@ -2114,6 +2207,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
     private init() {}
 
     init(copying source: _StorageClass) {
+      _dropsTemplates = source._dropsTemplates
       _batch = source._batch
       _launches = source._launches
       _kills = source._kills
@@ -2172,6 +2266,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 20: try { try decoder.decodeSingularMessageField(value: &_storage._data) }()
         case 30: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._removals) }()
         case 31: try { try decoder.decodeRepeatedMessageField(value: &_storage._recordedPowerCuts) }()
+        case 120: try { try decoder.decodeSingularBoolField(value: &_storage._dropsTemplates) }()
         default: break
         }
       }
@@ -2244,6 +2339,9 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if !_storage._recordedPowerCuts.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._recordedPowerCuts, fieldNumber: 31)
       }
+      if _storage._dropsTemplates != false {
+        try visitor.visitSingularBoolField(value: _storage._dropsTemplates, fieldNumber: 120)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2253,6 +2351,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
         let rhs_storage = _args.1
+        if _storage._dropsTemplates != rhs_storage._dropsTemplates {return false}
         if _storage._batch != rhs_storage._batch {return false}
         if _storage._launches != rhs_storage._launches {return false}
         if _storage._kills != rhs_storage._kills {return false}

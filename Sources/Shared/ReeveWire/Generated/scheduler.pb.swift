@@ -8,6 +8,11 @@
 // For information on using the generated types, please see the documentation:
 //   https://github.com/apple/swift-protobuf/
 
+#if canImport(FoundationEssentials)
+package import FoundationEssentials
+#else
+package import Foundation
+#endif
 package import SwiftProtobuf
 
 // If the compiler emits an error on this type, it is because this file
@@ -33,6 +38,9 @@ package nonisolated struct Reeve_V1_SubmitRequest: Sendable {
   package var hasJob: Bool {self._job != nil}
   /// Clears the value of `job`. Subsequent reads from it will return its default value.
   package mutating func clearJob() {self._job = nil}
+
+  /// an encoded reeve.api.v1.ResumeOptions. Empty: none
+  package var resume: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -98,6 +106,9 @@ package nonisolated struct Reeve_V1_SubmitCommit: Sendable {
   /// the total number, to detect a truncated stream
   package var tasks: UInt64 = 0
 
+  /// an encoded reeve.api.v1.ResumeOptions. Empty: none
+  package var resume: Data = Data()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -124,6 +135,9 @@ package nonisolated struct Reeve_V1_SubmitReply: Sendable {
   package var hasProblem: Bool {self._problem != nil}
   /// Clears the value of `problem`. Subsequent reads from it will return its default value.
   package mutating func clearProblem() {self._problem = nil}
+
+  /// an encoded reeve.api.v1.ResumeReport
+  package var resumeReport: Data = Data()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -215,7 +229,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SubmitRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{2}E\u{1}resume\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -224,6 +238,7 @@ nonisolated extension Reeve_V1_SubmitRequest: SwiftProtobuf.Message, SwiftProtob
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._job) }()
+      case 70: try { try decoder.decodeSingularBytesField(value: &self.resume) }()
       default: break
       }
     }
@@ -237,11 +252,15 @@ nonisolated extension Reeve_V1_SubmitRequest: SwiftProtobuf.Message, SwiftProtob
     try { if let v = self._job {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
+    if !self.resume.isEmpty {
+      try visitor.visitSingularBytesField(value: self.resume, fieldNumber: 70)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_SubmitRequest, rhs: Reeve_V1_SubmitRequest) -> Bool {
     if lhs._job != rhs._job {return false}
+    if lhs.resume != rhs.resume {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -333,7 +352,7 @@ nonisolated extension Reeve_V1_SubmitChunk: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_SubmitCommit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitCommit"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{2}E\u{1}resume\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -342,6 +361,7 @@ nonisolated extension Reeve_V1_SubmitCommit: SwiftProtobuf.Message, SwiftProtobu
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularUInt64Field(value: &self.tasks) }()
+      case 70: try { try decoder.decodeSingularBytesField(value: &self.resume) }()
       default: break
       }
     }
@@ -351,11 +371,15 @@ nonisolated extension Reeve_V1_SubmitCommit: SwiftProtobuf.Message, SwiftProtobu
     if self.tasks != 0 {
       try visitor.visitSingularUInt64Field(value: self.tasks, fieldNumber: 1)
     }
+    if !self.resume.isEmpty {
+      try visitor.visitSingularBytesField(value: self.resume, fieldNumber: 70)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_SubmitCommit, rhs: Reeve_V1_SubmitCommit) -> Bool {
     if lhs.tasks != rhs.tasks {return false}
+    if lhs.resume != rhs.resume {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -363,7 +387,7 @@ nonisolated extension Reeve_V1_SubmitCommit: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitReply"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}tasks\0\u{1}known\0\u{1}problem\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}tasks\0\u{1}known\0\u{1}problem\0\u{4}B\u{1}resume_report\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -375,6 +399,7 @@ nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.tasks) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.known) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._problem) }()
+      case 70: try { try decoder.decodeSingularBytesField(value: &self.resumeReport) }()
       default: break
       }
     }
@@ -397,6 +422,9 @@ nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._problem {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if !self.resumeReport.isEmpty {
+      try visitor.visitSingularBytesField(value: self.resumeReport, fieldNumber: 70)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -405,6 +433,7 @@ nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.tasks != rhs.tasks {return false}
     if lhs.known != rhs.known {return false}
     if lhs._problem != rhs._problem {return false}
+    if lhs.resumeReport != rhs.resumeReport {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

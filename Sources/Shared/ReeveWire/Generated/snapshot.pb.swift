@@ -252,6 +252,64 @@ package nonisolated struct Reeve_V1_SnapshotHead: @unchecked Sendable {
     set {_uniqueStorage()._blockedNames = newValue}
   }
 
+  /// in the order of their numbers
+  package var resizedTemplates: [Reeve_V1_ResizedTemplate] {
+    get {_storage._resizedTemplates}
+    set {_uniqueStorage()._resizedTemplates = newValue}
+  }
+
+  package var lostOutputs: Reeve_V1_LostOutputs {
+    get {_storage._lostOutputs ?? Reeve_V1_LostOutputs()}
+    set {_uniqueStorage()._lostOutputs = newValue}
+  }
+  /// Returns true if `lostOutputs` has been explicitly set.
+  package var hasLostOutputs: Bool {_storage._lostOutputs != nil}
+  /// Clears the value of `lostOutputs`. Subsequent reads from it will return its default value.
+  package mutating func clearLostOutputs() {_uniqueStorage()._lostOutputs = nil}
+
+  /// sorted by user and role
+  package var ledger: [Reeve_V1_UsageSeries] {
+    get {_storage._ledger}
+    set {_uniqueStorage()._ledger = newValue}
+  }
+
+  package var limits: [Reeve_V1_LimitChange] {
+    get {_storage._limits}
+    set {_uniqueStorage()._limits = newValue}
+  }
+
+  /// tasks that ended without success; the index is the number of their reason
+  package var unsuccessful: [UInt64] {
+    get {_storage._unsuccessful}
+    set {_uniqueStorage()._unsuccessful = newValue}
+  }
+
+  package var nextJob: UInt32 {
+    get {_storage._nextJob}
+    set {_uniqueStorage()._nextJob = newValue}
+  }
+
+  package var nextTask: UInt64 {
+    get {_storage._nextTask}
+    set {_uniqueStorage()._nextTask = newValue}
+  }
+
+  package var nextTemplate: UInt32 {
+    get {_storage._nextTemplate}
+    set {_uniqueStorage()._nextTemplate = newValue}
+  }
+
+  package var nextFramework: UInt32 {
+    get {_storage._nextFramework}
+    set {_uniqueStorage()._nextFramework = newValue}
+  }
+
+  /// Archived and forgotten jobs, their dependency failures, and their succeeded, failed, cancelled and skipped tasks.
+  package var removed: [UInt64] {
+    get {_storage._removed}
+    set {_uniqueStorage()._removed = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -405,6 +463,9 @@ package nonisolated struct Reeve_V1_SnapshotJobs: Sendable {
 
   package var lastStatuses: [Int32] = []
 
+  /// The reasons for which tasks of each job have ended, with one bit per reason.
+  package var reasonSets: [UInt64] = []
+
   /// sparse
   package var priorities: [Reeve_V1_SnapshotPriority] = []
 
@@ -415,13 +476,15 @@ package nonisolated struct Reeve_V1_SnapshotJobs: Sendable {
   package var closed: [Reeve_V1_SnapshotClosed] = []
 
   /// sparse
-  package var memorySteps: [Reeve_V1_SnapshotMemoryStep] = []
+  package var resized: [Reeve_V1_SnapshotResized] = []
 
   /// the indices of jobs in which ended tasks were retried
   package var reopened: [UInt32] = []
 
   /// sparse
   package var localities: [Reeve_V1_SnapshotLocality] = []
+
+  package var usages: [Reeve_V1_UsageSum] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -489,8 +552,33 @@ package nonisolated struct Reeve_V1_SnapshotPriority: Sendable {
   package init() {}
 }
 
-/// Tasks that have run out of memory, and their current memory step.
-package nonisolated struct Reeve_V1_SnapshotMemoryStep: Sendable {
+package nonisolated struct Reeve_V1_ResizedTemplate: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var number: UInt32 = 0
+
+  package var base: UInt32 = 0
+
+  package var change: Reeve_V1_ResourceChange {
+    get {_change ?? Reeve_V1_ResourceChange()}
+    set {_change = newValue}
+  }
+  /// Returns true if `change` has been explicitly set.
+  package var hasChange: Bool {self._change != nil}
+  /// Clears the value of `change`. Subsequent reads from it will return its default value.
+  package mutating func clearChange() {self._change = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _change: Reeve_V1_ResourceChange? = nil
+}
+
+/// Tasks with other resources than submitted.
+package nonisolated struct Reeve_V1_SnapshotResized: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
@@ -502,7 +590,7 @@ package nonisolated struct Reeve_V1_SnapshotMemoryStep: Sendable {
 
   package var count: UInt32 = 0
 
-  package var step: UInt32 = 0
+  package var template: UInt32 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -599,6 +687,8 @@ package nonisolated struct Reeve_V1_SnapshotSetbacks: Sendable {
 
   /// sparse
   package var past: [Reeve_V1_SnapshotPast] = []
+
+  package var lostMicros: [Int64] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -720,6 +810,171 @@ package nonisolated struct Reeve_V1_EpochTasks: Sendable {
   package init() {}
 
   fileprivate var _tasks: Reeve_V1_TaskRuns? = nil
+}
+
+/// A finished job outside the master's state.
+package nonisolated struct Reeve_V1_ArchivedJob: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var parts: Reeve_V1_SnapshotJobs {
+    get {_storage._parts ?? Reeve_V1_SnapshotJobs()}
+    set {_uniqueStorage()._parts = newValue}
+  }
+  /// Returns true if `parts` has been explicitly set.
+  package var hasParts: Bool {_storage._parts != nil}
+  /// Clears the value of `parts`. Subsequent reads from it will return its default value.
+  package mutating func clearParts() {_uniqueStorage()._parts = nil}
+
+  /// absent: the queue
+  package var framework: Reeve_V1_SnapshotFramework {
+    get {_storage._framework ?? Reeve_V1_SnapshotFramework()}
+    set {_uniqueStorage()._framework = newValue}
+  }
+  /// Returns true if `framework` has been explicitly set.
+  package var hasFramework: Bool {_storage._framework != nil}
+  /// Clears the value of `framework`. Subsequent reads from it will return its default value.
+  package mutating func clearFramework() {_uniqueStorage()._framework = nil}
+
+  /// jobs that share reused results with this one
+  package var relatives: [UInt32] {
+    get {_storage._relatives}
+    set {_uniqueStorage()._relatives = newValue}
+  }
+
+  package var resizedTemplates: [Reeve_V1_ResizedTemplate] {
+    get {_storage._resizedTemplates}
+    set {_uniqueStorage()._resizedTemplates = newValue}
+  }
+
+  package var outputs: Reeve_V1_SnapshotOutputs {
+    get {_storage._outputs ?? Reeve_V1_SnapshotOutputs()}
+    set {_uniqueStorage()._outputs = newValue}
+  }
+  /// Returns true if `outputs` has been explicitly set.
+  package var hasOutputs: Bool {_storage._outputs != nil}
+  /// Clears the value of `outputs`. Subsequent reads from it will return its default value.
+  package mutating func clearOutputs() {_uniqueStorage()._outputs = nil}
+
+  package var lostOutputs: Reeve_V1_LostOutputs {
+    get {_storage._lostOutputs ?? Reeve_V1_LostOutputs()}
+    set {_uniqueStorage()._lostOutputs = newValue}
+  }
+  /// Returns true if `lostOutputs` has been explicitly set.
+  package var hasLostOutputs: Bool {_storage._lostOutputs != nil}
+  /// Clears the value of `lostOutputs`. Subsequent reads from it will return its default value.
+  package mutating func clearLostOutputs() {_uniqueStorage()._lostOutputs = nil}
+
+  package var cancellations: [Reeve_V1_CommandRecord] {
+    get {_storage._cancellations}
+    set {_uniqueStorage()._cancellations = newValue}
+  }
+
+  package var writes: [Reeve_V1_SnapshotNodeWrites] {
+    get {_storage._writes}
+    set {_uniqueStorage()._writes = newValue}
+  }
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+package nonisolated struct Reeve_V1_UsageSum: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Seconds; requested CPU, memory and GPU; wasted ones; used CPU and memory. Empty: all are 0.
+  package var amounts: [Double] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_UsageSeries: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var user: String = String()
+
+  package var role: String = String()
+
+  /// sorted
+  package var periods: [Reeve_V1_UsagePeriod] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_UsagePeriod: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// since 1970
+  package var firstDay: UInt32 = 0
+
+  package var dayCount: UInt32 = 0
+
+  package var total: Reeve_V1_UsageSum {
+    get {_total ?? Reeve_V1_UsageSum()}
+    set {_total = newValue}
+  }
+  /// Returns true if `total` has been explicitly set.
+  package var hasTotal: Bool {self._total != nil}
+  /// Clears the value of `total`. Subsequent reads from it will return its default value.
+  package mutating func clearTotal() {self._total = nil}
+
+  package var unlabelled: Reeve_V1_UsageSum {
+    get {_unlabelled ?? Reeve_V1_UsageSum()}
+    set {_unlabelled = newValue}
+  }
+  /// Returns true if `unlabelled` has been explicitly set.
+  package var hasUnlabelled: Bool {self._unlabelled != nil}
+  /// Clears the value of `unlabelled`. Subsequent reads from it will return its default value.
+  package mutating func clearUnlabelled() {self._unlabelled = nil}
+
+  /// sorted
+  package var labels: [Reeve_V1_LabelUsage] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _total: Reeve_V1_UsageSum? = nil
+  fileprivate var _unlabelled: Reeve_V1_UsageSum? = nil
+}
+
+package nonisolated struct Reeve_V1_LabelUsage: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var value: String = String()
+
+  package var sum: Reeve_V1_UsageSum {
+    get {_sum ?? Reeve_V1_UsageSum()}
+    set {_sum = newValue}
+  }
+  /// Returns true if `sum` has been explicitly set.
+  package var hasSum: Bool {self._sum != nil}
+  /// Clears the value of `sum`. Subsequent reads from it will return its default value.
+  package mutating func clearSum() {self._sum = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _sum: Reeve_V1_UsageSum? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -961,7 +1216,7 @@ nonisolated extension Reeve_V1_SnapshotCancellations: SwiftProtobuf.Message, Swi
 
 nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotHead"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{2}\u{b}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{4};last_job_id\0\u{2}\u{a}credentials\0\u{3}blocked_names\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{2}\u{b}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{2}\u{9}ledger\0\u{2}\u{1f}limits\0\u{4}\u{13}last_job_id\0\u{2}\u{a}credentials\0\u{3}blocked_names\0\u{4}\u{13}next_job\0\u{3}next_task\0\u{3}next_template\0\u{3}next_framework\0\u{1}removed\0\u{4}\u{1a}resized_templates\0\u{3}lost_outputs\0\u{1}unsuccessful\0")
 
   fileprivate class _StorageClass {
     var _term: UInt32 = 0
@@ -980,6 +1235,16 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
     var _lastJobID: UInt64 = 0
     var _credentials: [Reeve_V1_CredentialRecord] = []
     var _blockedNames: [String] = []
+    var _resizedTemplates: [Reeve_V1_ResizedTemplate] = []
+    var _lostOutputs: Reeve_V1_LostOutputs? = nil
+    var _ledger: [Reeve_V1_UsageSeries] = []
+    var _limits: [Reeve_V1_LimitChange] = []
+    var _unsuccessful: [UInt64] = []
+    var _nextJob: UInt32 = 0
+    var _nextTask: UInt64 = 0
+    var _nextTemplate: UInt32 = 0
+    var _nextFramework: UInt32 = 0
+    var _removed: [UInt64] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1006,6 +1271,16 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       _lastJobID = source._lastJobID
       _credentials = source._credentials
       _blockedNames = source._blockedNames
+      _resizedTemplates = source._resizedTemplates
+      _lostOutputs = source._lostOutputs
+      _ledger = source._ledger
+      _limits = source._limits
+      _unsuccessful = source._unsuccessful
+      _nextJob = source._nextJob
+      _nextTask = source._nextTask
+      _nextTemplate = source._nextTemplate
+      _nextFramework = source._nextFramework
+      _removed = source._removed
     }
   }
 
@@ -1037,9 +1312,19 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         case 21: try { try decoder.decodeRepeatedMessageField(value: &_storage._roles) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._policy) }()
         case 31: try { try decoder.decodeSingularMessageField(value: &_storage._runTimes) }()
+        case 40: try { try decoder.decodeRepeatedMessageField(value: &_storage._ledger) }()
+        case 71: try { try decoder.decodeRepeatedMessageField(value: &_storage._limits) }()
         case 90: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastJobID) }()
         case 100: try { try decoder.decodeRepeatedMessageField(value: &_storage._credentials) }()
         case 101: try { try decoder.decodeRepeatedStringField(value: &_storage._blockedNames) }()
+        case 120: try { try decoder.decodeSingularUInt32Field(value: &_storage._nextJob) }()
+        case 121: try { try decoder.decodeSingularUInt64Field(value: &_storage._nextTask) }()
+        case 122: try { try decoder.decodeSingularUInt32Field(value: &_storage._nextTemplate) }()
+        case 123: try { try decoder.decodeSingularUInt32Field(value: &_storage._nextFramework) }()
+        case 124: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._removed) }()
+        case 150: try { try decoder.decodeRepeatedMessageField(value: &_storage._resizedTemplates) }()
+        case 151: try { try decoder.decodeSingularMessageField(value: &_storage._lostOutputs) }()
+        case 152: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._unsuccessful) }()
         default: break
         }
       }
@@ -1091,6 +1376,12 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._runTimes {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 31)
       } }()
+      if !_storage._ledger.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._ledger, fieldNumber: 40)
+      }
+      if !_storage._limits.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._limits, fieldNumber: 71)
+      }
       if _storage._lastJobID != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._lastJobID, fieldNumber: 90)
       }
@@ -1099,6 +1390,30 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       }
       if !_storage._blockedNames.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._blockedNames, fieldNumber: 101)
+      }
+      if _storage._nextJob != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._nextJob, fieldNumber: 120)
+      }
+      if _storage._nextTask != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._nextTask, fieldNumber: 121)
+      }
+      if _storage._nextTemplate != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._nextTemplate, fieldNumber: 122)
+      }
+      if _storage._nextFramework != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._nextFramework, fieldNumber: 123)
+      }
+      if !_storage._removed.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._removed, fieldNumber: 124)
+      }
+      if !_storage._resizedTemplates.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._resizedTemplates, fieldNumber: 150)
+      }
+      try { if let v = _storage._lostOutputs {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 151)
+      } }()
+      if !_storage._unsuccessful.isEmpty {
+        try visitor.visitPackedUInt64Field(value: _storage._unsuccessful, fieldNumber: 152)
       }
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -1125,6 +1440,16 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         if _storage._lastJobID != rhs_storage._lastJobID {return false}
         if _storage._credentials != rhs_storage._credentials {return false}
         if _storage._blockedNames != rhs_storage._blockedNames {return false}
+        if _storage._resizedTemplates != rhs_storage._resizedTemplates {return false}
+        if _storage._lostOutputs != rhs_storage._lostOutputs {return false}
+        if _storage._ledger != rhs_storage._ledger {return false}
+        if _storage._limits != rhs_storage._limits {return false}
+        if _storage._unsuccessful != rhs_storage._unsuccessful {return false}
+        if _storage._nextJob != rhs_storage._nextJob {return false}
+        if _storage._nextTask != rhs_storage._nextTask {return false}
+        if _storage._nextTemplate != rhs_storage._nextTemplate {return false}
+        if _storage._nextFramework != rhs_storage._nextFramework {return false}
+        if _storage._removed != rhs_storage._removed {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1349,7 +1674,7 @@ nonisolated extension Reeve_V1_SnapshotNode: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotJobs"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{3}ended_micros\0\u{1}states\0\u{3}last_reasons\0\u{3}last_statuses\0\u{1}priorities\0\u{3}called_off\0\u{1}closed\0\u{3}memory_steps\0\u{1}reopened\0\u{1}localities\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}jobs\0\u{3}ended_micros\0\u{1}states\0\u{3}last_reasons\0\u{3}last_statuses\0\u{1}priorities\0\u{3}called_off\0\u{1}closed\0\u{1}resized\0\u{1}reopened\0\u{1}localities\0\u{2}\u{1d}usages\0\u{4}2reason_sets\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1365,9 +1690,11 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.priorities) }()
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.calledOff) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.closed) }()
-      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.memorySteps) }()
+      case 9: try { try decoder.decodeRepeatedMessageField(value: &self.resized) }()
       case 10: try { try decoder.decodeRepeatedUInt32Field(value: &self.reopened) }()
       case 11: try { try decoder.decodeRepeatedMessageField(value: &self.localities) }()
+      case 40: try { try decoder.decodeRepeatedMessageField(value: &self.usages) }()
+      case 90: try { try decoder.decodeRepeatedUInt64Field(value: &self.reasonSets) }()
       default: break
       }
     }
@@ -1398,14 +1725,20 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
     if !self.closed.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.closed, fieldNumber: 8)
     }
-    if !self.memorySteps.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.memorySteps, fieldNumber: 9)
+    if !self.resized.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.resized, fieldNumber: 9)
     }
     if !self.reopened.isEmpty {
       try visitor.visitPackedUInt32Field(value: self.reopened, fieldNumber: 10)
     }
     if !self.localities.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.localities, fieldNumber: 11)
+    }
+    if !self.usages.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.usages, fieldNumber: 40)
+    }
+    if !self.reasonSets.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.reasonSets, fieldNumber: 90)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1416,12 +1749,14 @@ nonisolated extension Reeve_V1_SnapshotJobs: SwiftProtobuf.Message, SwiftProtobu
     if lhs.states != rhs.states {return false}
     if lhs.lastReasons != rhs.lastReasons {return false}
     if lhs.lastStatuses != rhs.lastStatuses {return false}
+    if lhs.reasonSets != rhs.reasonSets {return false}
     if lhs.priorities != rhs.priorities {return false}
     if lhs.calledOff != rhs.calledOff {return false}
     if lhs.closed != rhs.closed {return false}
-    if lhs.memorySteps != rhs.memorySteps {return false}
+    if lhs.resized != rhs.resized {return false}
     if lhs.reopened != rhs.reopened {return false}
     if lhs.localities != rhs.localities {return false}
+    if lhs.usages != rhs.usages {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1551,9 +1886,53 @@ nonisolated extension Reeve_V1_SnapshotPriority: SwiftProtobuf.Message, SwiftPro
   }
 }
 
-nonisolated extension Reeve_V1_SnapshotMemoryStep: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".SnapshotMemoryStep"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}first\0\u{1}count\0\u{1}step\0")
+nonisolated extension Reeve_V1_ResizedTemplate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ResizedTemplate"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}number\0\u{1}base\0\u{1}change\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.number) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.base) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._change) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.number != 0 {
+      try visitor.visitSingularUInt32Field(value: self.number, fieldNumber: 1)
+    }
+    if self.base != 0 {
+      try visitor.visitSingularUInt32Field(value: self.base, fieldNumber: 2)
+    }
+    try { if let v = self._change {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ResizedTemplate, rhs: Reeve_V1_ResizedTemplate) -> Bool {
+    if lhs.number != rhs.number {return false}
+    if lhs.base != rhs.base {return false}
+    if lhs._change != rhs._change {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_SnapshotResized: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SnapshotResized"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}job\0\u{1}first\0\u{1}count\0\u{1}template\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1564,7 +1943,7 @@ nonisolated extension Reeve_V1_SnapshotMemoryStep: SwiftProtobuf.Message, SwiftP
       case 1: try { try decoder.decodeSingularUInt32Field(value: &self.job) }()
       case 2: try { try decoder.decodeSingularUInt32Field(value: &self.first) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
-      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.template) }()
       default: break
       }
     }
@@ -1580,17 +1959,17 @@ nonisolated extension Reeve_V1_SnapshotMemoryStep: SwiftProtobuf.Message, SwiftP
     if self.count != 0 {
       try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 3)
     }
-    if self.step != 0 {
-      try visitor.visitSingularUInt32Field(value: self.step, fieldNumber: 4)
+    if self.template != 0 {
+      try visitor.visitSingularUInt32Field(value: self.template, fieldNumber: 4)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_SnapshotMemoryStep, rhs: Reeve_V1_SnapshotMemoryStep) -> Bool {
+  package static func ==(lhs: Reeve_V1_SnapshotResized, rhs: Reeve_V1_SnapshotResized) -> Bool {
     if lhs.job != rhs.job {return false}
     if lhs.first != rhs.first {return false}
     if lhs.count != rhs.count {return false}
-    if lhs.step != rhs.step {return false}
+    if lhs.template != rhs.template {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1722,7 +2101,7 @@ nonisolated extension Reeve_V1_SnapshotActive: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotSetbacks"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}attempts\0\u{1}losses\0\u{1}retries\0\u{3}retried_micros\0\u{1}reasons\0\u{1}statuses\0\u{1}preemptions\0\u{1}preemptors\0\u{2}\u{1f}past\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}attempts\0\u{1}losses\0\u{1}retries\0\u{3}retried_micros\0\u{1}reasons\0\u{1}statuses\0\u{1}preemptions\0\u{1}preemptors\0\u{2}\u{1f}past\0\u{3}lost_micros\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1740,6 +2119,7 @@ nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftPro
       case 8: try { try decoder.decodeRepeatedUInt32Field(value: &self.preemptions) }()
       case 9: try { try decoder.decodeRepeatedUInt64Field(value: &self.preemptors) }()
       case 40: try { try decoder.decodeRepeatedMessageField(value: &self.past) }()
+      case 41: try { try decoder.decodeRepeatedInt64Field(value: &self.lostMicros) }()
       default: break
       }
     }
@@ -1776,6 +2156,9 @@ nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftPro
     if !self.past.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.past, fieldNumber: 40)
     }
+    if !self.lostMicros.isEmpty {
+      try visitor.visitPackedInt64Field(value: self.lostMicros, fieldNumber: 41)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1790,6 +2173,7 @@ nonisolated extension Reeve_V1_SnapshotSetbacks: SwiftProtobuf.Message, SwiftPro
     if lhs.preemptions != rhs.preemptions {return false}
     if lhs.preemptors != rhs.preemptors {return false}
     if lhs.past != rhs.past {return false}
+    if lhs.lostMicros != rhs.lostMicros {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2013,6 +2397,293 @@ nonisolated extension Reeve_V1_EpochTasks: SwiftProtobuf.Message, SwiftProtobuf.
   package static func ==(lhs: Reeve_V1_EpochTasks, rhs: Reeve_V1_EpochTasks) -> Bool {
     if lhs.epoch != rhs.epoch {return false}
     if lhs._tasks != rhs._tasks {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".ArchivedJob"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0\u{1}framework\0\u{1}relatives\0\u{3}resized_templates\0\u{1}outputs\0\u{3}lost_outputs\0\u{1}cancellations\0\u{1}writes\0")
+
+  fileprivate class _StorageClass {
+    var _parts: Reeve_V1_SnapshotJobs? = nil
+    var _framework: Reeve_V1_SnapshotFramework? = nil
+    var _relatives: [UInt32] = []
+    var _resizedTemplates: [Reeve_V1_ResizedTemplate] = []
+    var _outputs: Reeve_V1_SnapshotOutputs? = nil
+    var _lostOutputs: Reeve_V1_LostOutputs? = nil
+    var _cancellations: [Reeve_V1_CommandRecord] = []
+    var _writes: [Reeve_V1_SnapshotNodeWrites] = []
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _parts = source._parts
+      _framework = source._framework
+      _relatives = source._relatives
+      _resizedTemplates = source._resizedTemplates
+      _outputs = source._outputs
+      _lostOutputs = source._lostOutputs
+      _cancellations = source._cancellations
+      _writes = source._writes
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._parts) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._framework) }()
+        case 3: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._relatives) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._resizedTemplates) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._outputs) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._lostOutputs) }()
+        case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._cancellations) }()
+        case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._writes) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._parts {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      try { if let v = _storage._framework {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if !_storage._relatives.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._relatives, fieldNumber: 3)
+      }
+      if !_storage._resizedTemplates.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._resizedTemplates, fieldNumber: 4)
+      }
+      try { if let v = _storage._outputs {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._lostOutputs {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if !_storage._cancellations.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._cancellations, fieldNumber: 7)
+      }
+      if !_storage._writes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._writes, fieldNumber: 8)
+      }
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_ArchivedJob, rhs: Reeve_V1_ArchivedJob) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._parts != rhs_storage._parts {return false}
+        if _storage._framework != rhs_storage._framework {return false}
+        if _storage._relatives != rhs_storage._relatives {return false}
+        if _storage._resizedTemplates != rhs_storage._resizedTemplates {return false}
+        if _storage._outputs != rhs_storage._outputs {return false}
+        if _storage._lostOutputs != rhs_storage._lostOutputs {return false}
+        if _storage._cancellations != rhs_storage._cancellations {return false}
+        if _storage._writes != rhs_storage._writes {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_UsageSum: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UsageSum"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}amounts\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedDoubleField(value: &self.amounts) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.amounts.isEmpty {
+      try visitor.visitPackedDoubleField(value: self.amounts, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_UsageSum, rhs: Reeve_V1_UsageSum) -> Bool {
+    if lhs.amounts != rhs.amounts {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_UsageSeries: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UsageSeries"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}role\0\u{1}periods\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.user) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.role) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.periods) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.user.isEmpty {
+      try visitor.visitSingularStringField(value: self.user, fieldNumber: 1)
+    }
+    if !self.role.isEmpty {
+      try visitor.visitSingularStringField(value: self.role, fieldNumber: 2)
+    }
+    if !self.periods.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.periods, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_UsageSeries, rhs: Reeve_V1_UsageSeries) -> Bool {
+    if lhs.user != rhs.user {return false}
+    if lhs.role != rhs.role {return false}
+    if lhs.periods != rhs.periods {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_UsagePeriod: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UsagePeriod"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}first_day\0\u{3}day_count\0\u{1}total\0\u{1}unlabelled\0\u{1}labels\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.firstDay) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.dayCount) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._total) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._unlabelled) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.labels) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.firstDay != 0 {
+      try visitor.visitSingularUInt32Field(value: self.firstDay, fieldNumber: 1)
+    }
+    if self.dayCount != 0 {
+      try visitor.visitSingularUInt32Field(value: self.dayCount, fieldNumber: 2)
+    }
+    try { if let v = self._total {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try { if let v = self._unlabelled {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if !self.labels.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.labels, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_UsagePeriod, rhs: Reeve_V1_UsagePeriod) -> Bool {
+    if lhs.firstDay != rhs.firstDay {return false}
+    if lhs.dayCount != rhs.dayCount {return false}
+    if lhs._total != rhs._total {return false}
+    if lhs._unlabelled != rhs._unlabelled {return false}
+    if lhs.labels != rhs.labels {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_LabelUsage: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LabelUsage"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}value\0\u{1}sum\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.value) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._sum) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if !self.value.isEmpty {
+      try visitor.visitSingularStringField(value: self.value, fieldNumber: 2)
+    }
+    try { if let v = self._sum {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_LabelUsage, rhs: Reeve_V1_LabelUsage) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.value != rhs.value {return false}
+    if lhs._sum != rhs._sum {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -81,6 +81,16 @@ import Testing
     #expect(story.reported.ends.map(\.attempt) == [2], "nothing waits any more")
   }
 
+  @Test mutating func `a small report waits while the queue can fill the node four times`() {
+    story.at(1, .rackOrdered(1, .launch(.of((7...44).map { AttemptID($0) }, as: 1))))
+    for i in 1...24 as ClosedRange<UInt64> {
+      story.at(2, .ended(AttemptID(i).end(on: 7)))
+      #expect(story.reported.isEmpty)
+    }
+    story.at(2, .ended(AttemptID(25).end(on: 7)))
+    #expect(story.reported.ends.count == 25)
+  }
+
   @Test mutating func `ends are reported at once if more attempts have ended than wait`() {
     story.at(1, .rackOrdered(1, .launch(.of((7...12).map { AttemptID($0) }, as: 1))))
     for i in 1...4 as ClosedRange<UInt64> {

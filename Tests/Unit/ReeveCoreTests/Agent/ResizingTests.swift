@@ -21,6 +21,28 @@ import Testing
     return nil
   }
 
+  @Test mutating func `a time limit can move, but not into the past`() {
+    func isKilled(_ effects: [AgentEffect]) -> Bool {
+      effects.contains { if case .kill = $0 { true } else { false } }
+    }
+    run(1)
+    ask(ResourceChange(time: .by(100_000)))
+    #expect(refusal?.field == "time")
+    ask(ResourceChange(time: .to(500)))
+    #expect(refusal?.code == .conflict)
+    ask(ResourceChange(time: .to(100_000)))
+    ask(ResourceChange(time: .by(100_000)))
+    #expect(
+      story.effects.contains(
+        .resize(1, Resources(cpuMillis: 1_000, memory: 1 << 30), timeLimit: .milliseconds(200))
+      )
+    )
+    story.at(201)
+    #expect(!isKilled(story.effects))
+    story.at(202)
+    #expect(isKilled(story.effects))
+  }
+
   @Test mutating func `an attempt can grow into free resources only, and the rack is informed`() {
     run(1)
     ask(ResourceChange(cpuMillis: .by(2_000), memory: .to(2 << 30)))

@@ -156,7 +156,7 @@ import Testing
     #expect(master.refusal?.field == "tasks[0].constraints")
     master.accept(offers.map(\.id), 2, of: "f", on: one)
     #expect(master.launches.count == 2)
-    #expect(master.core.state.templates.last?.constraints == ["zone=b"])
+    #expect(master.core.state.templates.values.last?.constraints == ["zone=b"])
     // The same accept is recognised after its offers are gone.
     master.accept([], 2, of: "f", on: one)
     #expect(master.reply == .success(2) && master.launches.count == 2)

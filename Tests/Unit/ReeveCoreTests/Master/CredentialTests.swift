@@ -54,6 +54,52 @@ import Testing
     #expect(problem(.revoke(5)).contains("0000000000000005 not found"))
   }
 
+  private func secret(_ name: String, of user: String = "root", _ byte: UInt8 = 1) -> EncryptedSecret {
+    EncryptedSecret(user: user, name: name, ciphertext: [byte], updated: .none)
+  }
+
+  @Test mutating func `a secret belongs to one user, and isn't a token`() throws {
+    ask(.setSecret(secret("KEY"), id: 1))
+    ask(.setSecret(secret("KEY", 2), id: 2))
+    ask(.setSecret(secret("KEY", of: "ada"), id: 3))
+    #expect(ask(.listSecrets) == .success([CredentialRecord(id: 1, .secret(secret("KEY", 2)))]))
+    #expect(ask(.list) == .success([]))
+    #expect(problem(.revoke(3)).contains("not found"))
+    ask(.removeSecret("KEY"))
+    #expect(problem(.removeSecret("KEY")).contains("not found"))
+    #expect(Array(master.core.state.credentials.records.keys) == [3])
+    try expectDurable()
+  }
+
+  @Test mutating func `a user at the limit of secrets can only replace them`() {
+    for i in 1...EncryptedSecret.countMax { ask(.setSecret(secret("K\(i)"), id: UInt64(i))) }
+    #expect(problem(.setSecret(secret("NEW"), id: 500)).contains("limit"))
+    #expect(problem(.setSecret(secret("K1", 2), id: 500)) == "")
+  }
+
+  @Test mutating func `secrets go to the rack of an attempt, and after its start only to its node`() {
+    master.connect("s", on: 2)
+    _ = [master.place("a", rack: "r"), master.place("b", rack: "r"), master.place("far", rack: "s")]
+    ask(.setSecret(secret("KEY"), id: 1))
+    ask(.setSecret(secret("OTHER"), id: 2))
+    var spec = JobSpec.of(1)
+    (spec.user, spec.templates[0].secrets) = ("root", ["KEY"])
+    master.submit(spec)
+    master.offer(.cores(1))
+    let (start, end) = (master.start(1), master.end(1))
+    func secretsByNode() -> [[UInt64]?] {
+      ["a", "b", "far"].map { try? ask(.readSecrets(1, start.attempt, node: $0)).get().map(\.id) }
+    }
+    let assigned = secretsByNode()
+    master.report { $0.started = [start] }
+    let running = secretsByNode()
+    master.report { $0.ends = [end] }
+    let ended = secretsByNode()
+    #expect(assigned == [[1], [1], nil])
+    #expect(running == [[1], nil, nil])
+    #expect(ended == [nil, nil, nil])
+  }
+
   @Test mutating func `expired records aren't listed, and the next creation drops them`() {
     ask(.create(token))
     master.time = 100_000
@@ -103,7 +149,9 @@ import Testing
     let start = master.start(1)
     master.report { $0.started = [start] }
     master.order(.removeNode("a"))
-    #expect(master.newEntries.contains(.lost([TaskAttempt(attempt: start.attempt, task: 1)])))
+    #expect(
+      master.newEntries.contains(.lost([TaskAttempt(attempt: start.attempt, task: 1)], at: master.now.wall))
+    )
     #expect(
       master.commands.contains { if case .order(_, let sent) = $0 { sent.removals == [1] } else { false } }
     )

@@ -85,7 +85,10 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
       if loss < 3 {
         #expect(
           master.newEntries.first
-            == .lost([TaskAttempt(attempt: master.launches[loss - 1].attempt, task: TaskNumber(1))])
+            == .lost(
+              [TaskAttempt(attempt: master.launches[loss - 1].attempt, task: TaskNumber(1))],
+              at: master.now.wall
+            )
         )
         master.offer(cores(4))
       }

@@ -72,9 +72,9 @@ import Testing
     #expect(sent.map(\.number) == [1])
     #expect(sent.map(\.template.resources.memory) == [2 << 30])
     #expect(sent.map(\.template.memoryLimit) == [2 << 30])
-    // Templates of the next job follow all of these.
+    // Templates of the next job follow it.
     master.submit(.of(1, id: "k"))
-    #expect(master.core.state.jobs[JobNumber(2)].firstTemplate == 4)
+    #expect(master.core.state.jobs[JobNumber(2)].firstTemplate == 2)
     #expect(master.replayed == master.core.state)
   }
 

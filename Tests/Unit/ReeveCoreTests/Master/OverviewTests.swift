@@ -29,6 +29,7 @@ import Testing
     #expect((now.jobs, now.openJobs, now.tasks.total) == (1, 1, 3))
     #expect((now.tasks[.running], now.tasks[.failed]) == (1, 1))
     #expect((now.tally.started, now.tally.ended[.exitCode], now.tally.ended.total) == (2, 1, 1))
+    #expect(now.tally.waits.counts.reduce(0, +) == 2)
     #expect(now.tally.assigned >= 2)
     master.order(.cancel, "j")
     for task in [1, 3] where !master.state(task).isTerminal {
@@ -57,7 +58,7 @@ import Testing
     #expect(names(on: "n3") == nil)
   }
 
-  @Test mutating func `jobs are listed by state and label`() {
+  @Test mutating func `jobs are listed by state, label and reason`() {
     for id in ["a", "b"] {
       var spec = JobSpec.of(1, id: id)
       spec.labels = [TaskTemplate.Variable(name: "team", value: id)]
@@ -72,9 +73,12 @@ import Testing
     #expect(ids(Query.JobFilter(state: "cancelled")) == ["a"])
     #expect(ids(Query.JobFilter(label: TaskTemplate.Variable(name: "team", value: "b"))) == ["b"])
     #expect(ids(Query.JobFilter()) == ["b", "a"])
+    var filter = Query.JobFilter()
+    filter.reasons = [FailureReasons(.cancelled), FailureReasons(.driverFailed)]
+    #expect(ids(filter) == ["a"])
   }
 
-  @Test mutating func `jobs are copied by ID, by task number and by job number`() {
+  @Test mutating func `jobs are copied by ID and by task number`() {
     for id in ["a", "b", "c"] { master.submit(.of(2, id: id)) }
     func ids(_ wanted: JobCopy.Selection) -> [String] {
       master.turn(.copiesWanted(master.request(), wanted))
@@ -86,8 +90,5 @@ import Testing
     #expect(ids(.after(TaskNumber(0), limit: 2)) == ["a", "b"])
     #expect(ids(.after(TaskNumber(2), limit: 9)) == ["b", "c"])
     #expect(ids(.after(TaskNumber(6), limit: 9)) == [])
-    #expect(ids(.before(0, limit: 2)) == ["c", "b"])
-    #expect(ids(.before(2, limit: 9)) == ["a"])
-    #expect(ids(.before(1, limit: 9)) == [])
   }
 }

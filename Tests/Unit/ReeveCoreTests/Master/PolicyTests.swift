@@ -76,6 +76,26 @@ import Testing
     #expect(master.core.state == master.replayed)
   }
 
+  @Test(arguments: [1, 30] as [Int64]) mutating func `past usage counts until it has decayed`(days: Int64) {
+    master.connect()
+    var (spec, setting) = (JobSpec.of(1, id: "old"), PolicySetting(.fair))
+    (spec.user, setting.halfLife) = ("ada", .seconds(86_400))
+    master.submit(spec)
+    master.offer(.cores(1, memory: 64))
+    finish(1, after: 86_400)
+    master = MasterStory(after: master.entries)
+    master.time += days * 86_400_000
+    master.connect()
+    set(setting)
+    for user in ["ada", "bob"] {
+      spec = JobSpec.of(1, id: "new")
+      spec.user = user
+      master.submit(spec)
+    }
+    master.offer(.cores(1, memory: 64))
+    #expect(master.launches.first?.task == (days == 1 ? 3 : 2))
+  }
+
   @Test mutating func `explain shows the terms of a priority, also under the next leader`() {
     master.connect()
     let criteria = PriorityCriteria(terms: [

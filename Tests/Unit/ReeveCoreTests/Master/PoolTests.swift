@@ -140,7 +140,9 @@ import Testing
     spec.templates[0].timeLimit = .seconds(3_300)
     #expect(refusal(of: spec) == nil)
     #expect(
-      master.core.state.templates.map(\.constraints.words) == ["\"time-left=10m\"", "\"time-left=55m\""]
+      master.core.state.templates.values.map(\.constraints.words) == [
+        "\"time-left=10m\"", "\"time-left=55m\"",
+      ]
     )
     var restoration = Restoration()
     for part in master.core.state.parts() { try restoration.restore(part) }

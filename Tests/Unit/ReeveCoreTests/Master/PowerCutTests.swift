@@ -52,7 +52,7 @@ import Testing
     user: String = ""
   ) {
     var spec = JobSpec.of(1, id: id)
-    spec.externalDependencies = [ExternalDependency(entry: 0, job: "first")]
+    spec.externalDependencies = [ExternalDependency(entry: 0, job: user.isEmpty ? "first" : "@first")]
     (spec.isHeld, spec.user, spec.templates[0].inputs) = (isHeld, user, inputs)
     master.submit(spec)
   }

@@ -167,6 +167,39 @@ import Testing
     }
   }
 
+  private mutating func cutOff(_ node: Int, from address: String, reaching other: String) {
+    master.turn(.rackUnreachable(node: "n\(node)", at: address, reached: other))
+    settle()
+  }
+
+  @Test mutating func `a rack moves if most of its nodes reach only another process, and stays there`() {
+    join("a")
+    for i in 1...3 { place("n\(i)", rack: "r") }
+    up(3, running: 0, on: 1)
+    join("b")
+    place("n4", rack: "s")
+    for _ in 1...2 { cutOff(1, from: "a", reaching: "b") }
+    cutOff(2, from: "former", reaching: "b")
+    cutOff(2, from: "a", reaching: "unknown")
+    #expect(loads == ["a": 1, "b": 1])
+    cutOff(2, from: "a", reaching: "b")
+    #expect(loads == ["a": 1, "b": 1], "balancing moves the other rack")
+    #expect(racksOf.filter { $0.value == "r" }.keys.sorted().map { addressOf[$0] } == ["a", "b"])
+    #expect(master.replayed == master.core.state)
+  }
+
+  @Test mutating func `an unreachable rack that is claimed by name stays`() {
+    sessions += 1
+    master.turn(
+      .rackConnected(1, RackHello(rack: "x", address: "own", incarnation: 1)),
+      .rackRegistered(1, RackReport())
+    )
+    place("n1", rack: "x")
+    join("b")
+    cutOff(1, from: "own", reaching: "b")
+    #expect(loads == ["own": 1])
+  }
+
   @Test mutating func `nodes without a rack move to a new rack one by one, idle nodes first`() {
     master.connect("a", on: 1, incarnation: 7)
     for i in 1...5 { place("n\(i)") }

@@ -51,7 +51,7 @@ import Testing
         blocked += job.unmet.count { $0 > 1 }
         unstartedEnds += job.unstartedEnds.runs.count
         priorities += job.priorities.runs.count
-        steps += job.memorySteps.runs.count
+        steps += job.resized.runs.count
         outer += job.externalTargets.count
       }
     }

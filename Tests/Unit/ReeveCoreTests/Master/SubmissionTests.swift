@@ -57,7 +57,7 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
       job.templates[0].inheritedEnvironment = [.init(name: "PATH", value: "/bin")]
       _ = submit(job)
     }
-    let addresses = master.core.state.templates.map { template in
+    let addresses = master.core.state.templates.values.map { template in
       template.inheritedEnvironment.withUnsafeBufferPointer { $0.baseAddress }
     }
     #expect(addresses.count == 2 && addresses[0] == addresses[1])

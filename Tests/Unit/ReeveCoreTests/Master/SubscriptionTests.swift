@@ -20,7 +20,7 @@ private let room = Resources(cpuMillis: 4_000)
   }
 
   private var views: [TaskView] {
-    master.sent.compactMap { if case .followed(_, let view, _) = $0 { view } else { nil } }
+    master.sent.compactMap { if case .followed(_, let view) = $0 { view } else { nil } }
   }
 
   mutating func end(_ task: Int) { master.report { [end = master.end(task)] in $0.ends = [end] } }
@@ -87,7 +87,7 @@ private let room = Resources(cpuMillis: 4_000)
       .rackReported(SessionNumber(1), report),
       .followOpened(second, TaskSelector(job: "j", task: "t0"))
     )
-    let notified = master.sent.compactMap { if case .followed(let id, _, _) = $0 { id } else { nil } }
+    let notified = master.sent.compactMap { if case .followed(let id, _) = $0 { id } else { nil } }
     #expect(Set(notified) == [first, second])
     #expect(views.map(\.state) == [.succeeded, .succeeded])
   }

@@ -38,6 +38,12 @@ import Testing
     #expect(story.launched == [1: [25, 26, 27, 28, 29]])
   }
 
+  @Test mutating func `a node with tasks of a few milliseconds gets them for 100 ms ahead`() {
+    launch(1...100, at: 100)
+    for i in 1...20 { end(i, at: 100 + Int64(i)) }
+    #expect(there == 2 + 20)
+  }
+
   @Test mutating func `a node with many longer tasks gets a quarter of its running tasks ahead`() {
     story = .rack([1], .cores(64))
     launch(1...200, at: 100)

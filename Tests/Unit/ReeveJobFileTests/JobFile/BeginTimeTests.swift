@@ -12,6 +12,15 @@ import Testing
     return (begin.microseconds - now.microseconds) / 1_000_000
   }
 
+  @Test func `a past time is an age, a date or a time of today`() throws {
+    func age(_ text: String) throws -> Int64 {
+      (now.microseconds - (try PastTime.parse(text, field: "", now: now).microseconds)) / 1_000_000
+    }
+    #expect(try ["2d", "1h30m", "2026-12-22T11:00Z"].map(age) == [172_800, 5_400, 3_600])
+    #expect(try age("today") - age("00:30") == 1_800)
+    for text in ["", "30", "-1d", "2026-02-30"] { #expect(throws: Refusal.self) { try age(text) } }
+  }
+
   @Test(
     arguments: [
       ("now", 0), ("now+60", 60), ("now+1hour", 3_600), ("now+3days", 259_200), ("now+2weeks", 1_209_600),

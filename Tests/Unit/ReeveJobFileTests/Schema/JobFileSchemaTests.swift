@@ -42,6 +42,7 @@ import Testing
     arguments: [
       #"{"tasks": [{"command": "x"}]}"#,
       "tasks: [{image: 'python:3.13', driver: docker, mounts: ['/a:/b:ro', /c], network: none, pull: never}]",
+      "params: {n: 1, l: [a]}\ntasks: [{command: x, cpus: '%{params.n}', values: '%{params.l}'}]",
       "defaults: {image: alpine}\ntasks: [{}, {command: x, image: ''}]",
       "name: n\nid: a.b-c_1\nlabels: {a: 1, b: c}\ntasks: [{command: [echo, 1, x]}]",
       "defaults: {cpus: 500m, env: {A: 1}}\ntasks:\n- {id: 7, command: [x]}\n- {command: x, after: [7, {task: 7}]}",

@@ -2,26 +2,23 @@ import ReeveModel
 import Testing
 
 @Suite("Lack of memory") struct MemoryShortageTests {
-  @Test func `the message has both amounts and the option`() {
+  @Test func `the message has both amounts`() {
     var shortage = MemoryShortage(
       process: "python3 (process 7)",
       used: 60 << 20,
       requested: 64 << 20,
-      mayGrow: false,
       isNodeFull: false
     )
     #expect(
       shortage.message
-        == "Process python3 (process 7) was killed because the task reached its memory limit (64MiB used of 64MiB). Raise the limit with --memory."
+        == "Process python3 (process 7) was killed because the task reached its memory limit (64MiB used of 64MiB)."
     )
-    shortage.mayGrow = true
-    #expect(shortage.message.hasSuffix("Raise the limit with --memory-max."))
     shortage.isNodeFull = true
     #expect(shortage.message.hasSuffix("The task used 60MiB and had requested 64MiB."))
     shortage.used = 1_234_567_890
     #expect(
       shortage.message.hasSuffix(
-        "The task used 1177MiB and had requested 64MiB. Request more with --memory."
+        "The task used 1177MiB and had requested 64MiB."
       )
     )
   }
@@ -31,13 +28,12 @@ import Testing
       process: "",
       used: 600 << 20,
       requested: 64 << 20,
-      mayGrow: false,
       hasLimit: false,
       isNodeFull: true
     )
     #expect(
       shortage.message
-        == "A process was killed because the node or its container ran out of memory. The task used 600MiB, and 64MiB was reserved for it. Tasks without --memory are killed first, so request enough memory."
+        == "A process was killed because the node or its container ran out of memory. The task used 600MiB, and 64MiB was reserved for it. Tasks without --memory are killed first."
     )
   }
 }

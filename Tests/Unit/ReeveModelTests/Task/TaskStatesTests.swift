@@ -65,7 +65,7 @@ import Testing
     ("plain", "plain"), ("%{index}", "3"), ("a-%{index}.png", "a-3.png"), ("%{job}/%{task}", "j/t.3"),
     ("%{attempt}", "1.2"), ("%{value}", "%{job}"), ("%{value}%{index}", "%{job}3"), ("%d %s %%", "%d %s %%"),
     ("%{http_code}", "%{http_code}"), ("%{index", "%{index"), ("%", "%"), ("100%", "100%"), ("", ""),
-    ("%%{index}", "%3"), ("ä%{index}ö", "ä3ö"),
+    ("%%{index}", "%{index}"), ("${a%%{*}", "${a%%{*}"), ("ä%{index}ö", "ä3ö"),
   ])
   func `known placeholders are replaced, everything else is unchanged`(_ word: String, _ expected: String) {
     #expect(all.expand(word) == expected)

@@ -94,7 +94,7 @@ import Testing
     let journal = EtcdJournal(log, under: lease, position: 3)
     #expect(await onThread { journal.shortage }?.code == .diskFull)
     let kept = await onThread {
-      Result { try journal.storeSnapshot(made, of: snapshots, needless: 1) { $0.flatMap(\.self) } }
+      Result { try journal.storeSnapshot(made, of: snapshots, needless: 1) }
     }
     let error = #expect(throws: JournalError.self) { try kept.get() }
     #expect(error?.code == .diskFull)
@@ -160,14 +160,11 @@ import Testing
     let made = try snapshots.write(position: 5) { add in for part in parts { try add(part) } }
     let journal = EtcdJournal(log, under: lease, position: 6)
     let kept = await onThread {
-      Result { try journal.storeSnapshot(made, of: snapshots, needless: 4) { $0.flatMap(\.self) } }
+      Result { try journal.storeSnapshot(made, of: snapshots, needless: 4) }
     }
     try kept.get()
     #expect(await onThread { journal.shortage } == nil)
     #expect(try await log.firstPosition() == 5)
-    var digests: [[UInt8]] = []
-    try await log.readDigests { digests.append($0) }
-    #expect(digests == [[1, 2, 3, 4]])
     var found: [[UInt8]] = []
     #expect(try await log.readSnapshot(content: 3) { found.append($0) } == 5)
     #expect(found == parts)

@@ -14,12 +14,4 @@ import Testing
   @Test func `a snapshot can fill the quota up to 95 %`() {
     #expect(use(500).hasRoom(for: 450) && !use(500).hasRoom(for: 451))
   }
-
-  @Test func `old results stay while there is space, and are then trimmed by halves`() {
-    #expect(use(250).trim(from: 1, through: 100) == 0)
-    #expect(use(251).trim(from: 1, through: 101) == 51)
-    #expect(use(251).trim(from: 51, through: 101) == 76)
-    #expect(use(501).trim(from: 51, through: 101) == 101)
-    #expect(use(999).trim(from: 5, through: 4) == 4)
-  }
 }

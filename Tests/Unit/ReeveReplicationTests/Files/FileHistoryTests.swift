@@ -5,6 +5,7 @@ import Testing
 
 @Suite("History of ended tasks") final class FileHistoryTests {
   private let directory = NSTemporaryDirectory() + "reeve-history-\(UUID())"
+  private var firstSegment: String { directory + "/history/" + 0.padded(to: 20) }
 
   init() throws {
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
@@ -147,7 +148,7 @@ import Testing
   }
 
   private func detailBytes() throws -> UInt64 {
-    try FileHandle(forReadingAtPath: directory + "/history/details")?.seekToEnd() ?? 0
+    try FileHandle(forReadingAtPath: firstSegment + ".details")?.seekToEnd() ?? 0
   }
 
   @Test func `a replay takes no more space, even after several rounds`() throws {
@@ -177,9 +178,9 @@ import Testing
   @Test func `results lost in a crash are written again by the replay`() throws {
     let entries: [JournalEntry] = Self.roster + [.ended([end(1, .exitCode), end(2, .exitCode)])]
     do { try FileHistory(directory: directory).remember(entries) }
-    let details = try #require(FileHandle(forUpdatingAtPath: directory + "/history/details"))
+    let details = try #require(FileHandle(forUpdatingAtPath: firstSegment + ".details"))
     try details.truncate(atOffset: try detailBytes() - 4)
-    let ends = try #require(FileHandle(forUpdatingAtPath: directory + "/history/ends"))
+    let ends = try #require(FileHandle(forUpdatingAtPath: firstSegment + ".ends"))
     try ends.write(contentsOf: [UInt8](repeating: 0, count: 96))
     let history = try FileHistory(directory: directory)
     history.remember(entries, isReplay: true)
@@ -189,7 +190,7 @@ import Testing
   @Test func `missing and damaged results are left out`() throws {
     let history = try FileHistory(directory: directory)
     history.remember(Self.roster + [.ended([end(1), end(2), end(3, .exitCode)])])
-    let file = try #require(FileHandle(forUpdatingAtPath: directory + "/history/ends"))
+    let file = try #require(FileHandle(forUpdatingAtPath: firstSegment + ".ends"))
     try file.seek(toOffset: 50)
     try file.write(contentsOf: [0xff])
     for (task, isKnown) in [(1, false), (2, true), (3, true), (4, false), (1_000_000, false)]
@@ -199,10 +200,40 @@ import Testing
       try history.fill(&filled)
       #expect(filled.needsOutcome != isKnown)
     }
-    try Data([0]).write(to: URL(fileURLWithPath: directory + "/history/details"))
+    try Data([0]).write(to: URL(fileURLWithPath: firstSegment + ".details"))
     var filled = view(3)
     try history.fill(&filled)
     #expect(filled.reason == .exitCode && filled.details?.end == nil)
+  }
+
+  private func storedTasks(_ history: FileHistory) throws -> [UInt64] {
+    var tasks: [UInt64] = []
+    try history.readAll { tasks += $0.map(\.task.rawValue) }
+    return tasks.sorted()
+  }
+
+  @Test func `segments are removed unless a job needs them or they were just written`() throws {
+    let history = try FileHistory(directory: directory)
+    let tasks: [UInt64] = [65_536, 65_537, 140_000, 1 << 34]
+    history.remember(Self.roster + [.ended(tasks.map { end($0, .exitCode) })])
+    #expect(try history.results(of: 65_530..<65_540) == [end(65_536, .exitCode), end(65_537, .exitCode)])
+    try history.removeSegments(keeping: [], before: TaskNumber(1 << 34))
+    #expect(try storedTasks(history) == tasks)
+    try history.removeSegments(keeping: [1..<65_537], before: TaskNumber(1 << 34))
+    #expect(try storedTasks(history) == [65_536, 1 << 34])
+    #expect(try FileManager.default.contentsOfDirectory(atPath: directory + "/history").count == 4)
+    try history.sync()
+    history.remember([.ended([end(65_537, .signal)])])
+    try check(history, 65_537, .signal)
+  }
+
+  @Test func `results that no segment has come from the archive`() throws {
+    let history = try FileHistory(directory: directory)
+    let archived = [end(1, .signal), end(2, .signal), end(4), end(70_000, .exitCode)]
+    history.setFallback { _ in archived }
+    history.remember(Self.roster + [.ended([end(2)])])
+    #expect(try history.results(of: 1..<6) == [archived[0], end(2), archived[2]])
+    try check(history, 70_000, .exitCode)
   }
 
   @Test func `a page of tasks is filled in any order, across gaps and unknown tasks`() throws {

@@ -14,13 +14,14 @@ if TYPE_CHECKING:
     from .client.async_client import AsyncClient
     from .client.client import Client
     from .client.files import TaskFile
-    from .client.spec import After, Checkpoint, JobSettings, Retry, Settings, Signal, TaskSpec
+    from .client.spec import After, Checkpoint, JobSettings, Resume, Retry, Settings, Signal, TaskSpec
     from .client.status import (
         FailureReason,
         Job,
         JobState,
         Node,
         NodeState,
+        ResumeReport,
         TaskCounts,
         TaskDetails,
         TaskState,
@@ -56,6 +57,8 @@ _MODULES = {
     "ReeveError": "errors",
     "ReeveExecutor": "executor",
     "Resources": "model",
+    "Resume": "client.spec",
+    "ResumeReport": "client.status",
     "Retry": "client.spec",
     "SessionEnded": "errors",
     "Settings": "client.spec",
@@ -94,6 +97,8 @@ __all__ = [
     "ReeveError",
     "ReeveExecutor",
     "Resources",
+    "Resume",
+    "ResumeReport",
     "Retry",
     "SessionEnded",
     "Settings",

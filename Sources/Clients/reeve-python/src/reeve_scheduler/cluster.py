@@ -3,7 +3,7 @@
 import os
 import stat
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from pathlib import Path
 
 from .configuration import configured_variables
@@ -16,16 +16,18 @@ _LOCAL = "local"
 
 @dataclass(frozen=True, slots=True)
 class Cluster:
-    """The masters' addresses, `HOST:PORT`, tried in turn, and the token that every call carries.
+    """The masters' addresses, `HOST:PORT`, and the token that every call carries.
 
     `authority` is the text of the cluster's `ca.pem`. Connections use TLS, and trust only this certificate.
     If `login_socket` is set, each connection gets a new token from it.
+    Clients learn further masters from the leader. If `directory` is set, they store them there.
     """
 
     addresses: Sequence[str]
     token: str = field(repr=False)
     authority: str = field(repr=False)
     login_socket: Path | None = None
+    directory: Path | None = field(default=None, compare=False)
 
     def __post_init__(self) -> None:
         # Otherwise gRPC might trust the authorities of the system.
@@ -97,19 +99,22 @@ def _from_file(path: Path, environment: Mapping[str, str]) -> Cluster:
         raise ReeveError("denied", f'the token file "{path}" holds no token', "token")
     if mode & 0o077:
         raise ReeveError("denied", f'other users can read the token file "{path}"', "token", f"run `chmod 600 {path}`")
+    directory = _installed_login(environment).parent
     if not is_login(text):
-        return Cluster(_addresses(environment), text, _read_authority(path.resolve().with_name("ca.pem")))
+        return Cluster(
+            _addresses(environment), text, _read_authority(path.resolve().with_name("ca.pem")), directory=directory
+        )
     login = Login.parse(text, path)
-    return Cluster(_addresses(environment, login), login.token, login.authority)
+    return Cluster(_addresses(environment, login), login.token, login.authority, directory=directory)
 
 
 def _addresses(environment: Mapping[str, str], login: Login | None = None) -> list[str]:
     if text := environment.get("REEVE_ADDRESS"):
-        return _parse(text, "REEVE_ADDRESS")
+        return parse_addresses(text, "REEVE_ADDRESS")
     if login:
-        return _parse(login.addresses, "addresses of the login")
+        return parse_addresses(login.addresses, "addresses of the login")
     path = _data_directory(environment) / "address"
-    return _parse(_read_address(path), str(path))
+    return parse_addresses(_read_address(path), str(path))
 
 
 def _installed_login(environment: Mapping[str, str]) -> Path:
@@ -126,7 +131,7 @@ def _from_name(name: str, environment: Mapping[str, str]) -> Cluster:
     if address := environment.get("REEVE_ADDRESS"):
         variables["REEVE_ADDRESS"] = address
     try:
-        return Cluster.find(variables)
+        return replace(Cluster.find(variables), directory=directory)
     except ReeveError as error:
         # The file takes the place of the variables.
         if "REEVE_" not in error.hint:
@@ -143,7 +148,8 @@ def _data_directory(environment: Mapping[str, str]) -> Path:
     return Path(environment.get("HOME", ""), ".local/state/reeve")
 
 
-def _parse(text: str, source: str) -> list[str]:
+def parse_addresses(text: str, source: str) -> list[str]:
+    """Splits comma-separated addresses. Raises `ReeveError` with the field `source`."""
     addresses = [part.strip() for part in text.split(",") if part.strip()]
     if not addresses:
         raise ReeveError("invalid", "no address found", source, "use HOST:PORT, or a comma-separated list")

@@ -22,6 +22,7 @@ from .cluster import Cluster
 from .demands import DemandLog
 from .errors import FrameworkGone, ReeveError, SessionEnded
 from .mailbox import Mailbox
+from .masters import Masters
 from .model import Demand, FileLocation, InverseOffer, Offer, Update
 from .stream import Stream
 
@@ -242,15 +243,17 @@ class Framework:
 
     async def _run(self) -> None:
         backoff = _BACKOFF_FIRST
-        for address in itertools.cycle(self._cluster.addresses):
+        masters = Masters(self._cluster)
+        while True:
             began = time.monotonic()
             try:
-                await self._connect(address)
+                await self._connect(masters)
             except ReeveError as error:
                 if self._leaving:
                     return
                 if isinstance(error, SessionEnded):
                     return self._end(None if self._tearing_down else error)
+                address = ",".join(masters.addresses)
                 # Warn once per outage, because the next tries fail for the same reason.
                 level = logging.WARNING if self.connected else logging.INFO
                 log.log(level, "connection failed address=%s error=%r", address, error.message)
@@ -264,10 +267,10 @@ class Framework:
             await asyncio.sleep(backoff * random.uniform(0.5, 1))
             backoff = min(backoff * 2, _BACKOFF_LONGEST)
 
-    async def _connect(self, address: str) -> NoReturn:
+    async def _connect(self, masters: Masters) -> NoReturn:
         self._stream = Stream()
         self._stream.send(pb.OpenSessionRequest(subscribe=self._subscribe))
-        await self._stream.run(self._cluster, address, self._receive)
+        await self._stream.run(self._cluster, masters, self._receive)
 
     def _receive(self, message: pb.OpenSessionResponse) -> None:
         match message.WhichOneof("event"):

@@ -3,7 +3,7 @@
 import asyncio
 import queue
 import threading
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import Any, NoReturn
 
@@ -13,18 +13,9 @@ from ._api import framework_service_pb2 as pb
 from .cluster import Cluster
 from .errors import ReeveError, from_status
 from .login import Login
+from .masters import Masters
 
 _METHOD = "/reeve.api.v1.FrameworkService/OpenSession"
-_MESSAGE_BYTES_MAX = 64 << 20
-_OPTIONS = [
-    # Only certificates of masters have this name. It is the same at every address.
-    ("grpc.ssl_target_name_override", "reeve"),
-    ("grpc.max_receive_message_length", _MESSAGE_BYTES_MAX),
-    ("grpc.max_send_message_length", _MESSAGE_BYTES_MAX),
-    # This package retries by itself. A shared connection would wait for gRPC's back-off.
-    ("grpc.use_local_subchannel_pool", 1),
-    ("grpc.enable_http_proxy", 0),
-]
 # Each side sends a message at least this often.
 _HEARTBEAT_SECONDS = 1.5
 # The answer to the subscription may take longer, because the master waits for its journal.
@@ -32,11 +23,6 @@ _SUBSCRIBE_SECONDS_MAX = 15
 _SILENT_BEATS_MAX = 3
 # The time limit for renewing a token. It is short, because the old token may still work.
 _RENEWAL_SECONDS_MAX = 3
-
-
-def open_channel(cluster: Cluster, address: str, options: Sequence[tuple[str, int]] = ()) -> grpc.Channel:
-    """Returns a channel that trusts only the cluster's masters."""
-    return grpc.secure_channel(address, grpc.ssl_channel_credentials(cluster.authority.encode()), [*_OPTIONS, *options])
 
 
 class Stream:
@@ -49,6 +35,7 @@ class Stream:
     def __init__(self) -> None:
         self._outbox: queue.SimpleQueue[pb.OpenSessionRequest | None] = queue.SimpleQueue()
         self._said = False
+        self._allowance: float | None = None
         self._silent_beats: float = _SILENT_BEATS_MAX - _SUBSCRIBE_SECONDS_MAX / _HEARTBEAT_SECONDS
 
     def send(self, message: pb.OpenSessionRequest) -> None:
@@ -60,13 +47,19 @@ class Stream:
         """Closes the stream after all queued messages. The master then closes its side."""
         self._outbox.put(None)
 
-    async def run(self, cluster: Cluster, address: str, receive: Callable[[pb.OpenSessionResponse], None]) -> NoReturn:
+    async def run(
+        self, cluster: Cluster, masters: Masters, receive: Callable[[pb.OpenSessionResponse], None]
+    ) -> NoReturn:
         """Runs until it is cancelled. Raises `ReeveError` if the stream ends, or the exception of `receive`."""
         loop = asyncio.get_running_loop()
         ended: asyncio.Future[NoReturn] = loop.create_future()
+        began = loop.time()
 
         def take_in(message: pb.OpenSessionResponse) -> None:
-            self._silent_beats = 0
+            # On a slow link, TCP needs about as long to repeat a packet as the first answer has taken.
+            if self._allowance is None:
+                self._allowance = min((loop.time() - began) / _HEARTBEAT_SECONDS, _SILENT_BEATS_MAX)
+            self._silent_beats = -self._allowance
             if not ended.done():
                 try:
                     receive(message)
@@ -80,14 +73,24 @@ class Stream:
         def listen() -> None:
             # The loop or the channel may be closed meanwhile.
             with suppress(RuntimeError, ValueError):
-                loop.call_soon_threadsafe(
-                    note_end, _converse(channel, cluster, iter(self._outbox.get, None), hand_over)
-                )
+                loop.call_soon_threadsafe(note_end, converse())
+
+        def converse() -> ReeveError:
+            try:
+                # A stream ends only with a failure.
+                masters.failed, channel = masters.connect(ended.done)
+            except ReeveError as error:
+                return error
+            channels.append(channel)
+            with channel:
+                if ended.done():
+                    return ReeveError("unavailable", "the stream was cancelled")
+                return _converse(channel, cluster, masters, iter(self._outbox.get, None), hand_over)
 
         def hand_over(message: pb.OpenSessionResponse) -> None:
             loop.call_soon_threadsafe(take_in, message)
 
-        channel = open_channel(cluster, address)
+        channels: list[grpc.Channel] = []
         threading.Thread(target=listen, name="reeve-stream", daemon=True).start()
         beating = asyncio.create_task(self._beat())
         try:
@@ -98,7 +101,8 @@ class Stream:
             ended.cancel()
             beating.cancel()
             self.finish()
-            channel.close()
+            for channel in channels:
+                channel.close()
 
     async def _beat(self) -> NoReturn:
         # Beats are counted instead of time, so that a pause of this process isn't blamed on the master.
@@ -114,7 +118,11 @@ class Stream:
 
 
 def _converse(
-    channel: grpc.Channel, cluster: Cluster, messages: Iterator[Any], receive: Callable[[pb.OpenSessionResponse], None]
+    channel: grpc.Channel,
+    cluster: Cluster,
+    masters: Masters,
+    messages: Iterator[Any],
+    receive: Callable[[pb.OpenSessionResponse], None],
 ) -> ReeveError:
     """Logs in, and blocks until the stream ends. Returns the reason for its end."""
     token, login_failure, was_accepted = cluster.token, None, False
@@ -125,7 +133,9 @@ def _converse(
         except ReeveError as error:
             login_failure = error
     try:
-        for message in _open(channel, token, messages):
+        for message in (call := _open(channel, token, messages)):
+            if not was_accepted:
+                masters.learn(call)
             was_accepted = True
             receive(message)
     except grpc.RpcError as error:

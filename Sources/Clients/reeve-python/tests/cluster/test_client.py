@@ -25,6 +25,7 @@ from reeve_scheduler import (
     FailureReason,
     JobState,
     ReeveError,
+    Resume,
     Retry,
     Signal,
     TaskSpec,
@@ -49,6 +50,15 @@ def wait_until(condition: Callable[[], object]) -> None:
 
 def masters() -> Any:
     return json.loads(subprocess.run(["reeve", "masters", "--json"], capture_output=True).stdout or "[]")
+
+
+def test_a_task_gets_a_secret(client: Client) -> None:
+    client.set_secret("KEY", "hunter2")
+    job = client.wait(client.submit(["printenv", "KEY"], secrets=client.secrets()))
+    assert client.logs(job) == "hunter2\n"
+    client.remove_secret("KEY")
+    with pytest.raises(ReeveError, match='"KEY" not found'):
+        client.submit(["true"], secrets=["KEY"])
 
 
 def test_the_example_prints_the_output_of_the_failed_task() -> None:
@@ -161,6 +171,7 @@ def test_commands_control_a_job(client: Client) -> None:
     assert not client.close_job(job).open
     check = f"{job}/check"
     assert client.hold(check) == client.set_priority(check, priority=7) == 1
+    assert client.resize(check, cpus=0.5, memory="1GiB", time_limit="1h") == 1
     assert (client.task(check).held, client.task(check).priority) == (True, 7)
     assert client.explain(check)
     with pytest.raises(TimeoutError):
@@ -171,7 +182,10 @@ def test_commands_control_a_job(client: Client) -> None:
     Path("fixed").touch()
     assert client.retry(*client.tasks(job, state="failed")) == 1
     assert client.wait(job).state == client.job(job.id).state == "completed"
+    assert job.id in [each.id for each in client.jobs(name=job.id, reason="exit-code")]
     client.delete(job)
+    client.delete(job, forget=True)
+    assert job.id not in [each.id for each in client.jobs()]
     assert client.cancel() == 0
 
 
@@ -226,6 +240,48 @@ def test_a_directory_is_uploaded_and_results_are_downloaded(client: Client) -> N
     assert client.download(job, "out/run", to="a/b", overwrite=True)[0].read_text() == "ls\n"
 
 
+@pytest.mark.parametrize("start", ["mkdir p", "git init -q p", "git init -q; echo p >.gitignore; mkdir p"])
+def test_the_command_and_the_client_upload_the_same_files(client: Client, start: str) -> None:
+    script = r"""
+        cd p; mkdir -p .venv empty data/deep; touch .venv/a data/a.bin data/b.bin data/deep/c data/top top '#a'
+        printf '.venv/\n*.bin\n/top\n\\#a\n' >.gitignore; printf '!b.bin\ndata/**/c\n' >.reeveignore
+        mkfifo pipe; ln -s ../x far; ln -s .venv/a lost; ln -s data/top near
+        echo 'tasks: [{command: "test ! -e .venv; find *"}]' >job.yaml
+    """
+    subprocess.run(start + script, shell=True, check=True)
+    with pytest.warns(UserWarning, match="upload") as warnings:
+        job = client.wait(client.submit_file("p/job.yaml", upload="p"))
+    assert set(client.logs(job).split()) == {"data", "data/b.bin", "data/top", "empty", "far", "lost", "near"}
+    os.utime("p/data/top", (5, 5))
+    command = ["reeve", "submit", "-f", "p/job.yaml", "--upload", "p", "--resume", job.id, "--dry-run"]
+    ended = subprocess.run(command, capture_output=True, text=True)
+    assert "1 reused" in ended.stdout, ended
+    for text in ['"pipe" isn\'t sent', '"far" is a link to a file that isn\'t sent (and 1 more)']:
+        assert text in ended.stderr and any(text in str(each.message) for each in warnings)
+
+
+def test_a_job_file_takes_parameters_and_gathers_new_files(client: Client) -> None:
+    Path("job.yaml").write_text("""
+        params: {names: [a]}
+        defaults: {env: {WORD: file}}
+        tasks:
+          - {id: part, values: "%{params.names}", command: "echo $WORD > %{value}.txt", outputs: ["*.txt"]}
+          - {id: all, after: [part], inputs: ["*.txt", x.txt], command: "cat *.txt; mv y.txt z; mv d e"}
+    """)
+    # Results of an earlier run must become neither inputs nor outputs.
+    subprocess.run("echo old | tee x.txt >y.txt; mkdir d; touch d/f", shell=True, check=True)
+    first = client.submit(["true"], hold=True)
+    job = client.submit_file("job.yaml", upload=".", params={"names": ["x", "y"]}, env={"WORD": "new"}, after=first)
+    assert first.id in subprocess.check_output(["reeve", "explain", f"{job}/part.0"], text=True)
+    client.release(first)
+    assert client.logs(f"{client.wait(job)}/all") == "new\nnew\n"
+    assert client.download(f"{job}/all", to="got") == [Path("got/e/f"), Path("got/z")]
+    with pytest.raises(ReeveError, match="unknown parameter"):
+        client.submit_file("job.yaml", params={"name": 1})
+    with pytest.raises(ReeveError, match="unknown placeholder"):
+        client.submit("echo %{indx}")
+
+
 def test_a_wrong_upload_is_rejected(client: Client) -> None:
     subprocess.run("mkdir empty large; truncate -s 101M large/data", shell=True, check=True)
     for upload, problem in [("/", "home"), ("empty", "no files"), ("large", '"data"'), ("large/data", "a directory")]:
@@ -262,3 +318,13 @@ def test_calls_survive_the_death_of_the_leader(client: Client) -> None:
     assert [task.id for task in events] == ["long"]
     assert list(progress)[-1].state == "completed"
     assert [each.id for each in client.jobs(label="test=fail-over", order_by="create_time")] == submitted
+
+
+def test_a_resumed_job_runs_only_the_changed_task(client: Client) -> None:
+    Path("job.yaml").write_text("tasks: [{id: a, command: [mkdir, once]}, {id: b, command: 'false', after: [a]}]")
+    failed = client.wait(client.submit_file("job.yaml"))
+    plan = client.submit_file("job.yaml", resume=Resume(failed, rerun="a", dry_run=True)).resume_report
+    assert plan and plan.reasons == {"a": "named by --rerun", "b": "didn't complete"}
+    job = client.submit_graph([TaskSpec("a", ["mkdir", "once"]), TaskSpec("b", "true", after="a")], resume=failed)
+    assert job.resume_report and (job.resume_report.reused, job.resume_report.to_run) == (1, 1)
+    assert client.wait(job).state == JobState.COMPLETED

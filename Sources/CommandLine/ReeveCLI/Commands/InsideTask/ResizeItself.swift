@@ -19,8 +19,13 @@ struct ResizeItself: Command {
 
   @OptionGroup var connection: ConnectTimeoutOption
 
+  func validate() throws {
+    guard size.change.isEmpty else { return }
+    throw UsageError("missing new resources", hint: "give --memory, --cpus or --disk, such as --memory +2GiB")
+  }
+
   @concurrent func perform() async throws -> Int32 {
-    StandardOutput.write(try connection.line().resize(size.change).line)
+    StandardOutput.write(try connection.line().resize(size.change).line + "\n")
     return ExitStatus.done
   }
 }

@@ -17,27 +17,13 @@ struct ListRoles: Command {
       """
   )
 
-  @Flag(
-    help: "List users instead, with their shares and fair shares"
-  )
-  var users = false
-
   @OptionGroup var list: ListOptions
   @OptionGroup var connection: ConnectionOptions
 
   @concurrent func perform() async throws -> Int32 {
-    if users { return try await listUsers() }
     let roles = try await connection.with { try await $0.roles() }
     let output = ListOutput<RoleRow>(list.format)
     output.page(roles.sorted { $0.name < $1.name }.map { RoleRow($0) })
-    output.end()
-    return ExitStatus.done
-  }
-
-  @concurrent private func listUsers() async throws -> Int32 {
-    let users = try await connection.with { try await $0.users() }
-    let output = ListOutput<UserRow>(list.format)
-    output.page(users.sorted { $0.name < $1.name }.map { UserRow($0) })
     output.end()
     return ExitStatus.done
   }

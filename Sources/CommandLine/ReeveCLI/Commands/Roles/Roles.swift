@@ -6,7 +6,7 @@ struct Roles: ParsableCommand {
     abstract: "List roles and their shares, or set weights and quotas",
     discussion: """
       Examples:
-        reeve roles --users                  List the shares of users
+        reeve roles                          List the shares of roles
         reeve roles set research --weight 2  Double a role's fair share
       """,
     subcommands: [ListRoles.self, SetRole.self, ForgetRole.self],

@@ -64,7 +64,7 @@ struct SetRole: Command {
     return ExitStatus.done
   }
 
-  private static func message(of quota: RoleChange.Quota) -> Reeve_Api_V1_Quota {
+  static func message(of quota: RoleChange.Quota) -> Reeve_Api_V1_Quota {
     guard case .amounts(let standard, let custom) = quota else { return Reeve_Api_V1_Quota() }
     return Reeve_Api_V1_Quota(ResourceQuota(standard, custom: custom))
   }

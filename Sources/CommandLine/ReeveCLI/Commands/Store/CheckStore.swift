@@ -46,6 +46,7 @@ struct CheckStore: Command {
     }
     for warning in check.warnings { StandardError.write("reeve: \(warning)\n") }
     let count = Amounts.count(check.snapshots.count, "snapshot")
+    let scope = check.hasArchive ? " outside the archive" : ""
     output.report(
       [
         Field("cluster", .text("\(check.cluster)")),
@@ -55,7 +56,7 @@ struct CheckStore: Command {
         Field("tasks", .integer(check.tasks)),
         Field("warnings", .strings(check.warnings)),
       ],
-      line: "\(Amounts.count(check.jobs, "job")) of \(Amounts.count(check.tasks, "task")), \(count), "
+      line: "\(Amounts.count(check.jobs, "job")) of \(Amounts.count(check.tasks, "task"))\(scope), \(count), "
         + "journal up to position \(check.position)\(check.warnings.isEmpty ? ": no damage found" : "")"
     )
     return check.warnings.isEmpty ? ExitStatus.done : ExitStatus.someFailed

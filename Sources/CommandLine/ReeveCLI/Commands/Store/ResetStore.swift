@@ -82,10 +82,6 @@ struct ResetStore: Command {
       keep
       ? "\(cluster) will continue with \(jobs ?? "the readable jobs"), and lose all later changes"
       : "\(cluster) will be replaced, and lose \(jobs ?? "all jobs")"
-    guard isatty(STDIN_FILENO) == 1 else {
-      throw UsageError(consequence, hint: "confirm this with --yes")
-    }
-    StandardError.write("reeve: \(consequence)\nType yes to continue: ")
-    guard readLine() == "yes" else { throw UsageError("nothing was changed") }
+    try Store.confirm(consequence)
   }
 }

@@ -1,13 +1,22 @@
 import ArgumentParser
+import Glibc
+import ReeveOutput
 
 struct Store: ParsableCommand {
   static let configuration = CommandConfiguration(
     commandName: "store",
-    abstract: "Check the journal of a cluster, or replace a lost one",
+    abstract: "Back up, restore, check or replace the journal of a cluster",
     discussion: """
       Example:
-        reeve store check --data /var/lib/reeve
+        reeve store save reeve.backup --data /var/lib/reeve
       """,
-    subcommands: [CheckStore.self, ResetStore.self]
+    subcommands: [SaveStore.self, RestoreStore.self, CheckStore.self, ResetStore.self]
   )
+
+  /// Asks on the terminal whether the user accepts a loss.
+  static func confirm(_ consequence: String) throws {
+    guard isatty(STDIN_FILENO) == 1 else { throw UsageError(consequence, hint: "confirm this with --yes") }
+    StandardError.write("reeve: \(consequence)\nType yes to continue: ")
+    guard readLine() == "yes" else { throw UsageError("nothing was changed") }
+  }
 }

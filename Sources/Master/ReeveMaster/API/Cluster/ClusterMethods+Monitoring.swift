@@ -11,6 +11,7 @@ extension ClusterMethods {
       .unary(Method.GetUsageHistory.descriptor, .view) { (_: Reeve_Api_V1_GetUsageHistoryRequest, _) in
         history.message
       },
+      .unary(Method.GetUsage.descriptor, .view) { try await getUsage($0, $1) },
       // A typed writer would encode each event again for each subscriber.
       PublicMethod(
         descriptor: Method.WatchTopics.descriptor,
@@ -35,9 +36,11 @@ extension ClusterMethods {
     do throws(Refusal) { try EventHub.validate(topics) } catch {
       throw error.renaming(["job": "job_ids", "task": "tasks"])
     }
-    let listener = call.cluster.listen(to: topics)
+    let (listener, names) = try await call.cluster.listen(to: topics)
     defer { call.cluster.leave(listener) }
-    while !Task.isCancelled { try await send(await call.cluster.events(for: listener).map(\.response)) }
+    while !Task.isCancelled {
+      try await send(await call.cluster.events(for: listener, names: names).map(\.response))
+    }
   }
 }
 

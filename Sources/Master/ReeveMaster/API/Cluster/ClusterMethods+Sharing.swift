@@ -10,6 +10,8 @@ extension ClusterMethods {
     .unary(Method.UpdateRole.descriptor, .manageCluster) { try await updateRole($0, $1) },
     .unary(Method.ResetRole.descriptor, .manageCluster) { try await resetRole($0, $1) },
     .unary(Method.ListUsers.descriptor, .view) { try await listUsers($0, $1) },
+    .unary(Method.GetUser.descriptor, .view) { try await getUser($0, $1) },
+    .unary(Method.UpdateUser.descriptor, .manageCluster) { try await updateUser($0, $1) },
     .unary(Method.ListFrameworks.descriptor, .view) { try await listFrameworks($0, $1) },
     .unary(Method.RemoveFramework.descriptor, .manageJob) { try await removeFramework($0, $1) },
     .unary(Method.ListOffers.descriptor, .view) { try await listOffers($0, $1) },
@@ -59,6 +61,23 @@ extension ClusterMethods {
     return .with { ($0.users, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_User($0) }, page.next) }
   }
 
+  private static func getUser(_ request: Reeve_Api_V1_GetUserRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_User
+  {
+    try TaskName.validate(request.user, of: "user", field: "user")
+    let view: UserView = try await call.fetch(.user(request.user)) {
+      if case .users(let users) = $0 { users.first } else { nil }
+    }
+    return Reeve_Api_V1_User(view)
+  }
+
+  private static func updateUser(_ request: Reeve_Api_V1_UpdateUserRequest, _ call: UserCall) async throws
+    -> Reeve_Api_V1_User
+  {
+    try await call.perform(.user(try UserChange(request)))
+    return try await getUser(.with { $0.user = request.user }, call)
+  }
+
   private static func listFrameworks(_ request: Reeve_Api_V1_ListFrameworksRequest, _ call: UserCall)
     async throws
     -> Reeve_Api_V1_ListFrameworksResponse
@@ -77,7 +96,7 @@ extension ClusterMethods {
     async throws -> Reeve_Api_V1_RemoveFrameworkResponse
   {
     let (id, field) = (JobID(request.frameworkID), "framework_id")
-    try id.validate(field: field)
+    try id.validateReference(field: field)
     let cancelled = try await call.perform(.removeFramework(id), fields: ["framework": field, "job": field])
     return .with { $0.cancelledTaskCount = Int64(cancelled) }
   }

@@ -1,12 +1,14 @@
 package import ReeveAPI
 package import ReeveModel
+import ReeveRuntime
 import SwiftProtobuf
 
 extension Reeve_Api_V1_Node {
   package init(_ node: NodeView) {
     self.init()
     let status = node.status
-    (name, rack, address) = (status.name, node.rack, status.address)
+    (name, rack) = (status.name, node.rack)
+    address = (try? NodeAddress(parsing: status.address))?.direct.description ?? ""
     state = Reeve_Api_V1_NodeState(node)
     problem = status.health.isHealthy || status.state == .lost ? status.trialReason : status.health.problem
     drained = node.drain != nil
@@ -71,5 +73,20 @@ extension Reeve_Api_V1_Rack {
     nodeCount = Int32(clamping: rack.nodes)
     assignedTaskCount = Int64(rack.assigned)
     (total, free) = (Reeve_Api_V1_Resources(rack.total), Reeve_Api_V1_Resources(rack.free))
+  }
+}
+
+extension Reeve_Api_V1_Node {
+  init(loadsOf view: NodeView) {
+    self.init(view)
+    (attributes, address) = ([:], "")
+    clearUsage()
+    clearData()
+    loads = view.loads.map { load in
+      var message = Reeve_Api_V1_NodeLoad()
+      (message.frameworkID, message.user) = (load.framework.text, load.user)
+      (message.taskCount, message.cpus) = (Int32(clamping: load.tasks), Double(load.cpuMillis) / 1_000)
+      return message
+    }
   }
 }

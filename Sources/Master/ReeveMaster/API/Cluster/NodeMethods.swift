@@ -20,8 +20,8 @@ enum NodeMethods {
     .unary(Method.MoveRack.descriptor, .manageCluster) { try await moveRack($0, $1) },
   ]
 
-  private static func nodes(_ call: UserCall) async throws -> [NodeView] {
-    try await call.fetch(.nodes) { if case .nodes(let nodes) = $0 { nodes } else { nil } }
+  private static func nodes(_ call: UserCall, _ query: Query = .nodes) async throws -> [NodeView] {
+    try await call.fetch(query) { if case .nodes(let nodes) = $0 { nodes } else { nil } }
   }
 
   private static func getNode(_ request: Reeve_Api_V1_GetNodeRequest, _ call: UserCall) async throws
@@ -82,12 +82,13 @@ enum NodeMethods {
     let (isDescending, states) = (request.orderBy == "name desc", Set(request.states))
     let list = "nodes \(isDescending) \(states.map(\.rawValue).sorted()) \(request.rack)"
     let pager = try NamePager(list, size: request.pageSize, token: request.pageToken, for: call)
-    let matching = try await nodes(call).filter {
+    let matching = try await nodes(call, request.loads ? .nodeLoads : .nodes).filter {
       (request.rack.isEmpty || $0.rack == request.rack)
         && (states.isEmpty || states.contains(Reeve_Api_V1_NodeState($0)))
     }
     let page = pager.page(of: matching, isDescending: isDescending, name: \.status.name)
-    return .with { ($0.nodes, $0.nextPageToken) = (page.items.map { Reeve_Api_V1_Node($0) }, page.next) }
+    let messages = page.items.map { request.loads ? Reeve_Api_V1_Node(loadsOf: $0) : Reeve_Api_V1_Node($0) }
+    return .with { ($0.nodes, $0.nextPageToken) = (messages, page.next) }
   }
 
   private static func drainNodes(_ request: Reeve_Api_V1_DrainNodesRequest, _ call: UserCall) async throws

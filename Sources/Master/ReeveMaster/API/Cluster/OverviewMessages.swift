@@ -14,11 +14,15 @@ extension Reeve_Api_V1_Overview {
     (total, free) = (Reeve_Api_V1_Resources(overview.total), Reeve_Api_V1_Resources(overview.free))
     (jobCount, activeJobCount) = (Int64(overview.jobs), Int64(overview.openJobs))
     taskCounts = Reeve_Api_V1_TaskCounts(overview.tasks)
+    taskCounts.dependencyFailed = Int32(clamping: overview.dependencyFailures)
+    (term, storeFull) = (Int64(overview.term.rawValue), overview.isStoreFull)
+    leaderStartTime = Google_Protobuf_Timestamp(overview.leaderSince)
     queueOrder = Reeve_Api_V1_QueueOrder(overview.policy)
     counters.assignedCount = Int64(overview.tally.assigned)
     counters.startedCount = Int64(overview.tally.started)
     counters.completedCount = Int64(overview.tally.ended[.none])
-    counters.unsuccessful = overview.tally.ended.failures
+    counters.unsuccessful =
+      overview.unsuccessful.reduce(into: ReasonCounts()) { $0[$1.key] = $1.value }.failures
     counters.retried = overview.tally.retried.failures
   }
 }

@@ -10,6 +10,7 @@ extension Reeve_Api_V1_Policy {
     placement = Reeve_Api_V1_PlacementRule(setting.placement ?? .pack)
     terms = setting.criteria.terms.map { Reeve_Api_V1_PriorityTerm($0) }
     equalRanks = terms.isEmpty
+    if let span = setting.halfLife { halfLife = Google_Protobuf_Duration(span) }
     for share in setting.criteria.shares { userShares[share.user] = share.share }
   }
 }
@@ -50,7 +51,7 @@ extension OperatorCommand {
         hint: "clear them, or use QUEUE_ORDER_PRIORITY or QUEUE_ORDER_FAIR"
       )
     }
-    let setting = PolicySetting(
+    var setting = PolicySetting(
       queueOrder,
       backfills: policy.backfill,
       reservationsMax: policy.hasMaxReservations ? Int(policy.maxReservations) : nil,
@@ -59,6 +60,8 @@ extension OperatorCommand {
       placement: rule
     )
     try setting.validateReservations(field: "max_reservations")
+    if policy.hasHalfLife { setting.halfLife = try TimeSpan(policy.halfLife, field: "half_life") }
+    try setting.validateHalfLife(field: "half_life")
     self = .policy(setting)
   }
 }

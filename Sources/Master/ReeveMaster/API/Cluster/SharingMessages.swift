@@ -103,6 +103,8 @@ extension Reeve_Api_V1_User {
     (name, used) = (view.name, Reeve_Api_V1_Resources(view.used.standard))
     usedCustomResources = view.used.customUnits
     (share, history) = (Reeve_Api_V1_Share(view.now), Reeve_Api_V1_ShareHistory(view.history))
+    (limits, disabled) = (Reeve_Api_V1_UserLimits(view.limits), view.isDisabled)
+    (pendingTaskCount, storedBytes) = (Int64(view.pendingTasks), Int64(view.storedBytes))
   }
 }
 
@@ -124,6 +126,10 @@ extension Reeve_Api_V1_Framework {
     taskCounts = Reeve_Api_V1_Job(view.job).taskCounts
     demands = view.demands.map { Reeve_Api_V1_DemandStatus($0) }
     (waitReason, waitMessage) = (Reeve_Api_V1_FrameworkWaitReason(view.code), view.sentence)
+    history = Reeve_Api_V1_ShareHistory(view.history)
+    let counts = view.offerCounts
+    (offerCounts.accepted, offerCounts.declined) = (Int64(counts.accepted), Int64(counts.declined))
+    (offerCounts.expired, offerCounts.rescinded) = (Int64(counts.expired), Int64(counts.rescinded))
   }
 }
 

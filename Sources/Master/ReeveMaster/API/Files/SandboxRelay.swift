@@ -12,8 +12,8 @@ struct SandboxRelay: Sendable {
   private let node: String
   private let runtime: MasterRuntime
 
-  /// The time that an agent may take to restart.
-  private static let agentRestartTimeout = Duration.seconds(5)
+  /// A call may break with its tunnel, and a stalled agent may open the next one late.
+  private static let triesMax = 25
   private static let pause = Duration.milliseconds(200)
 
   /// Finds the attempt that the fields of a request name, if the caller may read it.
@@ -63,15 +63,14 @@ struct SandboxRelay: Sendable {
     var read = Reeve_V1_ReadLogRequest(task, attempt, on: node, isStderr: false, from: 0)
     read.files = request
     let hasReplied = LatestValue<Bool>()
-    let deadline = ContinuousClock.now + Self.agentRestartTimeout
-    while true {
+    for _ in 0..<Self.triesMax {
       do {
-        return try await runtime.readLog(read, on: node, at: await runtime.address(ofNode: node)) { chunk in
+        return try await runtime.readLog(read, on: node) { chunk in
           hasReplied.value = true
           try await send(chunk.files)
         }
       } catch let error as RPCError where error.finalCode != nil {
-        let message = "\(read.keptAs): \(error.message)"
+        let message = "\(task.job)/\(task.name): \(error.message)"
         guard error.finalCode == .notFound else { throw RPCError.nodesUnavailable(message) }
         throw Refusal(.notFound, message)
       } catch {
@@ -81,11 +80,9 @@ struct SandboxRelay: Sendable {
       if await runtime.isGone(node: node) {
         throw unreachable("is lost", hint: "start its agent, and try again")
       }
-      guard ContinuousClock.now < deadline else {
-        throw unreachable("doesn't answer", hint: "try again later")
-      }
       try await Task.sleep(for: Self.pause)
     }
+    throw unreachable("doesn't answer", hint: "try again later")
   }
 
   private func unreachable(_ reason: String, hint: String) -> RPCError {

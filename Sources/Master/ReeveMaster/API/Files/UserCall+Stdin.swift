@@ -21,7 +21,7 @@ extension UserCall {
     try Refusal.check(count: request.data.count, of: "bytes", atMost: Self.stdinPartBytesMax, field: "data")
     let selector = try await authorized(.manageJob, jobID: request.jobID, taskID: request.taskID)
     let hasEnded = try await task(selector, details: false).state.isTerminal
-    guard !hasEnded, let (running, address) = try await runtime.runningAttempt(of: selector) else {
+    guard !hasEnded, let running = try await runtime.runningAttempt(of: selector) else {
       return .with { $0.closed = hasEnded }
     }
     let part = Reeve_V1_WriteInputRequest.with {
@@ -30,7 +30,9 @@ extension UserCall {
       guard expected == .none || expected == running.attempt else { return }
       ($0.offset, $0.data, $0.ends) = (UInt64(offset), request.data, request.last)
     }
-    let reply = try? await runtime.nodes.call(address) { try await $0.writeInput(part, options: callOptions) }
+    let reply = try? await runtime.nodes.call(running.node) {
+      try await $0.writeInput(part, options: callOptions)
+    }
     guard let reply else {
       // The node doesn't answer. Without a pause, the client would send the same part again at once.
       try await Task.sleep(for: .milliseconds(200))
@@ -49,9 +51,9 @@ extension MasterRuntime {
   private static let taskStartTimeout = Duration.seconds(5)
 
   /// Waits until a task runs.
-  /// - Returns: the task and the address of its node. `nil`: it hasn't started in time, or has ended.
+  /// - Returns: the task. `nil`: it hasn't started in time, or has ended.
   /// - Throws: `Refusal` if the task doesn't exist.
-  @concurrent func runningAttempt(of task: TaskSelector) async throws -> (TaskView, address: String)? {
+  @concurrent func runningAttempt(of task: TaskSelector) async throws -> TaskView? {
     try task.validateNamed()
     let (number, outbox) = listen(follows) { .followOpened($0, task) }
     let clock = Task {
@@ -65,8 +67,8 @@ extension MasterRuntime {
     while let messages = await outbox.next() {
       switch messages.last {
       case .refused(let refusal)?: throw refusal
-      case .changed(let view, let address)?:
-        if view.state == .running, !address.isEmpty { return (view, address) }
+      case .changed(let view)?:
+        if view.state == .running { return view }
         if view.state.isTerminal {
           // Otherwise the client would ask again at once.
           try await Task.sleep(for: .seconds(1))

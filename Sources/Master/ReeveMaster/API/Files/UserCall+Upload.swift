@@ -2,12 +2,14 @@ import Foundation
 import GRPCCore
 import ReeveAPI
 import ReeveCore
+import ReeveGateway
 import ReeveModel
 import ReeveRuntime
+import ReeveStorage
 import ReeveWire
 import SwiftProtobuf
 
-// Passes uploaded files on to the nodes that keep them.
+// Passes uploaded files on to the nodes that keep them, or else to the object storage.
 extension UserCall {
   /// As for checkpoints, a second node has a copy.
   private static let uploadCopyCount = 2
@@ -24,6 +26,7 @@ extension UserCall {
     -> Reeve_Api_V1_WriteUploadResponse
   {
     let archive = try Self.archive(of: request)
+    _ = try await runtime.access(.admitUpload(archive, caller.access), by: caller.user)
     let part = Reeve_V1_WriteInputRequest.with {
       ($0.upload, $0.offset, $0.data) = (Reeve_V1_Upload(archive), UInt64(request.offset), request.data)
     }
@@ -32,7 +35,7 @@ extension UserCall {
     var problem = "no node is up to store the uploaded files"
     for holder in try await holders(of: archive) {
       do {
-        let reply = try await runtime.nodes.call(holder.address) { node in
+        let reply = try await runtime.nodes.call(holder.node) { node in
           try await node.writeInput(part, options: callOptions)
         }
         if reply.hasProblem { throw try Refusal(wire: reply.problem) }
@@ -47,19 +50,41 @@ extension UserCall {
     }
     // If another node has accepted the same bytes, the fault isn't the client's.
     if let mismatch = mismatches.first, !replies.contains(where: \.stored) {
-      throw Refusal(
-        .invalid,
-        field: "sha256",
-        mismatch.message,
-        hint: "send the archive again, with its own SHA-256"
-      )
+      throw Self.mismatch(mismatch.message)
     }
     guard let received = replies.map(\.taken).min() else {
-      throw RPCError.nodesUnavailable(problem, hint: "try again later")
+      if let storage = runtime.storage { return try await write(request, of: archive, to: storage.files) }
+      throw RPCError.nodesUnavailable(
+        problem,
+        hint: "try again later, or ask an operator to start the cluster with --storage"
+      )
     }
     return .with {
       ($0.receivedBytes, $0.complete) = (Int64(clamping: received), replies.allSatisfy(\.stored))
     }
+  }
+
+  private static func mismatch(_ message: String) -> Refusal {
+    Refusal(.invalid, field: "sha256", message, hint: "send the archive again, with its own SHA-256")
+  }
+
+  private func write(
+    _ request: Reeve_Api_V1_WriteUploadRequest,
+    of archive: UploadedArchive,
+    to storage: JobStorage
+  )
+    async throws -> Reeve_Api_V1_WriteUploadResponse
+  {
+    // For its last part, the whole archive is in memory.
+    let pass = await cluster.admitLargeJob()
+    defer { pass?.release() }
+    let received: Int64?
+    do { received = try await storage.write([UInt8](request.data), at: request.offset, of: archive) } catch {
+      let problem = "neither a node nor the object storage can store the uploaded files: \(error)"
+      throw RPCError.nodesUnavailable(problem, hint: "try again later")
+    }
+    guard let received else { throw Self.mismatch("the archive doesn't match its checksum") }
+    return .with { ($0.receivedBytes, $0.complete) = (received, received == archive.size) }
   }
 
   /// The connected nodes that should keep an archive, the best first. After a failover, it waits for them.
@@ -68,7 +93,9 @@ extension UserCall {
     while true {
       let answer = await runtime.ask(runtime.holders) { .holdersSought($0, archive.seed, node: "") }.value
       let connected = answer.holders.filter { !$0.address.isEmpty }.map { ($0.node, $0.address) }
-      guard connected.isEmpty, ContinuousClock.now < deadline else { return connected }
+      guard connected.isEmpty, runtime.storage == nil || runtime.storage?.problem.value != nil,
+        ContinuousClock.now < deadline
+      else { return connected }
       try await Task.sleep(for: .milliseconds(100))
     }
   }
@@ -111,7 +138,11 @@ extension DataName {
   static func uploads(_ checksums: [String], field: String) throws(Refusal) -> [String] {
     try Refusal.check(count: checksums.count, of: "entries", atMost: uploadsMax, field: field)
     return try checksums.indices.map { i throws(Refusal) in
-      DataName(upload: try DataChecksum(requested: checksums[i], field: "\(field)[\(i)]")).description
+      let texts = checksums[i].split(separator: "#", maxSplits: 1, omittingEmptySubsequences: false)
+      let sums = try texts.map { text throws(Refusal) in
+        try DataChecksum(requested: String(text), field: "\(field)[\(i)]")
+      }
+      return DataName.input(upload: sums[0], digest: sums.dropFirst().first)
     }
   }
 }

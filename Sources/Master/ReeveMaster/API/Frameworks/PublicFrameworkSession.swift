@@ -95,6 +95,7 @@ final class PublicFrameworkSession: Sendable {
       "framework subscribed",
       metadata: ["framework": "\(info.id)", "role": "\(info.role)", "session": "\(session)"]
     )
+    runtime.post(.callerSeen(permit.caller))
     runtime.post(.frameworkSubscribed(session, info, resuming: job))
   }
 

@@ -240,7 +240,7 @@ extension Reeve_Api_V1_Offer {
     if !offer.units.isEmpty { (gpus, customResources) = offer.units.gpusAndOthers }
     guard offer.node != nil else { return }
     attributes = offer.attributes.joinedByName.byName
-    host = (try? Address(parsing: offer.address))?.host ?? ""
+    host = (try? NodeAddress(parsing: offer.address))?.direct.host ?? ""
   }
 }
 

@@ -15,7 +15,10 @@ enum BatchJobMethods {
     .unary(Method.BatchGetJobs.descriptor, .view) { try await getJobs($0, $1) },
     .serverStream(Method.WatchJobs.descriptor, .view) { try await watchJobs($0, $1, $2) },
     .unary(Method.BatchCloseJobs.descriptor, .manageJob) { try await apply(.close, $0, $1) },
-    .unary(Method.BatchDeleteJobs.descriptor, .manageJob) { try await apply(.deleteFiles, $0, $1) },
+    .unary(Method.BatchDeleteJobs.descriptor, .manageJob) {
+      (request: Reeve_Api_V1_BatchDeleteJobsRequest, call) in
+      try await apply(request.forget ? .forget : .deleteFiles, .with { $0.jobIds = request.jobIds }, call)
+    },
   ]
 
   /// The core resolves all jobs of a request in one turn.
@@ -24,18 +27,31 @@ enum BatchJobMethods {
   private static func getJobs(_ request: Request, _ call: UserCall) async throws
     -> Reeve_Api_V1_BatchGetJobsResponse
   {
+    let ids = try ids(of: request, limit: ListLimits.defaultPageSize)
+    // The caller's own jobs take precedence, and need no search for owners.
+    if let own = try? await getJobs(resolved: ids.map { $0.qualified(by: call.caller.user) }, call) {
+      return own
+    }
+    return try await getJobs(resolved: call.cluster.resolve(ids), call)
+  }
+
+  private static func getJobs(resolved ids: [JobID], _ call: UserCall) async throws
+    -> Reeve_Api_V1_BatchGetJobsResponse
+  {
     // All queries are posted first, so that they share a turn of the core. Jobs have no private data.
-    let answers = try ids(of: request, limit: ListLimits.defaultPageSize).map { id in
+    let answers = ids.map { id in
       call.runtime.queryCore(call.runtime.answers) { .asked($0, .jobs(Query.JobFilter(job: id))) }
     }
-    var response = Reeve_Api_V1_BatchGetJobsResponse()
+    var found: [JobProgress] = []
     for answer in answers {
       switch await answer.value {
-      case .jobs(let jobs, _): response.jobs += jobs.map { Reeve_Api_V1_Job($0) }
+      case .jobs(let jobs, _): found += jobs
       case .refused(let refusal): throw withRequestField(refusal)
       default: throw Refusal.unexpectedAnswer
       }
     }
+    var response = Reeve_Api_V1_BatchGetJobsResponse()
+    response.jobs = await call.cluster.shown(found).map { Reeve_Api_V1_Job($0) }
     return response
   }
 
@@ -57,7 +73,15 @@ enum BatchJobMethods {
     let selectors = try ids(of: request).map { TaskSelector(job: $0) }
     do throws(Refusal) {
       let count = try await call.cluster.execute(command, selectors)
-      return .with { $0.taskCount = Int64(count) }
+      var response = Reeve_Api_V1_ChangeJobsResponse()
+      response.taskCount = Int64(count)
+      for id in request.jobIds where command == .deleteFiles {
+        guard let reuser = await call.cluster.copies(.job(JobID(id))).first?.reusers.last else { continue }
+        response.warnings.append(
+          "the files of job \(id) stay as long as those of job \(reuser), which reuses them"
+        )
+      }
+      return response
     } catch { throw withRequestField(error) }
   }
 
@@ -72,7 +96,7 @@ enum BatchJobMethods {
         hint: "send at most \(limit)"
       )
     }
-    for id in ids { try id.validate(field: "job_ids") }
+    for id in ids { try id.validateReference(field: "job_ids") }
     return ids
   }
 

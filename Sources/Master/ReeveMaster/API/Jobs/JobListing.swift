@@ -1,37 +1,51 @@
 import ReeveAPI
-import ReeveCore
 import ReeveGateway
 import ReeveModel
+import ReeveOutput
 import ReeveRuntime
 import SwiftProtobuf
 
-/// Answers `ListJobs`.
+/// A job from the core or the archive.
+struct ListedJob: Sendable {
+  let number: UInt64
+  var message: Reeve_Api_V1_Job
+  /// The approximate size of the message.
+  let bytes: Int
+}
+
+/// Answers `ListJobs` from the core and the archive.
 struct JobListing: ListScan {
   static let naturalOrder = ListOrder(key: .created, isDescending: true)
-  /// The jobs that the core copies for one batch. This takes it about a millisecond.
+  /// The jobs that the core lists for one batch. This takes it about a millisecond.
   private static let batchSize = 1_000
 
   private let request: Reeve_Api_V1_ListJobsRequest
   private let call: UserCall
-  private let label: TaskTemplate.Variable?
-  private let period: Range<WallTime>
+  private var filter = Query.JobFilter()
   private let search: TextSearch
-  private let states: Set<Reeve_Api_V1_JobState>
+  private let states: Set<String>
 
   /// Validates the filters.
   init(_ request: Reeve_Api_V1_ListJobsRequest, for call: UserCall) throws(Refusal) {
     (self.request, self.call) = (request, call)
-    label = try TaskTemplate.Variable.label(parsing: request.label)
+    let label = try TaskTemplate.Variable.label(parsing: request.label)
     try TaskSelector(job: "", label: label, user: request.user).validate()
-    states = Set(request.states)
-    if states.contains(.unspecified) {
+    states = Set(request.states.map { $0.word ?? "unknown" })
+    if request.states.contains(.unspecified) {
       throw .invalidEnum(Reeve_Api_V1_JobState.unspecified, field: "states")
     }
-    period = try ListLimits.period(
+    search = TextSearch(request.text, by: call.caller)
+    filter.period = try ListLimits.period(
       since: request.hasSince ? request.since : nil,
       until: request.hasUntil ? request.until : nil
     )
-    search = TextSearch(request.text, by: call.caller)
+    (filter.user, filter.label, filter.all) = (
+      request.user.isEmpty ? nil : request.user, label, !request.recent
+    )
+    filter.state = states.count == 1 ? request.states.first?.word : nil
+    for reason in request.reasons {
+      filter.reasons.formUnion(FailureReasons(try FailureReason(reason, field: "reasons")))
+    }
   }
 
   func response() async throws -> Reeve_Api_V1_ListJobsResponse {
@@ -45,59 +59,61 @@ struct JobListing: ListScan {
     let now = BootClock().now().wall
     let start = try tokens.position(of: request.pageToken, at: now)
     let (jobs, end) = try await page(after: start, size: ListLimits.pageSize(request.pageSize), in: order)
-    let count = ListLimits.fittingCount(of: jobs) { $0.progress.messageBytesMax }
+    let count = ListLimits.fittingCount(of: jobs) { $0.bytes }
     let next = count < jobs.count ? position(of: jobs[count - 1], in: order) : end
     var response = Reeve_Api_V1_ListJobsResponse()
-    response.jobs = jobs.prefix(count).map { Reeve_Api_V1_Job($0.progress) }
+    response.jobs = jobs.prefix(count).map(\.message)
+    let names = await call.cluster.shown(
+      response.jobs.map { JobProgress(id: JobID($0.jobID), user: $0.user) }
+    )
+    for i in names.indices where names[i].id.owner != nil { response.jobs[i].jobID = names[i].id.text }
     response.nextPageToken = next.map { tokens.token(for: $0, at: now) } ?? ""
     return response
   }
 
-  func batch(
-    after cursor: UInt64,
-    limit: Int
-  ) async throws(Refusal) -> (items: [(number: JobNumber, progress: JobProgress)], next: UInt64?) {
-    // A short list, such as that for `last`, is mostly among the newest jobs.
-    let size = cursor == 0 ? min(20 * limit, Self.batchSize) : Self.batchSize
-    var cursor = cursor
-    // The core skips old jobs much faster than it copies them.
-    if request.recent {
-      let state = states.count == 1 ? states.first?.word : nil
-      let user = request.user.isEmpty ? nil : request.user
-      let filter = Query.JobFilter(
-        user: user,
-        state: state,
-        label: label,
-        all: false,
-        limit: 1,
-        before: cursor
-      )
-      guard case .jobs(let first, let next) = await call.cluster.answer(.jobs(filter)) else {
-        throw .unexpectedAnswer
-      }
-      if first.isEmpty { return ([], next == 0 ? nil : next) }
-      // The core's cursor is the number of the job that it found, or 0 for the oldest one.
-      cursor = max(1, next) + 1
+  /// The core comes first, so that a job that moves meanwhile is found in the archive.
+  func batch(after cursor: UInt64, limit: Int) async throws(Refusal) -> (items: [ListedJob], next: UInt64?) {
+    var filter = filter
+    let isExact = request.text.isEmpty && states.count <= 1
+    (filter.before, filter.limit) = (cursor, isExact ? min(limit, Self.batchSize) : Self.batchSize)
+    guard case .jobs(let current, var next) = await call.runtime.answer(.jobs(filter)) else {
+      throw .unexpectedAnswer
     }
-    let earliestEnd =
-      request.recent ? BootClock().now().wall.microseconds - MasterCore.Settings().recent.microseconds : .min
-    let copies = await call.cluster.copies(.before(cursor, limit: size))
-    let numbers = copies.filter { copy in
-      // Additions to open jobs aren't listed.
-      copy.head == copy.number && (request.user.isEmpty || request.user == copy.user)
-        && (label.map(copy.labels.contains) ?? true) && search.isIn(copy)
-    }.map(\.number)
-    let progresses = await call.cluster.jobs(numbers)
-    let matchingJobs = zip(numbers, progresses).filter { _, job in
-      period.contains(job.submitted) && (states.isEmpty || states.contains(Reeve_Api_V1_JobState(job)))
-        && (job.ended == .none || job.ended.microseconds >= earliestEnd)
+    var jobs = current.filter { (states.isEmpty || states.contains($0.shown)) && search.isIn($0) }.map {
+      ListedJob(number: UInt64($0.number.rawValue), message: Reeve_Api_V1_Job($0), bytes: $0.messageBytesMax)
     }
-    let last = UInt64(copies.last?.number.rawValue ?? 0)
-    let isPastPeriod = progresses.last.map { $0.submitted < period.lowerBound } ?? false
-    return (matchingJobs.map { (number: $0, progress: $1) }, last > 1 && !isPastPeriod ? last : nil)
+    filter.limit = limit
+    let archived = try await archivedJobs(filter, from: next)
+    if let last = archived.last {
+      if archived.count == limit { next = last.number }
+      let numbers = Set(jobs.map(\.number))
+      jobs = jobs.filter { $0.number >= next } + archived.filter { !numbers.contains($0.number) }
+      jobs.sort { $0.number > $1.number }
+    }
+    return (jobs, next > 1 ? next : nil)
   }
 
-  func position(of item: (number: JobNumber, progress: JobProgress), in order: ListOrder) -> ListPosition {
-    order.position(number: UInt64(item.number.rawValue), ended: item.progress.ended)
+  private func archivedJobs(_ filter: Query.JobFilter, from first: UInt64) async throws(Refusal)
+    -> [ListedJob]
+  {
+    let result = await onThread {
+      Result { () throws(Refusal) in
+        try call.runtime.archive.search(filter, states: states, text: request.text, from: first)
+      }
+    }
+    // Operators need the list of current jobs most when the master's disk fails.
+    if request.recent, case .failure = result { return [] }
+    var jobs = try result.get()
+    for i in jobs.indices where jobs[i].message.hasFilesExpireTime {
+      let until = jobs[i].message.endTime.wall.microseconds + call.runtime.keepFinished.microseconds
+      jobs[i].message.filesExpireTime = Google_Protobuf_Timestamp(
+        WallTime(microseconds: min(until, Limits.bytes))
+      )
+    }
+    return jobs
+  }
+
+  func position(of item: ListedJob, in order: ListOrder) -> ListPosition {
+    order.position(number: item.number, ended: item.message.endTime.wall)
   }
 }

@@ -2,7 +2,7 @@ import ReeveModel
 
 /// The position of a job or task in a sorted list.
 package struct ListPosition: Equatable, Sendable {
-  /// The time that the list is sorted by, in microseconds. 0: it is sorted by number.
+  /// The value that the list is sorted by. 0: it is sorted by number.
   var key: Int64
   /// The number of the job or task. It breaks ties.
   var number: UInt64
@@ -16,6 +16,10 @@ struct ListOrder: Equatable, Sendable {
     case created = "create_time"
     case started = "start_time"
     case ended = "end_time"
+    case runTime = "run_time"
+    case cpuTime = "cpu_time"
+    case peakMemory = "peak_memory"
+    case state
   }
 
   var key: SortKey
@@ -26,7 +30,7 @@ struct ListOrder: Equatable, Sendable {
     guard !text.isEmpty else { return standard }
     let words = text.split(separator: " ").map(String.init)
     // JSON names are accepted, because HTTP clients see only those.
-    let name = (words.first ?? "").replacing("Time", with: "_time")
+    let name = (words.first ?? "").replacing("Time", with: "_time").replacing("Memory", with: "_memory")
     guard let key = SortKey(rawValue: name), keys.contains(key),
       [[], ["asc"], ["desc"]].contains(Array(words.dropFirst()))
     else {

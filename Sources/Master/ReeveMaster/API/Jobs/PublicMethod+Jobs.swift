@@ -6,7 +6,9 @@ extension PublicMethod {
   private typealias JobRPC = Reeve_Api_V1_JobService.Method
 
   /// The methods of JobService.
-  static var jobService: [PublicMethod] { jobSubmissions + jobQueries + jobCommands + BatchJobMethods.all }
+  static var jobService: [PublicMethod] {
+    jobSubmissions + jobQueries + jobCommands + BatchJobMethods.all + SecretMethods.all + AnalysisMethods.all
+  }
 
   private static var jobSubmissions: [PublicMethod] {
     [
@@ -16,6 +18,14 @@ extension PublicMethod {
       .clientStream(JobRPC.CreateJobFromStream.descriptor, .submit) {
         (requests: RPCAsyncSequence<Reeve_Api_V1_CreateJobFromStreamRequest, any Error>, call) in
         try await call.createJob(from: requests)
+      },
+      .bidirectional(JobRPC.RunJobs.descriptor, .submit) {
+        (
+          requests: RPCAsyncSequence<Reeve_Api_V1_CreateJobRequest, any Error>,
+          call,
+          writer: RPCWriter<Reeve_Api_V1_Job>
+        ) in
+        for try await request in requests { try await writer.write(call.runJob(request)) }
       },
       .unary(JobRPC.AddTasks.descriptor, .submit) { (request: Reeve_Api_V1_AddTasksRequest, call) in
         try await call.addTasks(request)
@@ -57,7 +67,11 @@ extension PublicMethod {
         Reeve_Api_V1_Job(try await call.apply(.cancel, toJob: request.jobID))
       },
       .unary(JobRPC.RetryJob.descriptor, .manageJob) { (request: Reeve_Api_V1_RetryJobRequest, call) in
-        let command = OperatorCommand.retry(alsoCancelled: request.includeCancelled)
+        let command = OperatorCommand.retry(
+          alsoCancelled: request.includeCancelled,
+          alsoCompleted: request.includeCompleted,
+          change: try ResourceChange(request.change)
+        )
         return Reeve_Api_V1_Job(
           try await call.apply(command, toJob: request.jobID, requestID: request.requestID)
         )
@@ -76,7 +90,7 @@ extension PublicMethod {
         Reeve_Api_V1_Job(try await call.apply(.close, toJob: request.jobID))
       },
       .unary(JobRPC.DeleteJob.descriptor, .manageJob) { (request: Reeve_Api_V1_DeleteJobRequest, call) in
-        Reeve_Api_V1_Job(try await call.apply(.deleteFiles, toJob: request.jobID))
+        Reeve_Api_V1_Job(try await call.apply(request.forget ? .forget : .deleteFiles, toJob: request.jobID))
       },
     ]
   }

@@ -45,14 +45,18 @@ extension PublicMethod {
 
   private static var taskCommands: [PublicMethod] {
     [
-      .unary(TaskRPC.ResizeTask.descriptor, .manageJob) { (request: Reeve_Api_V1_ResizeTaskRequest, call) in
-        try await call.resizeTask(request)
+      .unary(TaskRPC.ResizeTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_ResizeTasksRequest, call) in
+        try await call.resizeTasks(request)
       },
       .unary(TaskRPC.CancelTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_CancelTasksRequest, call) in
         try await call.changeTasks(request.selectors, .cancel)
       },
       .unary(TaskRPC.RetryTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_RetryTasksRequest, call) in
-        let command = OperatorCommand.retry(alsoCancelled: request.includeCancelled)
+        let command = OperatorCommand.retry(
+          alsoCancelled: request.includeCancelled,
+          alsoCompleted: request.includeCompleted,
+          change: try ResourceChange(request.change)
+        )
         return try await call.changeTasks(request.selectors, command, requestID: request.requestID)
       },
       .unary(TaskRPC.HoldTasks.descriptor, .manageJob) { (request: Reeve_Api_V1_HoldTasksRequest, call) in

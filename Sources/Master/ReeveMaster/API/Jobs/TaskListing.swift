@@ -25,7 +25,7 @@ struct TaskListing: Sendable {
     scan = try TaskScan(request, for: call)
     order = try ListOrder.parse(
       request.orderBy,
-      among: [.created, .started, .ended],
+      among: [.created, .started, .ended, .runTime, .cpuTime, .peakMemory, .state],
       standard: TaskScan.naturalOrder
     )
     jobID = request.jobID
@@ -82,6 +82,23 @@ struct TaskListing: Sendable {
 }
 
 extension UserCall {
+  /// Returns tasks with consecutive numbers. `job` is that of the first one.
+  func details(from first: TaskNumber, of job: JobID, limit: Int) async throws(Refusal) -> [TaskView] {
+    // A query without a job can span many jobs, but it skips archived ones.
+    for selector in [TaskSelector(job: ""), TaskSelector(job: job)] {
+      let filter = Query.TaskFilter(
+        selector: selector,
+        after: first.rawValue - 1,
+        limit: limit,
+        details: true
+      )
+      let views = try await tasks(filter).views
+      let count = zip(views, first.rawValue...).prefix { $0.number.rawValue == $1 }.count
+      if count > 0 { return Array(views.prefix(count)) }
+    }
+    return []
+  }
+
   /// Returns as many of the first tasks as fit into one response, but at least one.
   func firstPage(of views: [TaskView], withDetails: Bool, withSettings: Bool = false) async throws(Refusal)
     -> [TaskView]
@@ -97,13 +114,7 @@ extension UserCall {
       // One query reads all tasks with consecutive numbers.
       let (laterViews, first) = (views[page.count...], views[page.count].number.rawValue)
       let count = zip(laterViews, first...).prefix { $0.number.rawValue == $1 }.count
-      let filter = Query.TaskFilter(
-        selector: TaskSelector(job: ""),
-        after: first - 1,
-        limit: count,
-        details: true
-      )
-      let matchingTasks = try await tasks(filter).views
+      let matchingTasks = try await details(from: TaskNumber(first), of: views[page.count].job, limit: count)
       guard !matchingTasks.isEmpty else { throw .unexpectedAnswer }
       for view in matchingTasks {
         bytes += view.messageBytesMax

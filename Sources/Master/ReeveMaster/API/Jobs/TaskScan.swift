@@ -81,7 +81,14 @@ struct TaskScan: ListScan {
   }
 
   func position(of item: TaskView, in order: ListOrder) -> ListPosition {
-    order.position(number: item.number.rawValue, started: item.started, ended: item.ended)
+    let number = item.number.rawValue
+    return switch order.key {
+    case .created, .started, .ended: order.position(number: number, started: item.started, ended: item.ended)
+    case .runTime: ListPosition(key: item.runMicroseconds ?? 0, number: number)
+    case .cpuTime: ListPosition(key: item.usage.cpu.microseconds, number: number)
+    case .peakMemory: ListPosition(key: item.usage.memoryPeak, number: number)
+    case .state: ListPosition(key: Int64(item.state.rawValue), number: number)
+    }
   }
 
   func batch(after cursor: UInt64, limit: Int) async throws(Refusal) -> (items: [TaskView], next: UInt64?) {

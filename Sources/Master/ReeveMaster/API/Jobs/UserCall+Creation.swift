@@ -14,42 +14,68 @@ extension UserCall {
   private static let smallTasksMax = 1_000
   private static let smallFileBytesMax = 64 << 10
 
-  func createJob(_ request: Reeve_Api_V1_CreateJobRequest) async throws(Refusal) -> Reeve_Api_V1_Job {
+  /// Without `readsJob`, the result may have only its ID. This saves a query.
+  func createJob(_ request: Reeve_Api_V1_CreateJobRequest, readsJob: Bool = true) async throws(Refusal)
+    -> Reeve_Api_V1_Job
+  {
     guard request.hasSpec == request.jobFile.isEmpty else {
       throw request.hasSpec
         ? .mutuallyExclusive("job_file", and: "spec") : .missing("spec", hint: "set spec or job_file")
     }
     let key = try creationKey(jobID: request.jobID, requestID: request.requestID)
     if request.hasSpec, request.hasSubmitter { throw .mutuallyExclusive("submitter", and: "spec") }
+    if request.hasSpec, request.hasFileOptions { throw .mutuallyExclusive("file_options", and: "spec") }
+    let options = try JobFileOptions(request.fileOptions)
     let submitter = request.hasSubmitter ? try SubmitterContext(request.submitter) : nil
     let uploads = try DataName.uploads(request.submitter.uploads, field: "submitter.uploads")
     let source: JobSource =
       request.hasSpec
-      ? .message(request.spec, field: "spec") : .file(request.jobFile, submitter: submitter, uploads: uploads)
-    let spec = try await submit(source, id: request.jobID, key: key, addition: "")
-    return Reeve_Api_V1_Job(try await job(spec.id.text))
+      ? .message(request.spec, field: "spec")
+      : .file(request.jobFile, options, submitter: submitter, uploads: uploads)
+    let resume = request.hasResume ? request.resume : nil
+    return try await submit(source, id: request.jobID, key: key, addition: "", resume, readsJob: readsJob).job
+  }
+
+  /// Creates a job, and waits for its end.
+  func runJob(_ request: Reeve_Api_V1_CreateJobRequest) async throws -> Reeve_Api_V1_Job {
+    let created: Reeve_Api_V1_Job
+    do throws(Refusal) { created = try await createJob(request, readsJob: false) } catch {
+      throw PublicServices.status(of: error.shortened, isCreation: true)
+    }
+    // A dry run creates no job.
+    guard !created.hasEndTime, !created.jobID.isEmpty else { return created }
+    var job = created
+    try await watch(job: created.jobID) { progress in
+      if progress.ended != .none { job = Reeve_Api_V1_Job(progress) }
+      return !job.hasEndTime
+    }
+    if created.hasResumeReport { job.resumeReport = created.resumeReport }
+    return job
   }
 
   func addTasks(_ request: Reeve_Api_V1_AddTasksRequest) async throws(Refusal)
     -> Reeve_Api_V1_AddTasksResponse
   {
-    _ = try await job(request.jobID)
+    _ = try await self.job(request.jobID)
     var message = Reeve_Api_V1_JobSpec()
     (message.tasks, message.hold, message.allowPending) = (request.tasks, request.hold, request.allowPending)
     if request.hasDefaults { message.defaults = request.defaults }
     if request.jobFile.isEmpty {
       guard !request.tasks.isEmpty else { throw .missing("tasks", hint: "set tasks or job_file") }
+      if request.hasFileOptions { throw .mutuallyExclusive("file_options", and: "tasks") }
     } else if message != Reeve_Api_V1_JobSpec() {
       throw .mutuallyExclusive("job_file", and: "tasks, defaults, hold or allow_pending")
     }
     let addition =
       request.requestID.isEmpty ? String(UInt64.random(in: 0 ... .max), radix: 36) : request.requestID
     try JobID(addition).validate(field: "request_id")
-    let source: JobSource = request.jobFile.isEmpty ? .message(message, field: "") : .file(request.jobFile)
-    let spec = try await submit(source, id: request.jobID, key: "", addition: addition)
+    let options = try JobFileOptions(request.fileOptions)
+    let source: JobSource =
+      request.jobFile.isEmpty ? .message(message, field: "") : .file(request.jobFile, options)
+    let (job, names) = try await submit(source, id: request.jobID, key: "", addition: addition, nil)
     var response = Reeve_Api_V1_AddTasksResponse()
-    response.job = Reeve_Api_V1_Job(try await job(request.jobID))
-    response.taskIds = spec.taskNames.strings
+    response.job = job
+    response.taskIds = names.strings
     return response
   }
 
@@ -63,6 +89,7 @@ extension UserCall {
       throw Refusal.missing("spec", hint: "send the settings of the job in the first message")
     }
     let (id, key) = (message.jobID, try creationKey(jobID: message.jobID, requestID: message.requestID))
+    let resume = message.hasResume ? message.resume : nil
     var builder: JobSpecBuilder
     do throws(Refusal) { builder = try JobSpecBuilder(message.spec) } catch { throw error.below("spec") }
     try builder.append(message.tasks)
@@ -76,10 +103,11 @@ extension UserCall {
     }
     var spec = await onThread { [builder] in builder.finish() }
     (spec.id, spec.key) = (JobID(id), key)
-    let submission = try await submit(spec) { refusal in
+    let check = await onThread { [spec] in Result { () throws(Refusal) in try spec.validatePlaceholders() } }
+    if case .failure(let refusal) = check { throw refusal.withSpecField }
+    return try await submit(spec, resume) { refusal in
       refusal.field.hasPrefix("tasks") ? refusal.withSpecField : refusal.withSpecField.below("spec")
     }
-    return Reeve_Api_V1_Job(try await job(submission.text))
   }
 
   private static func check(
@@ -96,7 +124,7 @@ extension UserCall {
     }
     let firstOnly = [
       ("spec", message.hasSpec), ("job_id", !message.jobID.isEmpty),
-      ("request_id", !message.requestID.isEmpty),
+      ("request_id", !message.requestID.isEmpty), ("resume", message.hasResume),
     ]
     for (field, isSet) in firstOnly where isSet {
       throw Refusal(
@@ -118,14 +146,22 @@ extension UserCall {
     return try key(ofRequest: requestID) ?? ""
   }
 
-  /// - Returns: the submitted job, with its ID.
-  private func submit(_ source: JobSource, id: String, key: String, addition: String) async throws(Refusal)
-    -> JobSpec
+  /// - Returns: the job, and the names of the submitted tasks and arrays.
+  private func submit(
+    _ source: JobSource,
+    id: String,
+    key: String,
+    addition: String,
+    _ resume: Reeve_Api_V1_ResumeOptions?,
+    readsJob: Bool = true
+  ) async throws(Refusal)
+    -> (job: Reeve_Api_V1_Job, names: PackedStrings)
   {
     let isLarge =
       switch source {
       case .message(let spec, _): spec.tasks.count > Self.smallTasksMax
-      case .file(let text, _, _): text.utf8.count > Self.smallFileBytesMax
+      case .file(let text, let options, _, _):
+        options.parameters.values.reduce(text.utf8.count) { $0 + $1.utf8.count } > Self.smallFileBytesMax
       }
     let pass = isLarge ? await cluster.admitLargeJob() : nil
     defer { pass?.release() }
@@ -134,14 +170,32 @@ extension UserCall {
     }
     var spec = try (isLarge ? await onThread(read) : read()).get()
     spec.key = key
-    spec.id = try await submit(spec, locate: source.locate)
-    return spec
+    return (try await submit(spec, resume, readsJob: readsJob, locate: source.locate), spec.taskNames)
   }
 
   /// Submits a job. `locate` converts errors that name a part of its contents.
-  private func submit(_ spec: JobSpec, locate: (Refusal) -> Refusal) async throws(Refusal) -> JobID {
-    do throws(Refusal) { return try await submit(spec).value.get().id } catch {
+  private func submit(
+    _ spec: JobSpec,
+    _ resume: Reeve_Api_V1_ResumeOptions?,
+    readsJob: Bool = true,
+    locate: (Refusal) -> Refusal
+  )
+    async throws(Refusal) -> Reeve_Api_V1_Job
+  {
+    do throws(Refusal) {
+      guard let resume else {
+        let id = try await submit(spec).value.get().id.text
+        guard readsJob else { return .with { $0.jobID = id } }
+        return Reeve_Api_V1_Job(try await job(id))
+      }
+      let (submission, report) = try await submit(spec, resuming: resume)
+      var message = Reeve_Api_V1_Job.with { $0.state = .pending }
+      if let submission { message = Reeve_Api_V1_Job(try await job(submission.id.text)) }
+      message.resumeReport = report
+      return message
+    } catch {
       switch error.field {
+      case let field where field.hasPrefix("resume"): throw error
       case "id" where spec.id.text.isEmpty && error.code == .conflict, "addition", "key":
         throw .reusedRequestID
       case "id", "job": throw (spec.addition.isEmpty ? error : error.forExistingJob).at("job_id")
@@ -176,7 +230,7 @@ extension SubmitterContext {
 private enum JobSource: Sendable {
   /// `field` is the path of the message in the request.
   case message(Reeve_Api_V1_JobSpec, field: String)
-  case file(String, submitter: SubmitterContext? = nil, uploads: [String] = [])
+  case file(String, JobFileOptions, submitter: SubmitterContext? = nil, uploads: [String] = [])
 
   func read(id: String, addition: String) throws(Refusal) -> JobSpec {
     switch self {
@@ -186,15 +240,17 @@ private enum JobSource: Sendable {
         throw error.below(field)
       }
       job.id = JobID(id)
+      do throws(Refusal) { try job.validatePlaceholders() } catch { throw locate(error) }
       return job
-    case .file(let text, let submitter, let uploads):
+    case .file(let text, let options, let submitter, let uploads):
       do throws(Refusal) {
         var job = try readJobFile(
           Array(text.utf8),
           id: id.isEmpty ? nil : JobID(id),
           addition: addition,
           user: "",
-          submitter: submitter
+          submitter: submitter,
+          options: options
         )
         // Each template gets its own list, so a small request could fill the master's memory.
         let bytes = job.templates.count * uploads.reduce(0) { $0 + $1.utf8.count }

@@ -7,7 +7,17 @@ import ReeveRuntime
 extension UserCall {
   func job(_ id: String) async throws(Refusal) -> JobProgress {
     guard !id.isEmpty else { throw .missing("job_id") }
-    guard case .jobs(let jobs, _) = try await result(of: .jobs(Query.JobFilter(job: JobID(id)))),
+    if !JobID(id).isAbsolute {
+      // The caller's own job takes precedence, and needs no search for owners.
+      do throws(Refusal) { return try await findJob(JobID(id).qualified(by: caller.user)) } catch {
+        if error.code != .notFound { throw error }
+      }
+    }
+    return try await findJob(JobID(id))
+  }
+
+  private func findJob(_ id: JobID) async throws(Refusal) -> JobProgress {
+    guard case .jobs(let jobs, _) = try await result(of: .jobs(Query.JobFilter(job: id))),
       let job = jobs.first
     else { throw .unexpectedAnswer }
     return job
@@ -15,7 +25,14 @@ extension UserCall {
 
   /// Returns copies of a job and of its additions.
   func parts(ofJob id: String) async throws(Refusal) -> [JobCopy] {
-    await cluster.copies(.job(try await job(id).id))
+    // The job of a framework can have many parts. One query for all of them would block the core.
+    let (id, limit) = (try await job(id).id, 2_000)
+    var parts: [JobCopy] = []
+    while true {
+      let page = await cluster.copies(.job(id, skipped: parts.count, limit: limit))
+      parts += page
+      if page.count < limit { return parts }
+    }
   }
 
   /// - Returns: one page of tasks, and the cursor of the next one. `nil`: this is the last page.
@@ -48,7 +65,7 @@ extension UserCall {
     return explanation
   }
 
-  private func result(of query: Query) async throws(Refusal) -> Answer {
+  func result(of query: Query) async throws(Refusal) -> Answer {
     let answer = await cluster.answer(query)
     if case .refused(let refusal) = answer { throw refusal.withRequestField }
     return answer
@@ -57,42 +74,67 @@ extension UserCall {
   /// Reports a job now and after changes, until it has ended or `changed` returns `false`.
   func watch(job id: String, changed: (JobProgress) async throws -> Bool) async throws {
     guard !id.isEmpty else { throw Refusal.missing("job_id") }
-    try JobID(id).validate(field: "job_id")
+    try JobID(id).validateReference(field: "job_id")
     try await watch([JobID(id)], changed: changed)
   }
 
   /// Reports jobs now and after changes, until all have ended or `changed` returns `false`.
   func watch(_ jobs: [JobID], changed: (JobProgress) async throws -> Bool) async throws {
-    let (number, outbox) = runtime.listen(runtime.watches) { .watchOpened($0, jobs) }
-    defer { runtime.leave(runtime.watches, number) }
+    if jobs.count == 1, !jobs[0].isAbsolute {
+      // As in `job`, the caller's own job is tried first.
+      let own = jobs[0].qualified(by: caller.user)
+      guard let refusal = try await watch(jobs, as: [own], changed: changed) else { return }
+      if refusal.code != .notFound { throw refusal }
+    }
+    let resolved: [JobID]
+    do throws(Refusal) { resolved = try await cluster.resolve(jobs) } catch { throw error.withRequestField }
+    if let refusal = try await watch(jobs, as: resolved, changed: changed) { throw refusal }
+  }
+
+  /// - Returns: the core's refusal. `nil`: the watch has ended normally.
+  private func watch(_ jobs: [JobID], as resolved: [JobID], changed: (JobProgress) async throws -> Bool)
+    async throws -> Refusal?
+  {
+    // Clients recognise a job by the ID that they have requested.
+    let requestedIDs = Dictionary(zip(resolved, jobs.map { [$0] })) { $0 + $1 }
+    let (number, outbox) = runtime.listen(runtime.watches) { .watchOpened($0, resolved) }
+    var hasEnded = false
+    defer { if hasEnded { runtime.watches.remove(number) } else { runtime.leave(runtime.watches, number) } }
     while let messages = await outbox.next() {
+      if case .ended(nil)? = messages.last { hasEnded = true }
       let progress = messages.compactMap { if case .progress(let progress) = $0 { progress } else { nil } }
-      var seenJobs: Set<JobID> = []
-      let newest: [JobProgress] = progress.reversed().filter { seenJobs.insert($0.id).inserted }
-      for job in newest.reversed() { guard try await changed(job) else { return } }
+      var seenJobs: Set<JobNumber> = []
+      let newest: [JobProgress] = progress.reversed().filter { seenJobs.insert($0.number).inserted }
+      for var job in newest.reversed() {
+        let ids =
+          requestedIDs[job.id, default: []] + requestedIDs[JobID("\(job.user)@\(job.id)"), default: []]
+        for id in ids.isEmpty ? [job.id] : ids {
+          job.id = id
+          guard try await changed(job) else { return nil }
+        }
+      }
       guard case .ended(let refusal)? = messages.last else { continue }
-      if let refusal { throw refusal.withRequestField }
-      return
+      return refusal?.withRequestField
     }
     // A normal end would tell the client that the job has ended.
     throw Refusal(.unavailable, "the stream was interrupted", hint: "open it again")
   }
 
   /// Applies a command to a whole job.
-  /// - Returns: the job after the command.
+  /// - Returns: the job after the command, or before it was forgotten.
   func apply(_ command: OperatorCommand, toJob id: String, requestID: String = "") async throws(Refusal)
     -> JobProgress
   {
     // Otherwise the ID `nightly.17` could select a task of another job.
-    _ = try await job(id)
+    let previous = try await job(id)
     do throws(Refusal) {
       _ = try await apply(command, to: [TaskSelector(job: id)], requestID: requestID)
     } catch {
       // The job exists, so this error means that it has no tasks to change.
       if error.code == .notFound, error.field == "task" { return try await job(id) }
-      throw error.field == "task" ? error.at("job_id") : error.forExistingJob.withRequestField
+      throw error.field == "task" ? error.at("job_id") : error.withChangeField.forExistingJob.withRequestField
     }
-    return try await job(id)
+    return command == .forget ? previous : try await job(id)
   }
 
   /// Applies a command to tasks, at most once for each request ID. Errors name the fields of the model.

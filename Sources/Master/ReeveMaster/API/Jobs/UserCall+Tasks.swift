@@ -35,58 +35,10 @@ extension UserCall {
       response.changedCount = Int32(clamping: try await apply(command, to: selectors, requestID: requestID))
     } catch {
       if error.field == "what" { throw error.at("selectors") }
-      throw ["job", "task", "user"].contains(error.field) ? error.withRequestField.below("selectors") : error
+      throw ["job", "task", "user"].contains(error.field)
+        ? error.withRequestField.below("selectors") : error.withChangeField
     }
     return response
-  }
-
-  func resizeTask(_ request: Reeve_Api_V1_ResizeTaskRequest) async throws -> Reeve_Api_V1_ResizeTaskResponse {
-    let change = try ResourceChange(request)
-    let selector = try await authorized(.manageJob, jobID: request.jobID, taskID: request.taskID)
-    let task = try await task(selector, details: false)
-    guard task.state == .running else {
-      throw Refusal(
-        .conflict,
-        field: "task_id",
-        "task \(selector.description.quoted) is \(task.state.shown)",
-        hint: "resize it while it runs"
-      )
-    }
-    var wire = Reeve_V1_ResizeRequest()
-    (wire.attempt, wire.node, wire.change) = (
-      task.attempt.rawValue, task.node, Reeve_V1_ResourceChange(change)
-    )
-    let reply: Reeve_V1_ResizeReply
-    do throws(Refusal) { reply = try await resize(wire) } catch {
-      // The node only reports that it has too little free. Trying again can't help if it is too small.
-      if error.code == .unavailable { try await check(change, of: task, rejection: error) }
-      throw error.field == "attempt" ? error.at("task_id") : error.withRequestField
-    }
-    var response = Reeve_Api_V1_ResizeTaskResponse()
-    response.resources = Reeve_Api_V1_Resources(try Resources(wire: reply.resources))
-    return response
-  }
-
-  /// Rejects a change after which the task would be larger than its whole node.
-  private func check(_ change: ResourceChange, of task: TaskView, rejection: Refusal) async throws(Refusal) {
-    guard case .nodes(let nodes) = await cluster.answer(.nodes),
-      let total = nodes.first(where: { $0.status.name == task.node })?.status.total
-    else { return }
-    let newResources = change.applied(to: task.resources)
-    let excesses = [
-      ("cpus", newResources.cpuMillis > total.cpuMillis, "\(Quantity.text(cpuMillis: total.cpuMillis)) CPUs"),
-      ("memory_bytes", newResources.memory > total.memory, "\(Quantity.text(bytes: total.memory)) of memory"),
-      ("disk_bytes", newResources.disk > total.disk, "\(Quantity.text(bytes: total.disk)) of disk space"),
-    ]
-    for (field, isExceeded, amount) in excesses where isExceeded {
-      throw Refusal(
-        .conflict,
-        field: field,
-        rejection.message,
-        hint:
-          "node \(task.node.quoted) has only \(amount) in total, so request less, or submit the task again"
-      )
-    }
   }
 
   func streamLogs(
@@ -144,7 +96,7 @@ extension TaskSelector {
     self.init(job: jobID, task: taskID)
   }
 
-  fileprivate init(_ message: Reeve_Api_V1_TaskSelector) throws(Refusal) {
+  init(_ message: Reeve_Api_V1_TaskSelector) throws(Refusal) {
     self.init(
       job: message.jobID,
       task: message.taskID.isEmpty ? nil : message.taskID,
@@ -156,36 +108,6 @@ extension TaskSelector {
       throw Refusal(.invalid, field: "job", "the selector is empty", hint: "set job_id, state, label or user")
     }
     try validate()
-  }
-}
-
-extension ResourceChange {
-  fileprivate init(_ request: Reeve_Api_V1_ResizeTaskRequest) throws(Refusal) {
-    func amount(_ field: String, to value: Int64?, by added: Int64?) throws(Refusal) -> Amount? {
-      if value != nil, added != nil { throw .mutuallyExclusive("added_\(field)", and: field) }
-      if let added { return .by(try Refusal.check(added, in: Limits.freeAmounts, field: "added_\(field)")) }
-      guard let value else { return nil }
-      return .to(try Refusal.check(value, in: Limits.amounts, field: field))
-    }
-    self.init()
-    cpuMillis = try amount(
-      "cpus",
-      to: request.hasCpus ? Quantity.cpuMillis(cpus: request.cpus, field: "cpus") : nil,
-      by: request.hasAddedCpus ? Quantity.cpuMillis(cpus: request.addedCpus, field: "added_cpus") : nil
-    )
-    memory = try amount(
-      "memory_bytes",
-      to: request.hasMemoryBytes ? request.memoryBytes : nil,
-      by: request.hasAddedMemoryBytes ? request.addedMemoryBytes : nil
-    )
-    disk = try amount(
-      "disk_bytes",
-      to: request.hasDiskBytes ? request.diskBytes : nil,
-      by: request.hasAddedDiskBytes ? request.addedDiskBytes : nil
-    )
-    guard self != ResourceChange() else {
-      throw Refusal(.invalid, field: "cpus", "no amount is set", hint: "set cpus, memory_bytes or disk_bytes")
-    }
   }
 }
 

@@ -8,6 +8,7 @@ extension Reeve_Api_V1_Job {
     jobID = job.id.text
     name = job.name
     user = job.user
+    frameworkID = job.framework?.text ?? ""
     labels = job.labels.byName
     state = Reeve_Api_V1_JobState(job)
     taskCounts = Reeve_Api_V1_TaskCounts(job.counts)
@@ -15,6 +16,7 @@ extension Reeve_Api_V1_Job {
     open = job.isOpen
     createTime = Google_Protobuf_Timestamp(job.submitted)
     if job.ended != .none { endTime = Google_Protobuf_Timestamp(job.ended) }
+    reusedBy = job.reuser?.text ?? ""
     if job.keptUntil != .none { filesExpireTime = Google_Protobuf_Timestamp(job.keptUntil) }
     cancellingUsers = job.cancelledBy
     (stopped, powerCutTaskCount) = (job.isStopped, Int32(clamping: job.hitByPowerCut))
@@ -67,6 +69,7 @@ extension JobProgress {
     let texts = cancelledBy.reduce(id.text.utf8.count + name.utf8.count + user.utf8.count) {
       $0 + $1.utf8.count + 3
     }
-    return (work == nil ? 208 : 272) + texts + JobSpec.bytesMax(of: labels)
+    return (work == nil ? 208 : 272) + (framework.map { $0.text.utf8.count + 4 } ?? 0) + texts
+      + JobSpec.bytesMax(of: labels)
   }
 }

@@ -96,6 +96,7 @@ package struct JobSpecBuilder: Sendable {
     )
     (defaultsOnly.environment, defaultsOnly.labels) = (defaults.environment, defaults.labels)
     (defaultsOnly.directory, defaultsOnly.constraints) = (defaults.directory, defaults.constraints)
+    defaultsOnly.secrets = defaults.secrets
     do throws(Refusal) { try defaultsOnly.validate(at: path) } catch {
       throw error.at(String(error.withSpecField.field.dropFirst(path.count + 1)))
     }
@@ -182,6 +183,23 @@ extension TaskArray {
     }
     let limit = max(UInt32(parallel), parsed.parallel)
     self.init(entry: entry, runs: parsed.runs, parallel: limit, values: PackedStrings(spec.values))
+  }
+}
+
+extension JobFileOptions {
+  init(_ message: Reeve_Api_V1_JobFileOptions) throws(Refusal) {
+    self.init()
+    var (settings, template) = (Reeve_Api_V1_TaskSpec(), TaskTemplate())
+    if message.hasBeginTime { settings.beginTime = message.beginTime }
+    do throws(Refusal) { try template.apply(settings) } catch { throw error.below("file_options") }
+    (parameters, environment) = (message.params, [TaskTemplate.Variable](message.env))
+    (secrets, beginTime) = (message.secrets, template.beginTime)
+    if message.hasPriority { priority = message.priority }
+    for (i, dependency) in message.dependencies.enumerated() {
+      do throws(Refusal) { dependencies.append(try ExternalDependency(dependency, entry: 0)) } catch {
+        throw error.below("file_options.dependencies[\(i)]")
+      }
+    }
   }
 }
 

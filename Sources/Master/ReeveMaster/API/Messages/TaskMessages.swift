@@ -14,6 +14,7 @@ extension Reeve_Api_V1_Task {
     state = Reeve_Api_V1_TaskState(view.state)
     pendingPhase = Reeve_Api_V1_PendingPhase(view)
     held = view.isHeld
+    reusedFrom = view.originName
     powerCut = view.isHitByPowerCut
     awaitsNode = view.awaitsNode
     reason = Reeve_Api_V1_FailureReason(view.reason)
@@ -103,9 +104,10 @@ extension Reeve_Api_V1_TaskDetails {
     if let container = details.container { add(container) }
     command = details.command
     env = details.environment.byName
+    secrets = details.secrets
     if let value = details.value { arrayValue = value }
     if let end = details.end {
-      results = end.outputs.values.byName
+      results = end.outputs.values.filter { $0.name != TaskOutputs.filesKey }.byName
       message = end.message
       (stdoutTail, stderrTail) = (Data(end.stdoutTail), Data(end.stderrTail))
     }
@@ -125,13 +127,14 @@ extension Reeve_Api_V1_TaskDetails {
     }
     if details.durable != .none { commitTime = Google_Protobuf_Timestamp(details.durable) }
     if details.queued != .none { queueTime = Google_Protobuf_Timestamp(details.queued) }
+    rerunMessage = view.rerunNote ?? ""
     failureHint = view.failureHint ?? ""
     addSettings(of: view)
   }
 
   fileprivate mutating func addSettings(of view: TaskView) {
     if let rule = view.placement.rule { placement = Reeve_Api_V1_PlacementRule(rule) }
-    (exclusive, apart) = (view.placement.isExclusive, view.placement.antiAffinity)
+    (exclusive, apart) = (view.placement.isExclusive, view.placement.withoutOwner.antiAffinity)
     if !apart.isEmpty { apartBy = view.placement.antiAffinityDomain == .rack ? .rack : .node }
     appendOutput = view.outputFiles.appends
     maxMemoryBytes = view.memoryMax ?? 0

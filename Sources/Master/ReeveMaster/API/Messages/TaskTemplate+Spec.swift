@@ -19,6 +19,7 @@ extension TaskTemplate {
     if spec.hasUmask { umask = try Self.checkedUmask(spec.umask, field: "umask") }
     Self.merge(spec.env, into: &environment)
     Self.merge(spec.inheritedEnv, into: &inheritedEnvironment)
+    add(secrets: spec.secrets)
     Self.merge(spec.labels, into: &labels)
   }
 

@@ -19,6 +19,7 @@ extension AgentCore {
     } catch {
       return abandon(spawn, .dataMissing, error.message, at: now)
     }
+    spawn.oldestVersions = ReferredOutput.oldestVersions(of: spawn.inputs, in: spawn.outputs)
     if spawn.inputs.contains(where: \.isObject) {
       guard let objects = spawn.objects else {
         let names = spawn.inputs.filter(\.isObject)
@@ -29,7 +30,7 @@ extension AgentCore {
       spawn.inputs = spawn.inputs.filter { !$0.isObject } + objects.keys.sorted()
     }
     if spawn.inputsSoughtAt == nil { spawn.inputsSoughtAt = files.cache.useClock }
-    let missingInputs = files.cache.pin(spawn.inputs)
+    let missingInputs = files.cache.pin(spawn.inputs, notBefore: spawn.oldestVersions)
     if missingInputs.isEmpty {
       spawnPrepared(spawn)
     } else {
@@ -63,14 +64,18 @@ extension AgentCore {
   }
 
   /// Adds a file that has been fetched and verified.
-  mutating func fetched(_ item: DataItem) {
+  mutating func fetched(_ item: DataItem, at now: Instant) {
     files.cache.fetched(item.size)
     stored(HeldData(item, isCopy: true), from: files.staging.source(of: item.name))
+    if files.staging.isOutdated(item) {
+      files.staging.failed(item.name, at: "an earlier round", "the file is outdated", isBusy: true, at: now)
+    }
   }
 
   /// Adds a file of the store, and starts the launches that have waited for it.
   mutating func stored(_ heldData: HeldData, from source: InputSource = .node) {
     files.cache.add(heldData, from: source)
+    guard !files.staging.isOutdated(heldData.item) else { return }
     for _ in files.staging.waiting(for: heldData.item.name) { files.cache.pin(heldData.item.name) }
     for spawn in files.staging.arrived(heldData.item.name) { spawnPrepared(spawn) }
   }
@@ -86,7 +91,7 @@ extension AgentCore {
   mutating func fetchInputs(at now: Now) {
     for abandoned in files.staging.takeAbandonedLaunches(at: now.boot, after: settings.dataWait) {
       unpin(abandoned.spawn)
-      abandon(abandoned.spawn, abandoned.reason, abandoned.message, at: now)
+      abandon(abandoned.spawn, abandoned.reason, abandoned.message, missing: abandoned.missingInputs, at: now)
       startWaiting(at: now)
     }
     for (item, address) in files.staging.takeReady(limit: settings.fetchesMax) {
@@ -107,10 +112,11 @@ extension AgentCore {
     _ spawn: AgentEffect.Spawn,
     _ reason: FailureReason,
     _ message: String,
+    missing: [String] = [],
     at now: Now
   ) {
     _ = attempts.end(spawn.attempt)
-    let end = TaskEnd(
+    var end = TaskEnd(
       attempt: spawn.attempt,
       task: spawn.task,
       node: identity.node ?? NodeNumber(0),
@@ -119,6 +125,7 @@ extension AgentCore {
       ended: now.wall,
       detail: TaskEnd.Detail(message: message)
     )
+    end.detail?.missingInputs = missing
     outbox.end(end, at: now.boot)
   }
 
@@ -149,8 +156,8 @@ extension AgentEffect.Spawn {
     let placeholders = placeholders
     var names: [DataName] = []
     names.reserveCapacity(template.inputs.count)
-    for text in template.inputs {
-      names.append(try DataName(parsing: placeholders.expand(text), of: job, field: "inputs"))
+    for text in placeholders.expand(inputs: template.inputs) {
+      names.append(try DataName(parsing: text, of: fileID, field: "inputs"))
     }
     return names
   }
@@ -161,7 +168,7 @@ extension AgentEffect.Spawn {
     var paths: [String] = []
     paths.reserveCapacity(template.outputs.count)
     for text in template.outputs {
-      paths.append(try DataName(parsing: placeholders.expand(text), of: job, field: "outputs").path)
+      paths.append(try DataName(parsing: placeholders.expand(text), of: fileID, field: "outputs").path)
     }
     return paths
   }

@@ -74,10 +74,12 @@ package struct DataCache: Sendable {
   // MARK: Pins
 
   /// Pins the inputs of a launch until it starts.
-  /// - Returns: the missing inputs.
-  package mutating func pin(_ inputs: [DataName]) -> [DataName] {
+  /// - Returns: the missing and the outdated inputs.
+  package mutating func pin(_ inputs: [DataName], notBefore oldest: [DataName: AttemptID] = [:]) -> [DataName]
+  {
     inputs.filter { name in
       guard let row = rows[name], !row.isSuperseded else { return true }
+      if let attempt = oldest[name], row.held.item.predates(attempt) { return true }
       figures.localBytes += row.held.item.size
       pin(name)
       return false

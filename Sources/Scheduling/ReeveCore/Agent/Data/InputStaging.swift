@@ -28,6 +28,8 @@ package struct InputStaging: Sendable {
     var problem = ""
     /// Why the object storage couldn't be searched. Empty: it could.
     var storageProblem = ""
+    /// A waiting launch excludes the versions of earlier attempts.
+    var oldest = AttemptID.none
 
     /// Whether the rack scheduler must be asked for addresses.
     var isWanted: Bool { location == nil && !isUnderWay && !attempts.isEmpty }
@@ -54,6 +56,9 @@ package struct InputStaging: Sendable {
 
   private mutating func requestInput(_ name: DataName, for attempt: AttemptID, at now: Instant) {
     fetches[name, default: Fetch(missingSince: now, nextLookupAt: now)].attempts.append(attempt)
+    if let oldest = waitingSpawns[attempt]?.spawn.oldestVersions[name], let known = fetches[name]?.oldest {
+      fetches[name]?.oldest = max(known, oldest)
+    }
     // Objects always come from S3.
     guard let size = waitingSpawns[attempt]?.spawn.objects?[name] else { return }
     located(DataLocation(DataItem(name: name, size: size, checksum: .zero), at: [name.url], isRemote: true))
@@ -79,11 +84,14 @@ package struct InputStaging: Sendable {
     }
   }
 
+  func isOutdated(_ item: DataItem) -> Bool { item.predates(fetches[item.name]?.oldest ?? AttemptID.none) }
+
   /// Notes the addresses that the rack scheduler has sent for a file.
   package mutating func located(_ location: DataLocation) {
     guard let fetch = fetches[location.item.name], !fetch.isUnderWay, !location.addresses.isEmpty else {
       return
     }
+    guard !isOutdated(location.item) else { return }
     fetches[location.item.name]?.location = location
     fetches[location.item.name]?.nextAddressIndex = 0
   }
@@ -184,6 +192,7 @@ package struct InputStaging: Sendable {
     package let spawn: AgentEffect.Spawn
     package let reason: FailureReason
     package let message: String
+    package let missingInputs: [String]
   }
 
   /// Removes and returns the launches whose inputs are on no node, or can't be fetched.
@@ -197,23 +206,42 @@ package struct InputStaging: Sendable {
         ? "The input \(name) couldn't be fetched. The last try was from \(fetch.problem)."
         : name.isUpload
           ? Self.missingUploadMessage
-          : "The input \(name) isn't on any node that is up. It may have been deleted, or have expired."
+          : "The input \(name) isn't on any node that is up. \(Self.missingInputAdvice)"
       if name.isObject { message = "An input couldn't be fetched: \(fetch.problem)." }
       if !fetch.storageProblem.isEmpty {
         message += " The object storage couldn't be searched: \(fetch.storageProblem)."
       }
       for attempt in fetch.attempts {
+        let paths = missingOutputs(for: attempt, first: name)
         if let spawn = remove(attempt) {
-          abandonedLaunches.append(GivenUp(spawn: spawn, reason: reason, message: message))
+          abandonedLaunches.append(
+            GivenUp(spawn: spawn, reason: reason, message: message, missingInputs: paths)
+          )
         }
       }
     }
     return abandonedLaunches
   }
 
+  /// The paths of the inputs from a launch's own job that have no address. Empty: `first` is from elsewhere.
+  ///
+  /// The list takes the room of the output in a result. The next attempt reports the rest.
+  private func missingOutputs(for attempt: AttemptID, first: DataName) -> [String] {
+    guard let waiting = waitingSpawns[attempt], first.set == waiting.spawn.fileID.text else { return [] }
+    var bytes = 0
+    return waiting.missing.filter { $0.set == first.set && fetches[$0]?.isWanted == true }.map(\.path)
+      .sorted()
+      .filter { path in
+        bytes += path.utf8.count + 4
+        return bytes <= 2 * Limits.tail
+      }
+  }
+
   /// Uploaded files are deleted some time after the end of their job, which users can still retry.
   private static let missingUploadMessage =
     "The files from --upload or --stdin aren't on any node that is up. Submit the job again to send them."
+  private static let missingInputAdvice =
+    "Check that a job of yours or a shared directory has this file, and that it wasn't deleted and hasn't expired."
 
   /// The time of the next request to the rack scheduler.
   package var nextQuestion: Instant? { fetches.values.lazy.filter(\.isWanted).map(\.nextLookupAt).min() }

@@ -37,7 +37,8 @@ extension AgentCore {
     case .driver(let driver) where container.image.isEmpty:
       prepare(spawn, with: ImageUse(driver: driver), at: now)
     case .driver(let driver):
-      if container.pull != .always, let imageUse = files.images.ready(key(driver), for: user, job: spawn.job)
+      if container.pull != .always,
+        let imageUse = files.images.ready(key(driver), for: user, job: spawn.fileID)
       {
         files.images.touch(key(driver), at: now.wall)
         storeImages()

@@ -45,7 +45,7 @@ struct ImageStaging: Sendable {
     guard fetches[key] == nil, !removals.contains(key), let first = launchesByImage[key]?.first else {
       return nil
     }
-    fetches[key] = RunningFetch(user: first.user, job: first.spawn.job, pull: first.pull)
+    fetches[key] = RunningFetch(user: first.user, job: first.spawn.fileID, pull: first.pull)
     return .fetch(key, user: first.user, first.pull)
   }
 

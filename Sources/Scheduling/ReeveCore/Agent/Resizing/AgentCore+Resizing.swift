@@ -23,7 +23,9 @@ extension AgentCore {
   mutating func resize(_ request: ResizeRequest, at now: Now, into effects: inout [AgentEffect]) {
     do throws(Refusal) {
       let resources = try resized(request)
-      resize(request.attempt, to: resources, into: &effects)
+      let limit = try timeLimit(after: request, at: now)
+      if let limit { attempts.setTimeLimit(of: request.attempt, to: limit, at: now) }
+      resize(request.attempt, to: resources, timeLimit: limit, into: &effects)
       effects.append(.answer(request.ticket, .success(resources)))
       startWaiting(at: now)
     } catch {
@@ -34,11 +36,29 @@ extension AgentCore {
   mutating func resize(
     _ attempt: AttemptID,
     to resources: Resources,
+    timeLimit: TimeSpan? = nil,
     into effects: inout [AgentEffect]
   ) {
     attempts.resize(attempt, to: resources)
     outbox.resize(ResizedAttempt(attempt: attempt, resources: resources))
-    effects.append(.resize(attempt, resources))
+    effects.append(.resize(attempt, resources, timeLimit: timeLimit))
+  }
+
+  /// Checks the time limit of a request.
+  /// - Returns: the new limit. `nil`: unchanged.
+  private func timeLimit(after request: ResizeRequest, at now: Now) throws(Refusal) -> TimeSpan? {
+    guard request.change.time != nil, let row = attempts[request.attempt],
+      let limit = request.change.timeLimit(replacing: row.timeLimit)
+    else { return nil }
+    try request.change.validateTime(replacing: row.timeLimit, warning: row.warning)
+    let runTime = attempts.runTime(of: request.attempt, at: now)
+    guard limit <= runTime else { return limit }
+    throw Refusal(
+      .conflict,
+      field: "time",
+      "the task has already run for \(Amounts.span(runTime)), so a limit of \(Quantity.text(limit)) would stop it",
+      hint: "count the limit from the start of the task, or add time, such as +10m"
+    )
   }
 
   /// Checks a request.

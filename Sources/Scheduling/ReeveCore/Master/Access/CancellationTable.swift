@@ -27,10 +27,10 @@ struct CancellationTable: Equatable, Sendable {
     }
   }
 
-  /// The content as records for a snapshot, in the order of the tasks.
-  func records(in jobs: JobTable) -> [CommandRecord] {
-    users.sorted { $0.key < $1.key }.flatMap { job, map in
-      map.runs.map { run in
+  /// The content as records for a snapshot, in the order of the tasks. `nil`: of all jobs.
+  func records(of parts: [JobNumber]? = nil, in jobs: JobTable) -> [CommandRecord] {
+    (parts ?? users.keys.sorted()).flatMap { job in
+      (users[job]?.runs ?? []).map { run in
         let tasks = TaskRange(first: jobs[job].task(Int(run.first)), count: run.count)
         return CommandRecord(user: run.value, command: OperatorCommand.cancel.journalName, cancelled: [tasks])
       }

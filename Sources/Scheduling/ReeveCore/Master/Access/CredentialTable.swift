@@ -1,14 +1,18 @@
 package import ReeveModel
 
-/// The journaled tokens, invitations and joined nodes, and the names of removed nodes.
+/// The journaled tokens, secrets, invitations and joined nodes, and the names of removed nodes.
 package struct CredentialTable: Equatable, Sendable {
   package private(set) var records: [UInt64: CredentialRecord] = [:]
   package private(set) var blockedNames: Set<String> = []
   /// The ID of each joined node, by name.
   private var nodeIDs: [String: UInt64] = [:]
+  /// The ID of each secret, by user and name.
+  private var secretIDs: [String: [String: UInt64]] = [:]
 
   /// The maximum number of records. All of them are in one part of a snapshot.
   static let recordsMax = 100_000
+  /// The maximum size of the secrets of all users, for the same reason.
+  static let secretBytesMax = 16 << 20
 
   init(records: [CredentialRecord] = [], blockedNames: [String] = []) {
     for record in records { apply(.recorded(record)) }
@@ -17,6 +21,15 @@ package struct CredentialTable: Equatable, Sendable {
 
   /// The record of a node. `nil`: the node hasn't joined with an invitation.
   package func record(ofNode name: String) -> CredentialRecord? { nodeIDs[name].flatMap { records[$0] } }
+
+  /// The records of a user's secrets, sorted by name.
+  func secrets(of user: String) -> [CredentialRecord] {
+    secretIDs[user, default: [:]].sorted { $0.key < $1.key }.compactMap { records[$0.value] }
+  }
+
+  func secret(_ name: String, of user: String) -> CredentialRecord? {
+    secretIDs[user]?[name].flatMap { records[$0] }
+  }
 
   /// The records that meet a condition, sorted by ID.
   func sorted(where isWanted: (CredentialRecord) -> Bool = { _ in true }) -> [CredentialRecord] {
@@ -28,9 +41,14 @@ package struct CredentialTable: Equatable, Sendable {
     case .recorded(let record):
       records[record.id] = record
       if let name = record.nodeName { nodeIDs[name] = record.id }
+      if let secret = record.secret { secretIDs[secret.user, default: [:]][secret.name] = record.id }
     case .dropped(let ids):
       for id in ids {
-        if let name = records.removeValue(forKey: id)?.nodeName { nodeIDs[name] = nil }
+        let record = records.removeValue(forKey: id)
+        if let name = record?.nodeName { nodeIDs[name] = nil }
+        guard let secret = record?.secret else { continue }
+        secretIDs[secret.user]?[secret.name] = nil
+        if secretIDs[secret.user]?.isEmpty == true { secretIDs[secret.user] = nil }
       }
     case .nameBlocked(let name, true): blockedNames.insert(name)
     case .nameBlocked(let name, false): blockedNames.remove(name)

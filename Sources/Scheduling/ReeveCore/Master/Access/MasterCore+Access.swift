@@ -6,11 +6,11 @@ extension MasterCore {
     _ request: AccessRequest,
     by user: String,
     for number: RequestNumber,
-    at wall: WallTime,
+    at now: Now,
     into effects: inout [MasterEffect]
   ) {
     do throws(Refusal) {
-      let records = try answer(request, by: user, at: wall, into: &effects)
+      let records = try answer(request, by: user, at: now, into: &effects)
       effects.append(.accessAnswered(number, .success(records)))
     } catch { effects.append(.accessAnswered(number, .failure(error))) }
   }
@@ -18,25 +18,39 @@ extension MasterCore {
   private mutating func answer(
     _ request: AccessRequest,
     by user: String,
-    at wall: WallTime,
+    at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> [CredentialRecord] {
+    let wall = now.wall
     switch request {
-    case .list: return cluster.state.credentials.sorted { $0.nodeName == nil && !$0.hasExpired(at: wall) }
+    case .list: return cluster.state.credentials.sorted { $0.isTokenOrInvitation && !$0.hasExpired(at: wall) }
     case .create(let record):
       try create(record, at: wall, into: &effects)
+      noteToken(record, by: user, at: now, into: &effects)
       let command = if case .user = record.purpose { "token create" } else { "nodes invite" }
       noteActor(CommandRecord(user: user, command: command), into: &effects)
       return [record]
     case .revoke(let id):
       let record = try revoke(id, into: &effects)
+      noteToken(record, by: user, at: now, into: &effects)
       noteActor(CommandRecord(user: user, command: "token revoke"), into: &effects)
       return [record]
     case .join(let invitation, let id, let node, let keyDigest):
       let record = CredentialRecord(id: id, .node(name: node, keyDigest: keyDigest))
       return [try join(node, as: record, with: invitation, at: wall, into: &effects)]
     case .renew(let id): return cluster.state.credentials.records[id].map { [$0] } ?? []
+    case .setSecret(let secret, let id): return [try setSecret(secret, id: id, into: &effects)]
+    case .listSecrets: return cluster.state.credentials.secrets(of: user)
+    case .removeSecret(let name): return [try removeSecret(name, of: user, into: &effects)]
+    case .readSecrets(let task, let attempt, let node): return try secrets(of: task, attempt, on: node)
+    case .admitLogin(let task): try admitLogin(of: task)
+    case .admitUpload(let archive, let level):
+      noteLevel(of: Caller(user: user, access: level), at: now, into: &effects)
+      try admit(archive, of: user, at: wall)
+    case .admitResize(let task, let attempt, let resources, let node):
+      try admitResize(of: task, try verifiedAttempt(task, attempt, on: node), to: resources, into: &effects)
     }
+    return []
   }
 
   /// Journals the user of a command. An empty name means that the command has no user, as in simulations.
@@ -56,14 +70,14 @@ extension MasterCore {
     commit(.accessChanged(.recorded(record)), into: &effects)
   }
 
-  private func checkRoom(for record: CredentialRecord) throws(Refusal) {
+  func checkRoom(for record: CredentialRecord) throws(Refusal) {
     guard !leadership.isDiskLow else {
       throw Refusal(.unavailable, "the master's disk is nearly full", hint: "free some space, and try again")
     }
     guard cluster.state.credentials.records.count < CredentialTable.recordsMax else {
       throw Refusal(
         .tooLarge,
-        "the cluster has reached its limit of \(CredentialTable.recordsMax) tokens, invitations and "
+        "the cluster has reached its limit of \(CredentialTable.recordsMax) tokens, secrets, invitations and "
           + "joined nodes",
         hint: "revoke some with `reeve token revoke`"
       )
@@ -76,7 +90,7 @@ extension MasterCore {
   private mutating func revoke(_ id: UInt64, into effects: inout [MasterEffect]) throws(Refusal)
     -> CredentialRecord
   {
-    guard let record = cluster.state.credentials.records[id], record.nodeName == nil else {
+    guard let record = cluster.state.credentials.records[id], record.isTokenOrInvitation else {
       throw Refusal(
         .notFound,
         field: "id",

@@ -98,7 +98,7 @@ struct AllocationRound: Sendable {
   /// Whether a blocked lane of the same user, or with a better rank, may need more reservations.
   func hasUnreservedLane(before run: ReadyQueue.LaneRun) -> Bool {
     unreserved.contains { index in
-      blocked[index].run.map { $0.laneIndex.queue == run.laneIndex.queue || $0.front.rank < run.front.rank }
+      blocked[index].run.map { $0.laneIndex.queue == run.laneIndex.queue || $0.cappedRank < run.cappedRank }
         ?? false
     }
   }

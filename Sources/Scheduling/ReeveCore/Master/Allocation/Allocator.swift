@@ -14,6 +14,8 @@ struct Allocator: Sendable {
   var plan = ReservationPlan()
   /// The first task of the queue that waits for its role's limit. Later tasks leave enough of that for it.
   var limitedShape: ShapeNumber?
+  /// The first task of each user that waits for the user's limit.
+  var limitedTasks: [UserNumber: (rank: Double, amounts: ResourceSet)] = [:]
   /// The part of the queue's limit that endless attempts use.
   var endlessUse = (amounts: ResourceSet.zero, validUntil: Instant(microseconds: .min))
   /// The earliest time for a round that passes more than `shallowDepth` lanes.
@@ -37,22 +39,23 @@ extension Allocator {
   /// Begins a round with the use and demand of all live frameworks.
   /// - Parameters:
   ///   - total: the resources of all nodes.
-  ///   - table: the frameworks, with the use of their tasks.
+  ///   - state: the frameworks, with the use of their tasks.
   ///   - sessions: the demands and offers of the frameworks.
   ///   - queueWants: whether the queue has demand.
   ///   - now: current time.
   /// - Returns: the round, with the frameworks in fair order.
   mutating func beginRound(
     sharing total: ResourceSet,
-    among table: FrameworkTable,
+    among state: ClusterState,
     _ sessions: FrameworkSessions,
     queueWants: Bool,
     at now: Instant
   ) -> AllocationRound {
-    (limitedShape, nextRound) = (nil, nil)
+    (limitedShape, limitedTasks, nextRound) = (nil, [:], nil)
+    let table = state.frameworks
     var shares = sorter ?? DRFSorter(of: .zero)
     if sorter == nil {
-      for number in table.live { shares.add(number, of: table.role(of: number)) }
+      for number in table.live { shares.add(number, of: state.competingRole(of: number)) }
       sorter = shares
     }
     shares.begin(of: total)

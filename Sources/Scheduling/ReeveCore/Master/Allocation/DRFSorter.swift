@@ -2,13 +2,14 @@ package import ReeveModel
 
 /// Orders frameworks by weighted Dominant Resource Fairness, with progressive filling.
 ///
-/// Roles are compared by share and weight, then the frameworks of a role by share. A role below its guarantee
-/// comes first, and no role exceeds its limit. See Ghodsi et al., "Dominant Resource Fairness: Fair
-/// Allocation of Multiple Resource Types", NSDI 2011, §4.
+/// Roles are compared by share and weight, then the users of a role by all that they hold, and then the
+/// frameworks of a user. A role below its guarantee comes first, and no role exceeds its limit. See Ghodsi et al.,
+/// "Dominant Resource Fairness: Fair Allocation of Multiple Resource Types", NSDI 2011, §4.
 package struct DRFSorter: Sendable {
   private var total: ResourceSet
   private var roles: [RoleAccount] = []
   private var accounts: [FrameworkShare] = []
+  private(set) var users: [UserNumber: UserAccount] = [:]
 
   private struct RoleAccount: Sendable {
     let role: Role
@@ -26,6 +27,9 @@ package struct DRFSorter: Sendable {
     var usage: ResourceSet
     var share: Double
     var isOpen: Bool
+    /// The owner, or for the queue the owner of its next task.
+    var user = UserNumber(0)
+    var userShare = 0.0
   }
 
   /// - Parameter total: the resources of all nodes.
@@ -55,6 +59,19 @@ package struct DRFSorter: Sendable {
     roles[accounts[accountIndex].role].openCount += hasDemand ? 1 : 0
   }
 
+  /// Whether a role has several frameworks. Only then do their users matter.
+  var hasRivals: Bool { accounts.count > roles.count }
+
+  func user(of framework: FrameworkNumber) -> UserNumber? {
+    accountIndex(of: framework).map { accounts[$0].user }
+  }
+
+  mutating func setUser(_ user: UserNumber, _ account: UserAccount, of framework: FrameworkNumber) {
+    guard let i = accountIndex(of: framework) else { return }
+    users[user] = account
+    (accounts[i].user, accounts[i].userShare) = (user, account.share(of: total))
+  }
+
   package mutating func open() { for i in roles.indices { recomputeShare(i) } }
 
   private mutating func recomputeShare(_ roleIndex: Int) {
@@ -70,7 +87,7 @@ package struct DRFSorter: Sendable {
 
   /// The framework with demand that has the least of its fair share.
   package var next: FrameworkNumber? {
-    guard let role = firstRole(besides: nil), let account = firstAccount(of: role, besides: nil) else {
+    guard let role = firstRole(besides: nil), let account = firstAccount(of: role) else {
       return nil
     }
     return accounts[account].framework
@@ -82,7 +99,7 @@ package struct DRFSorter: Sendable {
   }
 
   private func goesBefore(account a: Int, _ b: Int) -> Bool {
-    (accounts[a].share, accounts[a].framework) < (accounts[b].share, accounts[b].framework)
+    (accounts[a].userShare, accounts[a].share, a) < (accounts[b].userShare, accounts[b].share, b)
   }
 
   private func firstRole(besides other: Int?) -> Int? {
@@ -93,9 +110,9 @@ package struct DRFSorter: Sendable {
     return first
   }
 
-  private func firstAccount(of role: Int, besides other: Int?) -> Int? {
+  private func firstAccount(of role: Int) -> Int? {
     var first: Int?
-    for i in accounts.indices where accounts[i].isOpen && accounts[i].role == role && i != other {
+    for i in accounts.indices where accounts[i].isOpen && accounts[i].role == role {
       if first.map({ goesBefore(account: i, $0) }) ?? true { first = i }
     }
     return first
@@ -111,12 +128,16 @@ package struct DRFSorter: Sendable {
     let countMax = role.countWithinLimit(of: shape, usage: roles[roleIndex].usage)
     guard countMax > 0 else { return 0 }
     var countInTurn = Int.max
-    if let next = firstAccount(of: roleIndex, besides: account) {
-      countInTurn = Self.count(
-        from: accounts[account].share,
-        past: accounts[next].share,
-        shape.dominantShare(of: total)
-      )
+    if hasRivals {
+      let (step, weight) = (shape.dominantShare(of: total), userWeight(of: account))
+      for i in accounts.indices where accounts[i].isOpen && accounts[i].role == roleIndex && i != account {
+        countInTurn = min(countInTurn, count(from: account, past: i, step, userWeight: weight))
+        guard accounts[i].framework == .batch, accounts[i].user == accounts[account].user, !users.isEmpty
+        else { continue }
+        // The queue's next user may be close behind this one, so the turn adds only 1/32 to the share.
+        let shortTurn = Self.count(from: 0, past: accounts[account].userShare / 32, step / weight)
+        countInTurn = min(countInTurn, shortTurn)
+      }
     }
     if let next = firstRole(besides: roleIndex) {
       if roles[roleIndex].isBelowGuarantee {
@@ -146,7 +167,7 @@ package struct DRFSorter: Sendable {
     let step = shape.dominantShare(of: total)
     let count =
       firstRole == secondRole
-      ? Self.count(from: accounts[first].share, past: accounts[second].share, 2 * step)
+      ? self.count(from: first, past: second, 2 * step, userWeight: userWeight(of: first))
       : Self.count(
         from: roles[firstRole].share,
         past: roles[secondRole].share,
@@ -166,6 +187,15 @@ package struct DRFSorter: Sendable {
     return role.role.countWithinGuarantee(of: shape, usage: role.usage)
   }
 
+  private func userWeight(of account: Int) -> Double { users[accounts[account].user]?.entitledShare ?? 1 }
+
+  /// The number of steps until a framework comes after another one of its role.
+  private func count(from a: Int, past b: Int, _ step: Double, userWeight: Double) -> Int {
+    accounts[a].user == accounts[b].user
+      ? Self.count(from: accounts[a].share, past: accounts[b].share, step)
+      : Self.count(from: accounts[a].userShare, past: accounts[b].userShare, step / userWeight)
+  }
+
   /// The number of steps until `share` exceeds `next`.
   private static func count(from share: Double, past next: Double, _ step: Double) -> Int {
     guard step > 0 else { return 1 }
@@ -180,6 +210,11 @@ package struct DRFSorter: Sendable {
     accounts[i].share = accounts[i].usage.dominantShare(of: total)
     roles[accounts[i].role].usage += resources
     recomputeShare(accounts[i].role)
+    guard !users.isEmpty else { return }
+    let user = accounts[i].user
+    users[user]?.used += resources
+    let share = users[user]?.share(of: total) ?? 0
+    for other in accounts.indices where accounts[other].user == user { accounts[other].userShare = share }
   }
 
   /// Excludes a framework from the rest of the round.

@@ -26,18 +26,20 @@ extension MasterCore {
     assignToReservations(at: now, into: &effects)
     var round = allocator.beginRound(
       sharing: cluster.total,
-      among: cluster.state.frameworks,
+      among: cluster.state,
       frameworks,
       queueWants: !queue.ready.isEmpty,
       at: now.boot
     )
     reviewReservedNodes(in: &round)
+    weighOwners(in: &round)
     while let framework = round.shares.next {
       let didAllocate =
         framework == .batch
         ? assignFromQueue(in: &round, at: now, into: &effects)
         : assignOrOffer(to: framework, in: &round, at: now, into: &effects)
       if !didAllocate { round.shares.close(framework) }
+      weighOwners(after: framework, in: &round)
     }
     offer(round.slices, at: now.boot, into: &effects)
     allocator.endRound(round, countsWaits: frameworks.hasOthers || cluster.state.policy.preempts)
@@ -151,7 +153,10 @@ extension MasterCore {
   ) -> (NodeSearch, allowance: Int)? {
     let name = request.name
     guard !round.blockedDemands.contains(name) else { return nil }
-    let allowance = round.shares.allowance(of: name.framework, for: cluster.shapes.amounts(of: name.shape))
+    let allowance = min(
+      round.shares.allowance(of: name.framework, for: cluster.shapes.amounts(of: name.shape)),
+      countWithinLimit(of: request)
+    )
     guard allowance > 0 else { return nil }
     if let search = searchNodes(for: request, by: preference, in: &round) { return (search, allowance) }
     block(request, in: &round)

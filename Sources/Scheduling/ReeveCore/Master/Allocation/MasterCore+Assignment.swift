@@ -17,6 +17,7 @@ extension MasterCore {
     var (jobTemplate, template): (TemplateNumber?, TemplateNumber) = (nil, TemplateNumber(0))
     var referredValues = ReferredValues()
     var sharedPriority: Int32?
+    var needsVersions = false
     // Launches of adjacent tasks with the same template. Their common values are looked up once.
     var run: [LaunchBatch.Launch] = []
     run.reserveCapacity(tasks.count)
@@ -33,15 +34,18 @@ extension MasterCore {
         jobTemplate = taskTemplate
         template = carry(taskTemplate, of: job, to: rack)
         sharedPriority = commonPriority(at: taskIndex, in: job)
+        needsVersions = cluster.state.mayReadOutdatedFiles(taskIndex, in: job)
       }
       var launch = LaunchBatch.Launch(attempt: attempt, task: task, template: template)
       launch.priority = sharedPriority ?? rackPriority(of: task, at: taskIndex, in: job)
       run.append(launch)
-      if !cluster.state.jobs[job].references.isEmpty {
+      if needsVersions || !cluster.state.jobs[job].references.isEmpty {
         self.launch(run, from: start, of: job, on: rack, at: now, into: &effects)
         run.removeAll(keepingCapacity: true)
         start = taskIndex + 1
-        cluster.racks.attach(referredValues.values(of: taskIndex, in: job, cluster.state), on: rack)
+        var values = referredValues.launchValues(of: taskIndex, in: job, cluster.state)
+        if needsVersions { values = cluster.state.addingVersions(to: values, of: taskIndex, in: job) }
+        cluster.racks.attach(values, on: rack)
       }
       attempt = attempt.advanced(by: 1)
     }
@@ -91,6 +95,7 @@ extension MasterCore {
     let numberedTemplate = NumberedTemplate(
       number: template,
       job: cluster.state.jobs[job].spec.id,
+      fileID: cluster.state.jobs[job].spec.fileID,
       role: cluster.roleNumber(of: job),
       // The parts of an open job share their templates and their owner.
       user: cluster.state.jobs[cluster.state.jobs[job].head].spec.user,

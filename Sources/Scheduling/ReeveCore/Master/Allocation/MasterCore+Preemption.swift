@@ -88,7 +88,7 @@ extension MasterCore {
     return nodes.count
   }
 
-  /// The first tasks of a lane that have no reservation yet, as far as the limit of their role allows.
+  /// The first tasks of a lane that have no reservation yet, as far as the limits of role and user allow.
   private func preemptors(in run: ReadyQueue.LaneRun, withPriority priorityMin: Int32) -> [TaskNumber] {
     let countMax = cluster.shapes[run.shape].placement.rackAntiAffinity == nil ? Self.preemptorsMax : 1
     let pending = allocator.reservations.pendingCount(for: run.laneIndex)
@@ -105,7 +105,7 @@ extension MasterCore {
       readiness.isReady($0.first, $0) && priority(of: $0.first) >= priorityMin
         && seenTasks.insert($0.first).inserted
     }
-    return tasks.dropFirst(pending).prefix(allowedCount).map(\.first)
+    return tasks.prefix(countWithinLimit(of: run)).dropFirst(pending).prefix(allowedCount).map(\.first)
   }
 
   /// The maximum number of tasks of a lane that preempt others at the same time.
@@ -195,7 +195,9 @@ extension MasterCore {
   /// Whether the next task of a reservation's lane has its shape, and the priority for which it preempts.
   mutating func mayBePlaced(_ row: ReservationTable.Reservation) -> Bool {
     guard let lane = row.lane else { return true }
-    guard let run = queue.firstReady(at: lane, in: cluster), run.shape == row.shape else { return false }
+    guard let run = queue.firstReady(at: lane, in: cluster), run.shape == row.shape,
+      countWithinLimit(of: run) > 0
+    else { return false }
     return row.preemption.map { cluster.state.policy.preempts && priority(of: run.front.first) >= $0.below }
       ?? true
   }
@@ -216,7 +218,7 @@ extension MasterCore {
     guard !cluster.state.policy.preempts || cluster.state.retryStates.isEmpty,
       cluster.state.jobs[job].priorities.isEmpty, !queue.factors.priorities.has(job)
     else { return nil }
-    return cluster.state.jobs[job].priority(at: taskIndex)
+    return cluster.state.cappedPriority(cluster.state.jobs[job].priority(at: taskIndex), in: job)
   }
 
   /// The priority reported to racks. It is `.max` after `preemptionsMax` preemptions, so that the task is

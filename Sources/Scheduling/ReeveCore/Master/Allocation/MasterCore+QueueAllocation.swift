@@ -18,7 +18,9 @@ extension MasterCore {
       }
       // No room may be kept for a task that isn't ready any more.
       if queue.dropStale(run, in: cluster) { continue }
-      let allowance = allowance(for: run, in: round)
+      if weighOwner(of: run, in: &round) { return true }
+      let userCount = userAllowance(for: run)
+      let allowance = userCount == 0 ? 0 : min(userCount, allowance(for: run, in: round))
       if allowance > 0 {
         let request = AllocationRequest(
           name: StarvationTable.Name(framework: .batch, key: nil, shape: run.shape),

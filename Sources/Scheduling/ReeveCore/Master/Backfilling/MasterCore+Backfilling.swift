@@ -43,9 +43,12 @@ extension MasterCore {
       limit - round.bindingCount
     )
     guard missingCount > 0 else { return reservationCount < waiting }
-    let candidates = cluster.suitableNodes(for: blocked.shape).members(besides: round.binding).filter {
-      !isBound(blocked, byReservationOn: $0, round) && cluster.isAllowed($0, for: blocked)
+    let allowed = cluster.suitableNodes(for: blocked.shape).members(besides: round.binding).filter {
+      cluster.isAllowed($0, for: blocked)
     }
+    let candidates = allowed.filter { !isBound(blocked, byReservationOn: $0, round) }
+    // Another owner may use up its reservation in this round. Its next task must not renew it out of turn.
+    if candidates.isEmpty { return !allowed.isEmpty && allocator.plan.nodes(of: blocked.key).isEmpty }
     let raisesShare = reservationCount < waiting && blocked.key.owner != overtaker.key.owner
     let best = rankForReservation(candidates, for: blocked.key, raisesShare: raisesShare, in: &round).prefix(
       missingCount
@@ -72,9 +75,13 @@ extension MasterCore {
   /// Number of tasks of a request that still need a node. Preemptors have one.
   func waitingCount(of request: AllocationRequest) -> Int {
     guard let run = request.run else {
-      return frameworks[request.name.framework].waitingCount(of: request.name)
+      return min(
+        frameworks[request.name.framework].waitingCount(of: request.name),
+        countWithinLimit(of: request)
+      )
     }
-    return queue.ready.count(at: run.laneIndex) - allocator.reservations.pendingCount(for: run.laneIndex)
+    let count = min(queue.ready.count(at: run.laneIndex), countWithinLimit(of: run))
+    return max(0, count - allocator.reservations.pendingCount(for: run.laneIndex))
   }
 
   /// Number of tasks of a blocked request that would start before a later request, if they fitted.
@@ -100,7 +107,7 @@ extension MasterCore {
     guard let rank = allocator.plan[node]?.protectedRank, let owner = allocator.plan[node]?.request else {
       return false
     }
-    return owner.owner != request.key.owner && (owner.lane == nil || request.run?.front.rank ?? rank >= rank)
+    return owner.owner != request.key.owner && (owner.lane == nil || request.run?.cappedRank ?? rank >= rank)
   }
 
   /// Number of tasks of a request that don't delay the task for which a node is reserved.
@@ -228,7 +235,7 @@ extension MasterCore {
       allocator.plan.trim(request.key, to: waitingCount(of: request))
       for (index, node) in allocator.plan.nodes(of: request.key).enumerated() {
         let isFirst = index == 0 && owners.insert(request.key.owner).inserted
-        allocator.plan[node]?.protectedRank = isFirst ? request.run?.front.rank ?? 0 : nil
+        allocator.plan[node]?.protectedRank = isFirst ? request.run?.cappedRank ?? 0 : nil
       }
     }
     for key in allocator.plan.nodesByRequest.keys.filter({ !neededRequests.contains($0) }) {

@@ -9,8 +9,17 @@ struct Cluster: Sendable {
   var shapes = ShapeTable()
   var roleNumbers = RoleNumbers()
   var templateInterner = TemplateInterner()
+  var pastUsage = PastUsage()
+  var archive = ArchiveTracker()
 
   init(restoring state: ClusterState) { self.state = state }
+
+  /// Makes a copy of the cluster show other jobs on the same nodes. Only queries may use it then.
+  mutating func replaceJobs(by other: ClusterState) {
+    var other = other
+    (other.registry, other.pools) = (state.registry, state.pools)
+    state = other
+  }
 
   /// Changes `state`. Only `MasterCore` calls this, because it also journals the entry.
   mutating func apply(_ entry: JournalEntry, queued: inout [TaskRange]) {

@@ -11,6 +11,8 @@ struct RackSession: Sendable {
   var isSynchronized = false
   var address = ""
   var nodes: [NodeNumber: NodeStatus] = [:]
+  /// When each node last reported that it can't reach this rack scheduler, but another one.
+  var unreachableFrom: [NodeNumber: Instant] = [:]
   /// An index of `NodeStatus.awaitingDriver`.
   var awaitingDriver: [AttemptID: NodeNumber] = [:]
   /// Commands of this turn that haven't been sent yet. Only `RackSessions` adds some.
@@ -153,7 +155,16 @@ struct RackSession: Sendable {
   mutating func mustDefine(_ shape: ShapeNumber) -> Bool { definedShapes.insert(shape).inserted }
 
   /// Whether a template must be sent on this stream. `true` only the first time.
-  mutating func mustCarry(_ template: TemplateNumber) -> Bool { carriedTemplates.insert(template).inserted }
+  mutating func mustCarry(_ template: TemplateNumber) -> Bool {
+    if carriedTemplates.count >= Self.templatesMax, commands.launches.isEmpty {
+      carriedTemplates.removeAll(keepingCapacity: true)
+      commands.dropsTemplates = true
+    }
+    return carriedTemplates.insert(template).inserted
+  }
+
+  /// The stream starts anew after this many templates. Otherwise racks and agents would keep those of all jobs.
+  private static let templatesMax = 2_048
 
   /// Makes the stream carry all templates again, because they have changed.
   mutating func forgetSentTemplates() { carriedTemplates.removeAll() }

@@ -145,6 +145,11 @@ extension RackSessions {
     self[rack].commands.data.soughtNames += names
   }
 
+  /// Tells a rack to delete outdated files.
+  mutating func withdraw(_ names: [DataName], on rack: RackNumber) {
+    self[rack].commands.data.withdrawn += names
+  }
+
   /// Tells a rack where data is that it asked for.
   mutating func send(_ location: DataLocation, to rack: RackNumber) {
     self[rack].commands.data.located.append(location)

@@ -55,6 +55,11 @@ struct RackSessions: Sendable {
     standbys.firstIndex { $0.hello.address == address }.map { standbys.remove(at: $0) }
   }
 
+  /// The addresses of other processes that could take a rack. A rack that is claimed by name has none.
+  func alternatives(for rack: RackNumber) -> [String] {
+    self[rack].isOwn ? [] : standbys.map(\.hello.address).filter { $0 != self[rack].address }
+  }
+
   /// Number of racks that each process serves, by address. Includes standby processes without a rack.
   var rackCountsByAddress: [String: Int] {
     var rackCountsByAddress = Dictionary(standbys.map { ($0.hello.address, 0) }) { a, _ in a }

@@ -45,6 +45,7 @@ struct DataLocality: Sendable {
       cluster.racks.requestLocation(exchange.soughtNames, on: other)
     }
     for location in exchange.located {
+      if location.item.predates(cluster.state.versions.oldest(of: location.item.name)) { continue }
       for asker in lookups.answer(location.item.name)
       where asker != rack && cluster.racks[asker].isSynchronized {
         cluster.racks.send(location, to: asker)
@@ -172,26 +173,16 @@ private struct InputNames {
     let taskIndex = state.jobs[task.job].taskIndex(task.first)
     let number = state.jobs[task.job].template(at: taskIndex)
     if let cachedInputs, cachedInputs.template == number { return cachedInputs.names }
-    let (texts, job) = (state.templates[number.index].inputs.prefix(limit), state.jobs[task.job].spec.id)
-    guard texts.contains(where: { $0.utf8.contains(UInt8(ascii: "%")) }) else {
+    let (texts, job) = (state.templates[number.index].inputs.prefix(limit), state.jobs[task.job].spec.fileID)
+    guard texts.contains(where: { $0.utf8.contains(UInt8(ascii: "%")) || PathPattern.hasWildcard($0) }) else {
       let image = state.templates[number.index].preferredImage(under: state.policy.placement ?? .pack)
       let names = image.map { [$0] } ?? texts.compactMap { try? DataName(parsing: $0, of: job) }
       cachedInputs = (number, names)
       return names
     }
-    let (spec, layout) = (state.jobs[task.job].spec, state.jobs[task.job].layout)
-    let placeholders = Placeholders(
-      job: job,
-      task: spec.taskName(at: taskIndex, layout),
-      attempt: .none,
-      index: spec.arrayIndex(at: taskIndex, layout),
-      value: layout.array(at: taskIndex).flatMap {
-        spec.arrays[$0].values.isEmpty ? nil : spec.arrays[$0].values[taskIndex - layout.arrays[$0].start]
-      },
-      outputs: state.jobs[task.job].references.isEmpty
-        ? [] : referredValues.values(of: taskIndex, in: task.job, state)
-    )
-    return texts.compactMap { try? DataName(parsing: placeholders.expand($0), of: job) }
+    let values = referredValues.launchValues(of: taskIndex, in: task.job, state)
+    return state.placeholders(of: taskIndex, in: task.job, values: values).expand(inputs: texts).prefix(limit)
+      .compactMap { try? DataName(parsing: $0, of: job) }
   }
 }
 

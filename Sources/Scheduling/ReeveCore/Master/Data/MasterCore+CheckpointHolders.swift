@@ -4,7 +4,7 @@ package import ReeveModel
 package struct CheckpointHolders: Equatable, Sendable {
   package struct Holder: Equatable, Sendable {
     package var node: String
-    /// Address of the agent, as `host:port`. Empty: the node hasn't reported yet.
+    /// Address of the agent, as `node@host:port`. Empty: the node hasn't reported yet.
     package var address: String
   }
 
@@ -63,7 +63,10 @@ extension MasterCore {
   }
 
   private func keptFor(_ task: TaskNumber) -> TimeSpan? {
-    guard let state = cluster.state.state(of: task), state.isTerminal else { return nil }
+    guard let state = cluster.state.state(of: task) else {
+      return task < cluster.state.jobs.nextTask ? Self.keptForRetry : nil
+    }
+    guard state.isTerminal else { return nil }
     return state == .succeeded ? .zero : Self.keptForRetry
   }
 

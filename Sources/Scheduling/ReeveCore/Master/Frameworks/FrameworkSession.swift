@@ -15,6 +15,7 @@ struct FrameworkSession: Sendable {
   private(set) var offered = ResourceSet.zero
   /// The number of slices in them.
   private(set) var offeredCount = 0
+  var offerCounts = FrameworkView.OfferCounts()
   /// When it last accepted or declined an open offer.
   private(set) var answeredAt = Instant(microseconds: .min)
   /// The end of the pause of all demands, after it has left offers unanswered that others needed.
@@ -226,7 +227,7 @@ struct ReturnedTasks: Sendable {
 
 /// The sessions of all frameworks.
 struct FrameworkSessions: Sendable {
-  private var rows: [FrameworkSession] = [FrameworkSession()]
+  private var rows = SparseArray([FrameworkSession()])
   private var frameworksBySession: [SessionNumber: FrameworkNumber] = [:]
   /// The last reported progress. Only the final one is journaled.
   var progress: [FrameworkNumber: FrameworkProgress] = [:]
@@ -238,7 +239,7 @@ struct FrameworkSessions: Sendable {
   }
 
   /// Whether there are frameworks besides the queue.
-  var hasOthers: Bool { rows.count > 1 }
+  var hasOthers: Bool { rows.values.count > 1 }
 
   /// The use and offers of a role's frameworks.
   func usage(ofRole name: String, in table: FrameworkTable) -> ResourceSet {
@@ -247,23 +248,21 @@ struct FrameworkSessions: Sendable {
     }
   }
 
-  /// Adds entries for new frameworks.
-  /// - Parameters:
-  ///   - count: the number of frameworks, including the queue.
-  ///   - since: the time from which the new ones count as disconnected.
-  mutating func grow(to count: Int, disconnectedSince since: Instant) {
-    while rows.count < count {
-      rows.append(FrameworkSession())
-      rows[rows.count - 1].disconnectedSince = since
-    }
+  /// Keeps one entry for each framework of the table. New ones count as disconnected from the given time.
+  mutating func match(_ table: FrameworkTable, disconnectedSince since: Instant) {
+    rows.remove(rows.numbers.filter { !table.rows.has($0) })
+    let numbers = table.rows.numbers.filter { !rows.has($0) }
+    var row = FrameworkSession()
+    row.disconnectedSince = since
+    rows.insert(Array(repeating: row, count: numbers.count), at: numbers)
   }
 
   /// Removes all returned tasks, before the queue is rebuilt.
-  mutating func clearReturned() { for i in rows.indices { rows[i].returned = ReturnedTasks() } }
+  mutating func clearReturned() { for i in rows.numbers { rows[i].returned = ReturnedTasks() } }
 
   /// Removes returned tasks, which must be in ascending order.
   mutating func removeReturned(_ removedRanges: [TaskRange]) {
-    for i in rows.indices where !rows[i].returned.isEmpty { rows[i].returned.remove(removedRanges) }
+    for i in rows.numbers where !rows[i].returned.isEmpty { rows[i].returned.remove(removedRanges) }
   }
 
   func framework(of session: SessionNumber) -> FrameworkNumber? { frameworksBySession[session] }

@@ -19,6 +19,9 @@ extension MasterCore {
   ) throws(Refusal) -> [Int] {
     var spec = spec
     spec.id = jobID(of: framework)
+    spec.user = cluster.state.frameworks[framework].info.user
+    try resolveInputSets(of: &spec)
+    applyDefaultTime(to: &spec)
     if try isRepetition(spec, defaults, by: framework) {
       for id in ids where allocator.offers[id]?.framework == framework { takeBack(id) }
       return []
@@ -28,6 +31,8 @@ extension MasterCore {
     let constraints = try constraints(of: rows)
     try apply(defaults, of: rows, to: &spec)
     try Self.checkReady(spec)
+    try admit(spec, role: cluster.state.frameworks[framework].info.role, at: now.wall)
+    spec = try checkingSecrets(of: spec)
     try spec.validateContainers(within: constraints)
     let packing = try pack(spec, into: rows)
     let isPinned = rows.contains { !$0.reservations.isEmpty }
@@ -46,6 +51,7 @@ extension MasterCore {
     if isPinned { sendCommands(to: rack, at: now, into: &effects) }
     let placements = zip(rows, packing.used).flatMap { cluster.chargeLaunches(for: $0, usedSlices: $1) }
     for id in ids { takeBack(id) }
+    frameworks[framework].offerCounts.accepted += ids.count
     for (row, count) in zip(rows, packing.used) {
       let node = nodeIndex(of: row)
       frameworks[framework].changeDemand(row.key, row.shape) { demand in

@@ -24,8 +24,11 @@ extension MasterCore {
     guard !awaitsRack(at: now) else {
       throw Refusal(.unavailable, "a rack scheduler is reconnecting", hint: "try again")
     }
-    let job = jobID(of: framework)
-    let groups = try inputs.map { input throws(Refusal) in [try DataName(parsing: input, of: job)] }
+    let job = cluster.state.jobs[cluster.state.frameworks[framework].job].spec.fileID
+    let user = cluster.state.frameworks[framework].info.user
+    let groups = try inputs.map { input throws(Refusal) in
+      [try DataName(parsing: withFileID(input, of: user), of: job)]
+    }
     _ = data.search(groups, for: .request(request, inputs: inputs), of: framework, in: &cluster, at: now)
   }
 
@@ -38,8 +41,13 @@ extension MasterCore {
   ) -> Bool {
     guard !demand.declared.inputs.isEmpty else { return true }
     if demand.inputSearch.map({ $0.askedAt + Self.relocateAfter <= now }) ?? true, !awaitsRack(at: now) {
-      let (key, job) = (demand.declared.key, jobID(of: framework))
-      let names = demand.declared.inputs.compactMap { try? DataName(parsing: $0, of: job) }
+      let (key, job) = (
+        demand.declared.key, cluster.state.jobs[cluster.state.frameworks[framework].job].spec.fileID
+      )
+      let user = cluster.state.frameworks[framework].info.user
+      let names = demand.declared.inputs.compactMap {
+        try? DataName(parsing: withFileID($0, of: user), of: job)
+      }
       let query = data.search(
         [names],
         for: .demand(key: key, demand.shape),
@@ -77,6 +85,7 @@ extension MasterCore {
         let refusal = Refusal(.unavailable, "a rack scheduler didn't answer in time", hint: "try again")
         effects.append(.replied(request, .failure(refusal)))
       case .demand(let key, let shape):
+        guard cluster.state.frameworks.rows.has(search.framework.index) else { continue }
         let shares = inputShares(of: search.holders[0], suiting: shape)
         frameworks[search.framework].changeDemand(key, shape) {
           if $0.inputSearch?.query ?? .max <= search.queries.lowerBound { $0.preference.inputShares = shares }

@@ -10,8 +10,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     do throws(Refusal) {
-      try checkOwner(of: info.id, is: info.user, field: "framework")
-      let existingNumber = cluster.state.frameworks[info.id].flatMap {
+      let existingNumber = cluster.state.frameworks[info.qualifiedID].flatMap {
         cluster.state.frameworks[$0].isRemoved ? nil : $0
       }
       if let job, job != existingNumber.map(jobID(of:)) {
@@ -22,6 +21,7 @@ extension MasterCore {
           hint: "start it again; its earlier tasks are in job \"\(job)\""
         )
       }
+      try admit(info, replacing: existingNumber)
       let number: FrameworkNumber
       if let existingNumber {
         number = existingNumber
@@ -29,7 +29,7 @@ extension MasterCore {
       } else {
         number = try registerFramework(info, at: now, into: &effects)
       }
-      frameworks.grow(to: cluster.state.frameworks.rows.count, disconnectedSince: now.boot)
+      frameworks.match(cluster.state.frameworks, disconnectedSince: now.boot)
       takeOffersBack(from: number)
       if let olderSession = frameworks.open(session, number) {
         effects.append(.refuseFramework(olderSession, Self.superseded(info.id)))
@@ -46,6 +46,11 @@ extension MasterCore {
 
   func jobID(of framework: FrameworkNumber) -> JobID {
     cluster.state.jobs[cluster.state.frameworks[framework].job].spec.id
+  }
+
+  /// The reference by which selectors find the job of a framework.
+  func jobReference(of framework: FrameworkNumber) -> JobID {
+    cluster.state.jobs[cluster.state.frameworks[framework].job].spec.qualifiedID
   }
 
   private mutating func resubscribe(
@@ -80,8 +85,8 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> FrameworkNumber {
-    let isReused = cluster.state.frameworks[info.id] != nil
-    guard isReused || cluster.state.jobs[info.id] == nil else {
+    let isReused = cluster.state.frameworks[info.qualifiedID] != nil
+    guard isReused || cluster.state.jobs[info.qualifiedID] == nil else {
       throw Refusal(
         .conflict,
         field: "framework",
@@ -244,7 +249,7 @@ extension MasterCore {
 
   /// Closes the jobs of removed frameworks that a crash has left open. Called when leading begins.
   mutating func closeJobsOfRemoved(at now: Now, into effects: inout [MasterEffect]) {
-    for row in cluster.state.frameworks.rows where row.isRemoved {
+    for row in cluster.state.frameworks.rows.values where row.isRemoved {
       closeJob(of: row, at: now, into: &effects)
     }
   }

@@ -14,9 +14,17 @@ extension MasterCore {
     forgetUndemanded(from: framework, into: &effects)
   }
 
-  /// Refuses a first slice above the whole limit of the role. Later ones wait, because an operator may pause a role.
+  /// Refuses a first slice above the limit of the user or role. Later ones wait, because operators may pause these.
   private func checkLimit(of framework: FrameworkNumber, for shapes: [ShapeDemand]) throws(Refusal) {
     guard cluster.state.jobs.counts(of: cluster.state.frameworks[framework].job).total == 0 else { return }
+    let slices = shapes.filter { !$0.mayWaitForNodes }.map { demand in
+      var template = TaskTemplate()
+      (template.resources, template.placement.units, template.timeLimit) = (
+        demand.resources, demand.units, TimeSpan.zero
+      )
+      return template
+    }
+    try admit(AddedWork(templates: slices), of: cluster.state.frameworks[framework].info.user)
     let role = cluster.state.frameworks.role(of: framework)
     for (i, demand) in shapes.enumerated()
     where !demand.mayWaitForNodes && !role.allows(.zero, and: demand.shape.amounts) {
@@ -152,6 +160,11 @@ extension MasterCore {
       if let row = takeBack(id) { rescinded[row.framework, default: []].append(id) }
     }
     for (framework, ids) in rescinded.sorted(by: { $0.key < $1.key }) {
+      if reason == .expired || reason == .wantedByOthers {
+        frameworks[framework].offerCounts.expired += ids.count
+      } else {
+        frameworks[framework].offerCounts.rescinded += ids.count
+      }
       if let session = frameworks[framework].session { effects.append(.rescinded(session, ids, reason)) }
     }
   }
@@ -216,6 +229,7 @@ extension MasterCore {
     }
     pauseDemands(ids, at: now)
     for id in ids { takeBack(id) }
+    frameworks[framework].offerCounts.declined += ids.count
   }
 
   /// The index in `OfferedNodes` of a pinned offer's node.

@@ -108,7 +108,7 @@ extension MasterCore {
         hint: "split it into several messages"
       )
     }
-    let job = jobID(of: framework).text
+    let job = jobReference(of: framework).text
     var matchingRanges: [TaskRange] = []
     var unknownTasks: [TaskUpdate] = []
     var finder = EntryFinder()

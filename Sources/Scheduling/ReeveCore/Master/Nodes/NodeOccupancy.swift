@@ -110,7 +110,9 @@ struct NodeOccupancy: Sendable {
       let template = active.template
       let expectedRunTime =
         state.runTimes[state.kind(of: template)].map { min($0, Limits.timeLimit) } ?? .zero
-      let latestEnd = state.templates[template.index].timeLimit.map { entry.since + $0 }
+      // A user can change the time limit of a running attempt.
+      let current = state.jobs[active.job].resized.isEmpty ? template : state.template(of: entry.name.task)
+      let latestEnd = state.templates[current.index].timeLimit.map { entry.since + $0 }
       // An attempt about which nothing is known is expected to run as long again as it has.
       let guess =
         entry.since + expectedRunTime > now

@@ -78,11 +78,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) -> Bool {
     let view = view(of: task, in: cluster.state.jobs.job(of: task), details: true)
-    let node = cluster.state.active[task]?.node ?? NodeNumber(0)
-    let address =
-      cluster.state.registry.has(node)
-      ? cluster.racks[cluster.state.registry[node].rack].nodes[node]?.address ?? "" : ""
-    for request in requests { effects.append(.followed(request, view, nodeAddress: address)) }
+    for request in requests { effects.append(.followed(request, view)) }
     return view.state.isTerminal
   }
 }

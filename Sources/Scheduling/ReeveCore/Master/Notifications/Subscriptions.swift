@@ -96,6 +96,12 @@ struct Subscriptions: Sendable {
     return true
   }
 
+  /// Drops the changes of removed jobs, whose subscribers have left.
+  mutating func forget(_ jobs: [JobNumber], _ tasks: [TaskRange]) {
+    changedJobs.subtract(jobs)
+    changedTasks.removeAll(where: tasks.hasTask)
+  }
+
   mutating func close(_ request: RequestNumber) {
     for job in watchedJobs.removeValue(forKey: request) ?? [] {
       jobWatchers[job]?.removeAll { $0 == request }

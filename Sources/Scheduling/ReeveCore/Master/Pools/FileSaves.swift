@@ -4,7 +4,7 @@ package import ReeveModel
 package struct FileSaveRequest: Equatable, Sendable {
   package var node: NodeNumber
   package var name: String
-  /// The address of the agent, as `host:port`.
+  /// The address of the agent, as `node@host:port`.
   package var address: String
   /// The address of the agent that takes the node's data. `nil`: all files go to the object storage.
   package var keeper: String?

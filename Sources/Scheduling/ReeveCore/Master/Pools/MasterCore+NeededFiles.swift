@@ -124,9 +124,9 @@ extension MasterCore {
   private func needsFiles(_ job: JobNumber, keptFor time: TimeSpan, _ inputs: Set<String>?, at now: WallTime)
     -> Bool
   {
-    let endedAt = cluster.state.jobs.ended(job)
+    let endedAt = cluster.state.jobs.lastUse(of: job)
     return endedAt == .none || endedAt.microseconds + time.microseconds > now.microseconds
-      || (inputs?.contains(cluster.state.jobs[job].spec.id.text) ?? true)
+      || cluster.state.jobs.isInput(job, among: inputs)
   }
 
   /// The nodes from which unfinished tasks may continue, each with the first job of these tasks.
@@ -156,10 +156,8 @@ extension MasterCore {
   }
 
   /// Notes that a user has deleted the files of jobs.
-  mutating func releaseFiles(of selectors: [TaskSelector], into effects: inout [MasterEffect]) {
-    let jobs = cluster.state.pools.files.jobs.intersection(
-      selectors.compactMap { cluster.state.jobs[JobID($0.job)] }
-    )
+  mutating func releaseFiles(of deletedJobs: [JobNumber], into effects: inout [MasterEffect]) {
+    let jobs = cluster.state.pools.files.jobs.intersection(deletedJobs)
     if !jobs.isEmpty { commit(.poolChanged(.filesReleased(jobs.sorted())), into: &effects) }
   }
 

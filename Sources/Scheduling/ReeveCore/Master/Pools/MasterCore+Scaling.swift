@@ -75,6 +75,7 @@ extension MasterCore {
   private func queueDemands() -> [MachineDemand] {
     var shapes: [ShapeNumber] = []
     var sums: [ShapeNumber: (count: Int, seconds: Double)] = [:]
+    var planned: [UserNumber: ResourceSet] = [:]
     for run in queue.ready.runs.sorted() {
       let isNew = sums[run.shape] == nil
       if isNew,
@@ -84,7 +85,11 @@ extension MasterCore {
       }
       if isNew { shapes.append(run.shape) }
       let (lane, sum) = (work(in: run), sums[run.shape] ?? (count: 0, seconds: 0))
-      sums[run.shape] = (sum.count + lane.count, sum.seconds + lane.seconds)
+      let user = cluster.state.jobs.user(of: run.front.job)
+      let count = min(lane.count, countWithinLimit(of: run, besides: planned[user] ?? .zero))
+      planned[user, default: .zero] += cluster.shapes.amounts(of: run.shape) * count
+      let seconds = count == lane.count ? lane.seconds : lane.seconds * Double(count) / Double(lane.count)
+      sums[run.shape] = (sum.count + count, sum.seconds + seconds)
     }
     let role = cluster.state.frameworks.role(of: .batch)
     var usage = frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
@@ -106,15 +111,19 @@ extension MasterCore {
   /// A demand whose last offer was declined doesn't count, because a new machine would be declined, too.
   private func frameworkDemands() -> [MachineDemand] {
     var (demands, usageByRole) = ([MachineDemand](), [String: ResourceSet]())
+    var planned: [String: ResourceSet] = [:]
     for number in cluster.state.frameworks.live where number != .batch {
       let role = cluster.state.frameworks.role(of: number)
       var usage =
         usageByRole[role.name] ?? frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
       for demand in frameworks[number].demands where demand.declines == 0 && demands.count < Self.demandsMax {
         let shape = cluster.shapes[demand.shape]
-        let count = min(demand.open, role.countWithinLimit(of: shape.amounts, usage: usage))
+        let (job, user) = (cluster.state.frameworks[number].job, cluster.state.frameworks[number].info.user)
+        let userCount = countWithinLimit(of: shape.amounts, in: job, besides: planned[user] ?? .zero)
+        let count = min(demand.open, userCount, role.countWithinLimit(of: shape.amounts, usage: usage))
         guard count > 0, cluster.state.pools.table.canRun(shape) else { continue }
         usage += shape.amounts * count
+        planned[user, default: .zero] += shape.amounts * count
         demands.append(MachineDemand(shape, count: count, time: NodeObserver.unknownRunTime))
       }
       usageByRole[role.name] = usage

@@ -85,7 +85,7 @@ struct FailureOrigins {
 extension ClusterState {
   typealias TaskDependency = (target: ExternalTarget, condition: DependencyKind.Condition, isEach: Bool)
 
-  /// All tasks, arrays and jobs that a task depends on.
+  /// All tasks, arrays and jobs that a task depends on, without archived ones.
   func targets(of taskIndex: Int, in job: JobNumber) -> [TaskDependency] {
     let (spec, layout) = (jobs[job].spec, jobs[job].layout)
     let entry = layout.entry(at: taskIndex)
@@ -110,6 +110,7 @@ extension ClusterState {
     let outerEach = externalEachTargets(of: taskIndex, in: job).map {
       (target: $0.target, condition: $0.condition, isEach: true)
     }
-    return inner + innerEach + outer + outerEach
+    let external: [TaskDependency] = outer + outerEach
+    return inner + innerEach + external.filter { jobs.has($0.target.job) }
   }
 }

@@ -4,12 +4,12 @@ package import ReeveModel
 package struct JobCopy: Equatable, Sendable {
   /// Selects the jobs to copy.
   package enum Selection: Hashable, Sendable {
-    /// All parts of a job.
-    case job(JobID)
+    /// Up to `limit` parts of a job, without the first `skipped`.
+    case job(JobID, skipped: Int = 0, limit: Int = .max)
+    /// The job with the key of a submission, and the job with a number.
+    case key(String), number(JobNumber)
     /// Up to `limit` jobs, beginning with the job that contains the next task after this one.
     case after(TaskNumber, limit: Int)
-    /// Up to `limit` jobs below this number, the newest first. 0: begin with the newest.
-    case before(UInt64, limit: Int)
   }
 
   package let number: JobNumber
@@ -22,20 +22,46 @@ package struct JobCopy: Equatable, Sendable {
   package let labels: [TaskTemplate.Variable]
   package let layout: TaskLayout
   package let states: TaskStates
-  private let unstartedEnds: RunLengthMap<UnstartedEnd>
+  package let unstartedEnds: RunLengthMap<UnstartedEnd>
+  /// The templates of tasks with other resources than in `spec`.
+  package let resized: RunLengthMap<TemplateNumber>
+  package let submitted: WallTime
+  package let ended: WallTime
+  let externalTargets: [ExternalTarget]
+  let hasRetriedEndedTasks: Bool
+  /// The indices of the tasks that a power cut has hit.
+  let hitByPowerCut: [Range<Int>]
+  /// The jobs that reuse results of this one.
+  package let reusers: [JobID]
+  /// Whether unfinished jobs depend on this finished part.
+  package let isAwaited: Bool
+  /// The file IDs that no job needs any more after the deletion of this one.
+  package let deletable: [JobID]
 
   /// The indices of the tasks that never ran because a dependency failed. Their state is `failed`.
   package var dependencyFailures: [Range<Int>] {
     unstartedEnds.runs.filter { $0.value.reason == .dependencyFailed }.map(\.indices)
   }
 
-  init(_ job: Job, of headJob: Job) {
+  init(_ job: Job, in state: ClusterState) {
+    (ended, externalTargets, hasRetriedEndedTasks) = (
+      job.ended, job.externalTargets, job.hasRetriedEndedTasks
+    )
+    hitByPowerCut =
+      job.isOfOpenJob
+      ? [] : state.writes.marked.runs(in: .whole(job.number), state.jobs).map { $0.taskIndices }
+    reusers = state.jobs.reusers(of: job.number).map { state.jobs[$0].spec.id }
+    deletable = state.jobs.deletable(with: job.number).map { state.jobs[$0].spec.fileID }
+    isAwaited =
+      job.ended != .none && state.externalDependents[job.number] != nil
+      && !state.jobsWaiting(for: [job.number]).isEmpty
     number = job.number
     head = job.head
     firstTask = job.firstTask
     spec = job.spec
-    (user, labels) = (headJob.spec.user, headJob.spec.labels)
+    (user, labels) = (state.jobs[job.head].spec.user, state.jobs[job.head].spec.labels)
     layout = job.layout
+    (resized, submitted) = (job.resized, job.submitted)
     (states, unstartedEnds) = (job.states, job.unstartedEnds)
   }
 }
@@ -43,18 +69,18 @@ package struct JobCopy: Equatable, Sendable {
 extension MasterCore {
   func copies(_ selection: JobCopy.Selection) -> [JobCopy] {
     let jobs = cluster.state.jobs.jobs
-    func copy(_ job: Job) -> JobCopy { JobCopy(job, of: cluster.state.jobs[job.head]) }
+    func copy(_ job: Job) -> JobCopy { JobCopy(job, in: cluster.state) }
     switch selection {
-    case .job(let id):
+    case .job(let id, let skipped, let limit):
       return cluster.state.jobs[id].map { head in
-        cluster.state.jobs.parts(of: head).map { copy(cluster.state.jobs[$0]) }
+        cluster.state.jobs.parts(of: head).dropFirst(skipped).prefix(limit).map {
+          copy(cluster.state.jobs[$0])
+        }
       } ?? []
+    case .key(let key): return cluster.state.jobs.ids.job(withKey: key).map { copies(.number($0)) } ?? []
+    case .number(let number): return cluster.state.jobs.has(number) ? [copy(cluster.state.jobs[number])] : []
     case .after(let task, let limit):
-      guard let first = cluster.state.jobs.number(of: TaskNumber(task.rawValue + 1)) else { return [] }
-      return jobs[(first.index - 1)...].prefix(limit).map(copy)
-    case .before(let number, let limit):
-      let end = number == 0 ? jobs.count : Int(min(number - 1, UInt64(jobs.count)))
-      return jobs[..<end].suffix(limit).reversed().map(copy)
+      return jobs[cluster.state.jobs.index(after: task)...].prefix(limit).map(copy)
     }
   }
 

@@ -12,7 +12,7 @@ extension MasterCore {
   }
 
   /// Adds the task from which another inherits its priority.
-  private func withPriority(_ explanation: Explanation) -> Explanation {
+  func withPriority(_ explanation: Explanation) -> Explanation {
     let job = cluster.state.jobs[cluster.state.jobs.job(of: explanation.task.number)]
     guard let source = prioritySource(at: job.taskIndex(explanation.task.number), of: job) else {
       return explanation
@@ -24,7 +24,7 @@ extension MasterCore {
     return explanation
   }
 
-  private func explain(_ task: TaskNumber, at now: Now) -> Explanation {
+  func explain(_ task: TaskNumber, at now: Now) -> Explanation {
     let job = cluster.state.jobs.job(of: task)
     let taskIndex = cluster.state.jobs[job].taskIndex(task)
     let view = view(of: task, in: job, details: false)
@@ -41,17 +41,19 @@ extension MasterCore {
     }
     if view.isHeld {
       let releaseCommand = "reeve release \(view.job)/\(view.name)"
+      let advice =
+        cluster.state.limits.operatorHolds.hasTask(task) ? "Only an operator can release" : "Release"
       return Explanation(
         task: view,
         code: .held,
-        sentence: "The task is held. Release it with `\(releaseCommand)`."
+        sentence: "The task is held. \(advice) it with `\(releaseCommand)`."
       )
     }
     if view.state == .blocked { return explainWait(view, job, taskIndex) }
     if let begin = view.beginTime, now.machineWall < begin {
       return explainWait(view, until: begin, at: now.machineWall)
     }
-    if let explanation = waitsForNode(view, job, taskIndex) { return explanation }
+    if let explanation = waitsForNode(view, job, taskIndex) ?? waitsForProducer(view) { return explanation }
     if view.isInBackOff {
       return Explanation(
         task: view,

@@ -11,16 +11,15 @@ extension MasterCore {
     var needs = FileNeeds(keptFor: settings.keepFinished)
     let inputs = withInputs && !jobs.isEmpty ? inputSets() : []
     for id in jobs {
-      let isInput = inputs?.contains(id.text) ?? true
-      guard let job = cluster.state.jobs[id] else {
+      guard let job = cluster.state.jobs[files: id] else {
         // Uploaded files belong to no job.
-        if isInput { needs.inputs.append(id) } else { needs.unknown.append(id) }
+        if inputs?.contains(id.text) ?? true { needs.inputs.append(id) } else { needs.unknown.append(id) }
         continue
       }
-      let endedAt = cluster.state.jobs.ended(job)
+      let endedAt = cluster.state.jobs.lastUse(of: job)
       if endedAt == .none {
         needs.unfinished.append(id)
-      } else if isInput {
+      } else if cluster.state.jobs.isInput(job, among: inputs) {
         needs.inputs.append(id)
       } else if endedAt.microseconds + settings.keepFinished.microseconds > now.microseconds {
         needs.recent.append(id)
@@ -31,9 +30,9 @@ extension MasterCore {
 
   /// Rejects the deletion of files that tasks may still need. The runtime deletes the others.
   /// - Returns: the number of tasks in the jobs.
-  func checkDeletion(of selectors: [TaskSelector], at now: WallTime) throws(Refusal) -> Int {
+  func checkDeletion(of selectors: [TaskSelector]) throws(Refusal) -> Int {
     var count = 0
-    let needs = fileNeeds(of: selectors.map { JobID($0.job) }, withInputs: true, at: now)
+    let inputs = inputSets()
     for selector in selectors {
       let id = JobID(selector.job)
       guard let job = cluster.state.jobs[id] else { throw noJob(selector.job) }
@@ -45,7 +44,7 @@ extension MasterCore {
           hint: "name only the job, because files are deleted for all of its tasks"
         )
       }
-      guard !needs.unfinished.contains(id) else {
+      guard cluster.state.jobs.ended(job) != .none else {
         throw Refusal(
           .conflict,
           field: "job",
@@ -53,7 +52,7 @@ extension MasterCore {
           hint: "wait for it, or run `reeve cancel \(id)` first"
         )
       }
-      guard !needs.inputs.contains(id) else {
+      guard inputs?.contains(cluster.state.jobs[job].spec.fileID.text) == false else {
         throw Refusal(
           .conflict,
           field: "job",
@@ -76,7 +75,7 @@ extension MasterCore {
       let count = cluster.state.jobs.jobs[i].counts.unfinished
       guard count > 0 else { continue }
       unfinished -= count
-      let id = cluster.state.jobs.jobs[i].spec.id
+      let id = cluster.state.jobs.jobs[i].spec.fileID
       for template in cluster.state.jobs.jobs[i].spec.templates {
         for input in template.inputs {
           let set = DataName.set(of: input, in: id)

@@ -6,11 +6,11 @@ extension MasterCore {
     let (fairAmounts, total) = (fairDivision(), cluster.total)
     // An ended framework whose tasks still stop gives way to a new one with its ID.
     let table = cluster.state.frameworks
-    return table.live.filter { $0 == .batch || table[table[$0].info.id] == $0 }.map { number in
+    return table.live.filter { $0 == .batch || table[table[$0].info.qualifiedID] == $0 }.map { number in
       let row = cluster.state.frameworks[number]
       let (share, fairShare) = (share(of: number, in: total), fairAmounts.frameworks[number] ?? 0)
       let (code, sentence) = explainNoOffer(number, has: share, due: fairShare, at: now)
-      return FrameworkView(
+      var view = FrameworkView(
         info: row.info,
         state: number == .batch || frameworks[number].session != nil ? .connected : .away,
         leaves: leaves(number).map { max(.zero, $0 - now) } ?? .zero,
@@ -23,6 +23,9 @@ extension MasterCore {
         code: code,
         sentence: sentence
       )
+      view.history = usage.history(ofFramework: row.info.qualifiedID, at: now)
+      view.offerCounts = frameworks[number].offerCounts
+      return view
     }
   }
 
@@ -123,6 +126,11 @@ extension MasterCore {
     let usage = frameworks.usage(ofRole: role.name, in: cluster.state.frameworks)
     if !shapes.contains(where: { role.allows(usage, and: cluster.shapes.amounts(of: $0)) }) {
       return (.limit, "Role \(role.name.quoted) has reached its limit.")
+    }
+    if number != .batch {
+      let job = cluster.state.frameworks[number].job
+      let sentences = shapes.compactMap { limitSentence(for: cluster.shapes.amounts(of: $0), in: job) }
+      if sentences.count == shapes.count { return (.limit, sentences[0]) }
     }
     if cluster.total == .zero {
       return (.noRack, "No rack with a node is connected.")
@@ -226,10 +234,14 @@ extension MasterCore {
         cluster.state.frameworks[$0.0].info.role == name
       }
       let demandedShare = claim.demanded.dominantShare(of: total)
+      let users = members.map { cluster.state.frameworks[$0.0].info.user }
+      let countsByUser = users.reduce(into: [String: Double]()) { $0[$1, default: 0] += 1 }
       let parts = FairDivision.shares(
         of: total,
         available: claim.demanded.scaled(by: demandedShare > 0 ? share / demandedShare : 0),
-        among: members.map { FairDivision.WeightedDemand(weight: 1, demanded: $0.1) }
+        among: zip(members, users).map {
+          FairDivision.WeightedDemand(weight: 1 / (countsByUser[$1] ?? 1), demanded: $0.1)
+        }
       )
       for (member, part) in zip(members, parts) { frameworkShares[member.0] = part }
     }

@@ -8,11 +8,17 @@ extension MasterCore {
     overview.racks = cluster.state.registry.rackList.count
     overview.racksConnected = cluster.racks.rows.count(where: \.isSynchronized)
     overview.frameworks = cluster.state.frameworks.live.count - 1
-    overview.jobs = cluster.state.jobs.headCount
+    overview.jobs = cluster.state.jobs.headCount + cluster.state.jobs.removed.jobs
     overview.openJobs = cluster.state.jobs.openCount
     overview.tasks = cluster.state.jobs.counts
+    overview.tasks += cluster.state.jobs.removed.tasks
     overview.policy = cluster.state.policy.order
     overview.tally = usage.tally
+    overview.dependencyFailures =
+      cluster.state.jobs.dependencyFailures + cluster.state.jobs.removed.dependencyFailures
+    overview.unsuccessful = cluster.state.jobs.unsuccessful
+    (overview.term, overview.leaderSince) = (cluster.state.term, leadership.since)
+    overview.isStoreFull = leadership.isDiskLow
     for i in cluster.state.registry.nodes.indices {
       let number = NodeNumber(UInt32(i) + 1)
       guard cluster.state.registry.has(number) else { continue }
@@ -27,5 +33,33 @@ extension MasterCore {
       overview.freeGPUMillis = overview.freeGPUMillis.saturatingAdd(status.freeGPUMillis)
     }
     return overview
+  }
+
+  /// Adds the running tasks to the views of their nodes.
+  func addingLoads(to views: [NodeView]) -> [NodeView] {
+    typealias Sum = (framework: FrameworkNumber, user: UserNumber, tasks: Int, cpuMillis: Int64)
+    let state = cluster.state
+    var sums = [[Sum]](repeating: [], count: state.registry.nodes.count + 1)
+    for attempt in state.active.values where attempt.hasStarted && attempt.node.index < sums.count {
+      let (framework, user) = (state.jobs[attempt.job].framework, state.jobs.user(of: attempt.job))
+      let node = attempt.node.index
+      let i = sums[node].firstIndex { $0.framework == framework && $0.user == user } ?? sums[node].count
+      if i == sums[node].count { sums[node].append((framework, user, 0, 0)) }
+      sums[node][i].tasks += 1
+      sums[node][i].cpuMillis += state.templates[attempt.template.index].resources.cpuMillis
+    }
+    return views.map { view in
+      var view = view
+      view.loads = sums[view.status.number.index].sorted { ($0.framework, $0.user) < ($1.framework, $1.user) }
+        .map {
+          NodeView.Load(
+            framework: state.frameworks[$0.framework].info.id,
+            user: state.jobs.users[$0.user].name,
+            tasks: $0.tasks,
+            cpuMillis: $0.cpuMillis
+          )
+        }
+      return view
+    }
   }
 }

@@ -8,14 +8,22 @@ extension MasterCore {
     case .queue(let limit): listQueue(limit)
     case .nodes: .nodes(nodeViews(withImages: false))
     case .images: .nodes(nodeViews(withImages: true))
+    case .nodeLoads: .nodes(addingLoads(to: nodeViews(withImages: false)))
     case .racks: .racks(cluster.state.registry.rackList.map(view))
     case .policy: .policy(cluster.state.policy)
     case .explain(let selector): explain(selector, at: now)
+    case .explainTask(let task) where cluster.state.state(of: task) == nil:
+      .refused(Refusal(.notFound, field: "task", "the task's job was forgotten meanwhile"))
+    case .explainTask(let task): .explained(withPriority(explain(task, at: now)))
+    case .waitingJobs(let job, let limit, let onlyStuck):
+      waitingJobs(job, limit: limit, onlyStuck: onlyStuck, at: now)
     case .frameworks: .frameworks(frameworkViews(at: now.boot))
     case .offers: .offers(offerViews(at: now.boot))
     case .roles: .roles(roleViews(at: now.boot))
-    case .users: .users(usage.userViews(in: cluster, at: now.boot))
+    case .users: .users(userViews(named: nil, at: now))
+    case .user(let name): .users(userViews(named: name, at: now))
     case .overview: .overview(overview(at: now.wall))
+    case .usage: .usage(cluster.state.ledger)
     case .pools: .pools(membership.scaler.view(at: now))
     case .fileNeeds(let jobs, let withInputs):
       .fileNeeds(fileNeeds(of: jobs, withInputs: withInputs, at: now.wall))
@@ -36,25 +44,32 @@ extension MasterCore {
     let since = now.wall.microseconds - settings.recent.microseconds
     let limit = min(max(1, filter.limit), Self.jobsMax)
     var matchingJobs: [JobProgress] = []
-    let last =
-      filter.before == 0
-      ? cluster.state.jobs.jobs.count : Int(min(filter.before, UInt64(cluster.state.jobs.jobs.count) + 1)) - 1
+    let last = cluster.state.jobs.jobs.partitioningIndex {
+      filter.before > 0 && $0.number.rawValue >= filter.before
+    }
     for i in stride(from: last - 1, through: 0, by: -1) {
       if last - i > Self.examinedMax || matchingJobs.count == limit {
-        return .jobs(matchingJobs, next: UInt64(i) + 2)
+        return .jobs(matchingJobs, next: UInt64(cluster.state.jobs.jobs[i + 1].number.rawValue))
       }
-      let number = JobNumber(UInt32(i) + 1)
+      guard filter.period.contains(cluster.state.jobs.jobs[i].submitted) else { continue }
+      let number = cluster.state.jobs.jobs[i].number
       // The counts of a job include its later parts.
       guard cluster.state.jobs.jobs[i].head == number else { continue }
       if let user = filter.user, user != cluster.state.jobs.jobs[i].spec.user { continue }
       let endedAt = cluster.state.jobs.ended(number)
       if !filter.all, endedAt != .none, endedAt.microseconds < since { continue }
       if let label = filter.label, !cluster.state.jobs.jobs[i].spec.labels.contains(label) { continue }
+      if !filter.reasons.isEmpty, filter.reasons.isDisjoint(with: reasons(of: number)) { continue }
       let progress = progress(of: number)
       if let state = filter.state, state != progress.shown { continue }
       matchingJobs.append(progress)
     }
     return .jobs(matchingJobs, next: 0)
+  }
+
+  private func reasons(of head: JobNumber) -> FailureReasons {
+    guard let parts = cluster.state.jobs.open(head)?.parts else { return cluster.state.jobs[head].reasons }
+    return parts.reduce(into: FailureReasons()) { $0.formUnion(cluster.state.jobs[$1].reasons) }
   }
 
   func progress(of number: JobNumber) -> JobProgress {
@@ -69,13 +84,18 @@ extension MasterCore {
       counts: cluster.state.jobs.counts(of: number)
     )
     if progress.ended != .none {
+      progress.reasons = reasons(of: number)
+      progress.reuser = cluster.state.jobs.reusers(of: number).last.map { cluster.state.jobs[$0].spec.id }
       let until = progress.ended.microseconds + settings.keepFinished.microseconds
-      progress.keptUntil = WallTime(microseconds: min(until, Limits.bytes))
+      if !job.spec.files.isDeleted { progress.keptUntil = WallTime(microseconds: min(until, Limits.bytes)) }
     }
+    progress.number = number
     progress.locality = job.locality
+    progress.usage = job.usage
     progress.isOpen = cluster.state.jobs.open(number)?.isOpen ?? false
     progress.isStopped = cluster.state.jobs.open(number)?.isStopped ?? false
     if job.framework != .batch {
+      progress.framework = cluster.state.frameworks[job.framework].info.id
       let end = cluster.state.frameworks[job.framework].end
       (progress.outcome, progress.work) = (end?.outcome, end?.progress ?? frameworks.progress[job.framework])
     }
@@ -102,6 +122,10 @@ extension MasterCore {
     let viewsMax = filter.details ? Self.detailedMax : Self.tasksMax
     var page = TaskPage(after: filter.after, limit: min(max(1, filter.limit), viewsMax))
     do throws(Refusal) {
+      if filter.onlyActive {
+        let active = runs(try select(filter.selector).get()) { state, _ in state.hasAttempt }
+        return .tasks(views(of: Array(active.tasks.prefix(filter.limit))), next: 0)
+      }
       if let node = filter.node {
         try select(filter.selector, on: node, onto: &page)
       } else {
@@ -184,6 +208,7 @@ extension MasterCore {
     view.resources = sharedTemplate.resources
     view.memoryMax = sharedTemplate.memoryMax
     view.constraints = sharedTemplate.nodeConstraints
+    view.user = job.spec.user
     view.placement = sharedTemplate.placement
     view.timeLimit = sharedTemplate.timeLimit
     view.beginTime = sharedTemplate.beginTime
@@ -202,6 +227,7 @@ extension MasterCore {
     view.number = job.task(taskIndex)
     view.name = job.name(at: taskIndex)
     view.state = job.states[taskIndex]
+    if job.spec.hasFiles { fillOrigin(of: &view, taskIndex, in: job.spec) }
     if let array = job.layout.array(at: taskIndex) {
       let element = taskIndex - job.layout.arrays[array].start
       view.index = job.spec.arrays[array].index(element)

@@ -11,15 +11,24 @@ extension MasterCore {
     )
     let index = cluster.state.jobs[job].taskIndex(view.number)
     let chain = queue.factors.chains.run(in: index..<index + 1, of: job, in: cluster.state).seconds
-    let queuePosition = ReadyTaskRange(
+    var range = ReadyTaskRange(
       rank: queue.ready.policy.rank(of: task),
       first: view.number,
       job: job,
       chain: chain
-    ).position
-    let tasksAhead = queue.ready.count(before: queuePosition, of: user)
+    )
+    let cappedPriority = cluster.state.cappedPriority(task.priority, in: job)
+    range.excessPriority = task.priority - cappedPriority
+    let tasksAhead = queue.ready.count(before: range, of: user)
     let funnels = cluster.state.registry.rackList.map { funnel(of: $0, for: view.shape) }
     var explanation = queueExplanation(view, tasksAhead: tasksAhead, funnels)
+    if let sentence = limitSentence(for: chargedAmounts(of: view.number), in: job, rank: range.rank) {
+      (explanation.code, explanation.sentence) = (.limit, sentence)
+    }
+    if range.excessPriority > 0, cluster.state.policy.looksAtPriorities {
+      explanation.sentence +=
+        " Against other users, its priority counts as \(cappedPriority), the highest of its user."
+    }
     explanation = withPools(explanation, for: view.shape, at: now)
     switch cluster.state.retryStates[view.number] {
     case .some(let retryState) where retryState.reason == .preempted:
@@ -219,7 +228,7 @@ extension MasterCore {
   /// The resources that a task asks for, custom ones included.
   private static func text(_ view: TaskView) -> String {
     let unitsText = view.placement.units.map { ", \($0.words)" }.joined()
-    let antiAffinity = view.placement.antiAffinity
+    let antiAffinity = view.placement.withoutOwner.antiAffinity
     return view.resources.words + unitsText + (view.placement.isExclusive ? ", an exclusive node" : "")
       + (antiAffinity.isEmpty
         ? ""

@@ -14,8 +14,13 @@ extension MasterCore {
       attempts: attempts(of: job.task(taskIndex))
     )
     details.container = cluster.state.templates[job.template(at: taskIndex).index].container
+    details.secrets = cluster.state.templates[job.template(at: taskIndex).index].secrets
     details.queued = queue.enqueueTimes.time(of: job.task(taskIndex))
     details.prioritySource = prioritySource(at: taskIndex, of: job)
+    details.lostOutput = cluster.state.lostOutputs[job.task(taskIndex)]
+    if job.states[taskIndex] == .failed, job.framework == .batch, job.unstartedEnds[taskIndex] == nil {
+      details.largestRequest = largestRequest(like: cluster.state.shape(of: job.template(at: taskIndex)))
+    }
     // A cancel can come too late for a container.
     if job.states[taskIndex] != .succeeded, job.states[taskIndex] != .failed {
       details.cancelledBy = cluster.state.cancellations.user(at: taskIndex, of: job.number) ?? ""

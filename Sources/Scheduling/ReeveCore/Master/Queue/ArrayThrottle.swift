@@ -67,6 +67,8 @@ struct ArrayThrottle: Sendable {
   /// Removes an array whose tasks have all ended.
   mutating func forget(_ key: ArrayKey) { arrays[key] = nil }
 
+  mutating func keep(only jobs: JobTable) { arrays = arrays.filter { jobs.has($0.key.job) } }
+
   /// Removes all arrays, so that they can be added again in another order.
   mutating func removeAll() { arrays = [:] }
 }

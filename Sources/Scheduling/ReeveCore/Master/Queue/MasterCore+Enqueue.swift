@@ -6,6 +6,7 @@ extension MasterCore {
   /// A change of the policy requeues all tasks. Without the limit, other requests would wait meanwhile.
   mutating func enqueueReadyTasks(at now: Now) {
     cluster.refreshNodes(reserved: allocator.plan.nodes, at: now.boot)
+    if !queue.readersByProducer.isEmpty { releaseReaders() }
     for task in queue.retryDue(at: now.boot) { markChanged(task) }
     queue.beginDue(atMost: settings.piecesMax, in: cluster.state, at: now)
     for tasks in queue.enqueuePending(atMost: settings.piecesMax, in: &cluster, at: now) {

@@ -35,8 +35,8 @@ struct ReadyCheck {
     guard state.jobs[run.job].states[taskIndex] == .queued, !state.jobs[run.job].states.isHeld(taskIndex),
       !backoffs.contains(task)
     else { return false }
-    // Tasks that ran out of memory, or lost several nodes, get a new shape.
-    if !state.jobs[run.job].memorySteps.isEmpty || suspicion.isRaised,
+    // Tasks that were resized, or lost several nodes, get a new shape.
+    if !state.jobs[run.job].resized.isEmpty || suspicion.isRaised,
       state.shape(of: state.launchTemplate(of: task, at: taskIndex, in: run.job, suspicion)) != shape()
     {
       return false

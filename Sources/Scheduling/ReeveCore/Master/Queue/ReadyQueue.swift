@@ -9,6 +9,7 @@ package struct ReadyQueue: Sendable {
   private var backfills = false
   /// Rank penalty for a user with 100 % share. 0: shares only decide between equal ranks.
   private var fullSharePenalty = 0.0
+  private var priorityTerm = (weight: 0.0, per: 1.0)
   private(set) var distinguishesUsers = false
   /// The resources of the cluster.
   private var total = ResourceSet.zero
@@ -46,6 +47,8 @@ package struct ReadyQueue: Sendable {
     package var laneIndex: LaneIndex
     /// Position among all users.
     var globalPosition: QueuePosition
+    /// The rank of `front` against other users.
+    var cappedRank: Double
 
     package static func < (a: LaneRun, b: LaneRun) -> Bool {
       (a.globalPosition, a.front) < (b.globalPosition, b.front)
@@ -63,6 +66,8 @@ package struct ReadyQueue: Sendable {
     fullSharePenalty = policy.fallback
     distinguishesUsers = setting.order == .priority || setting.order == .fair
     backfills = setting.backfills
+    let term = setting.order == .priority ? setting.criteria.terms.first { $0.factor == .priority } : nil
+    priorityTerm = (term?.weight ?? 0, term?.per ?? 1)
     queues = []
     queueOf = [:]
     queueFronts = WinnerTree()
@@ -78,16 +83,19 @@ package struct ReadyQueue: Sendable {
   ///   - user: owner of the tasks.
   ///   - limit: time limit of each task.
   ///   - readsData: whether the tasks prefer nodes with their inputs or their image.
+  ///   - isLimited: whether the user has a limit for resources.
   package mutating func add(
     _ run: ReadyTaskRange,
     shape: ShapeNumber,
     _ resources: ResourceSet,
     of user: UserNumber,
     limit: TimeSpan?,
-    readsData: Bool = false
+    readsData: Bool = false,
+    isLimited: Bool = false
   ) {
     let queue = queue(of: distinguishesUsers ? user : UserNumber(0))
-    let kind = UserQueue.LaneKey(shape: shape, limit: backfills ? limit : nil, readsData: readsData)
+    var kind = UserQueue.LaneKey(shape: shape, limit: backfills ? limit : nil, readsData: readsData)
+    if isLimited { kind.limitedUser = user }
     queues[queue].add(run, of: kind, resources)
     while readyCountsByShape.count <= shape.index { readyCountsByShape.append(0) }
     readyCountsByShape[shape.index] += Int(run.count)
@@ -97,7 +105,7 @@ package struct ReadyQueue: Sendable {
   private mutating func queue(of user: UserNumber) -> Int {
     if let existingQueue = queueOf[user] { return existingQueue }
     queueOf[user] = queues.count
-    queues.append(UserQueue(of: user))
+    queues.append(UserQueue(of: user, priorityTerm: priorityTerm))
     return queues.count - 1
   }
 
@@ -116,8 +124,15 @@ package struct ReadyQueue: Sendable {
     }
   }
 
+  mutating func setAccount(_ account: UserAccount, of user: UserNumber) {
+    guard distinguishesUsers, let queue = queueOf[user] else { return }
+    queues[queue].account = account
+    moveBack(queue)
+  }
+
   /// Share of a user with ready tasks, relative to the user's weight. 0: the policy doesn't distinguish users.
   func share(of user: UserNumber) -> Double { queueOf[user].map { queues[$0].share } ?? 0 }
+  func hasOwnQueue(_ user: UserNumber) -> Bool { queueOf[user].map { !queues[$0].isEmpty } ?? false }
 
   /// Moves a user's tasks back in proportion to the user's share.
   private mutating func moveBack(_ queue: Int) {
@@ -138,7 +153,8 @@ package struct ReadyQueue: Sendable {
     if let next = queueFronts.runnerUp {
       run.tasksMax = max(turn(of: run, until: next), shortestTurn(of: run))
       run.endPosition = min(run.endPosition ?? .last, run.front.position.endOfRank)
-      run.nextRank = min(run.nextRank ?? .infinity, fullSharePenalty == 0 ? next.rank : run.front.rank)
+      let isAhead = fullSharePenalty == 0 && next.rank > run.cappedRank
+      run.nextRank = min(run.nextRank ?? .infinity, isAhead ? next.rank : run.front.rank)
     }
     // A task whose shape has changed can be the first of two lanes.
     if run.endPosition == run.front.position { run.endPosition = run.front.position.next }
@@ -235,13 +251,15 @@ package struct ReadyQueue: Sendable {
       return nil
     }
     let kind = queues[laneIndex.queue].lanes[laneIndex.lane].kind
+    let rank = queues[laneIndex.queue].cappedRank(of: frontRange)
     return LaneRun(
       shape: kind.shape,
       readsData: kind.readsData,
       limit: kind.limit,
       front: frontRange,
       laneIndex: laneIndex,
-      globalPosition: queues[laneIndex.queue].globalPosition(of: frontRange.position)
+      globalPosition: queues[laneIndex.queue].globalPosition(rank: rank),
+      cappedRank: rank
     )
   }
 
@@ -307,7 +325,7 @@ package struct ReadyQueue: Sendable {
     for queue in queues {
       for lane in queue.lanes {
         for run in lane.ready.first(countMax) {
-          firstRanges.append((queue.globalPosition(of: run.position), run, lane.kind.shape))
+          firstRanges.append((queue.globalPosition(rank: queue.cappedRank(of: run)), run, lane.kind.shape))
         }
       }
     }
@@ -316,15 +334,17 @@ package struct ReadyQueue: Sendable {
     }
   }
 
-  /// Number of tasks before a position of a user's task, at the current shares.
-  func count(before queuePosition: QueuePosition, of user: UserNumber) -> Int {
+  /// Number of tasks before a user's task, at the current shares.
+  func count(before task: ReadyTaskRange, of user: UserNumber) -> Int {
+    let queuePosition = task.position
     let userQueue = queueOf[distinguishesUsers ? user : UserNumber(0)]
-    let userPosition = userQueue.map { queues[$0].globalPosition(of: queuePosition) } ?? queuePosition
+    let userPosition =
+      userQueue.map { queues[$0].globalPosition(rank: queues[$0].cappedRank(of: task)) } ?? queuePosition
     return queues.indices.reduce(0) { count, queue in
       // Ranks of the same user are compared directly. Adding and subtracting the offset wouldn't be exact.
       var limit = queuePosition
       if queue != userQueue {
-        let other = queues[queue].globalPosition(of: queuePosition)
+        let other = queues[queue].globalPosition(rank: task.rank)
         limit = QueuePosition(rank: userPosition.rank - queues[queue].offset, task: TaskNumber(0))
         if (other.tieBreaker, other.task, queue) < (
           userPosition.tieBreaker, userPosition.task, userQueue ?? .max
@@ -332,7 +352,11 @@ package struct ReadyQueue: Sendable {
           limit = limit.endOfRank
         }
       }
-      return queues[queue].lanes.reduce(count) { $0 + $1.ready.count(before: limit) }
+      return queues[queue].lanes.reduce(count) { count, lane in
+        guard var front = lane.ready.front else { return count }
+        if queue != userQueue { front.rank = queues[queue].cappedRank(of: front) }
+        return front.position < limit ? count + lane.ready.count(before: limit) : count
+      }
     }
   }
 }

@@ -10,6 +10,8 @@ package struct ReadyTaskRange: Comparable, Hashable, Sendable {
   package var job: JobNumber
   /// The longest chain of dependent tasks that each of them begins, in seconds.
   package var chain: Float
+  /// The part of the priority that doesn't count against other users.
+  var excessPriority: Int32 = 0
 
   package init(rank: Double, first: TaskNumber, count: UInt32 = 1, job: JobNumber, chain: Float = 0) {
     self.rank = rank
@@ -216,6 +218,13 @@ package struct ReadyTasks: Sendable {
     return firstRanges
   }
 
+  /// Up to `countMax` ranges of each inner list, in any order.
+  func someRanges(_ countMax: Int) -> [ReadyTaskRange] {
+    var ranges = Array(window.prefix(countMax).filter { $0.count > 0 })
+    ranges += orderedRanges.prefix(countMax)
+    return ranges + outOfOrder.unordered.prefix(countMax)
+  }
+
   /// The first tasks in order, each as a range of its own.
   func firstTasks(_ countMax: Int) -> [ReadyTaskRange] {
     let tasks = first(countMax).lazy.flatMap { run in
@@ -268,12 +277,8 @@ extension ReadyTaskRange {
   }
 
   fileprivate func part(from start: TaskNumber, to end: TaskNumber) -> ReadyTaskRange {
-    ReadyTaskRange(
-      rank: rank,
-      first: start,
-      count: UInt32(end.rawValue - start.rawValue),
-      job: job,
-      chain: chain
-    )
+    var part = self
+    (part.first, part.count) = (start, UInt32(end.rawValue - start.rawValue))
+    return part
   }
 }

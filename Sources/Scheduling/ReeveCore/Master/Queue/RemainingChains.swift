@@ -13,7 +13,7 @@ struct RemainingChains: Sendable {
   mutating func add(_ job: JobNumber, in state: ClusterState) {
     guard state.jobs[job].hasDependents, lengths[job] == nil else { return }
     if lengths.count >= pruneAt {
-      lengths = lengths.filter { state.jobs[$0.key].counts.unfinished > 0 }
+      lengths = lengths.filter { state.jobs.has($0.key) && state.jobs[$0.key].counts.unfinished > 0 }
       pruneAt = 2 * lengths.count + 64
     }
     lengths[job] = Self.lengths(

@@ -42,8 +42,9 @@ extension SchedulingQueue {
       // The rest of the last range stays in front. `enqueue` has put it back.
       pending += stillPending
     }
+    cluster.updatePastUsage(at: now)
     if ready.distinguishesUsers {
-      ready.weigh(in: cluster.total) { cluster.state.account(of: $0) }
+      ready.weigh(in: cluster.total) { cluster.chargedAccount(of: $0) }
     }
     return pass.frameworkTasks
   }
@@ -140,15 +141,18 @@ extension SchedulingQueue {
     if ready.policy.looksAtEstimates, cluster.state.templates[submittedTemplate.index].timeLimit == nil {
       let kind = cluster.state.kind(of: submittedTemplate)
       factors.estimates.recordEnqueued(submittedTemplate, of: kind, cluster.state.runTimes[kind]) {
-        cluster.state.jobs[cluster.state.jobs.job(of: $0)].counts[.queued] > 0
+        cluster.state.templates.has($0.index)
+          && cluster.state.jobs[cluster.state.jobs.job(of: $0)].counts[.queued] > 0
       }
     }
     let task = cluster.state.candidate(submittedTemplate, priority: priority, in: job, factors.estimates)
     let rank = ready.policy.rank(of: task)
     let key = array.flatMap { cluster.state.limitKey(of: $0, in: job) }
     let chain = factors.chains.run(in: taskIndices.prefix(1), of: job, in: cluster.state).seconds
+    let excessPriority = priority - cluster.state.cappedPriority(priority, in: job)
     for run in runs {
-      let ready = ReadyTaskRange(rank: rank, first: run.first, count: run.count, job: job, chain: chain)
+      var ready = ReadyTaskRange(rank: rank, first: run.first, count: run.count, job: job, chain: chain)
+      ready.excessPriority = excessPriority
       if let key {
         admit(ready, of: key, template, shape, in: &cluster)
       } else {
@@ -168,12 +172,13 @@ extension SchedulingQueue {
     ready.add(
       run,
       shape: shape,
-      cluster.shapes.amounts(of: shape),
+      cluster.chargedAmounts(of: template.submitted, in: run.job),
       of: cluster.state.jobs.user(of: run.job),
       limit: cluster.state.templates[index].timeLimit,
       readsData: !cluster.state.templates[index].inputs.isEmpty
         || cluster.state.templates[index].preferredImage(under: cluster.state.policy.placement ?? .pack)
-          != nil
+          != nil,
+      isLimited: cluster.state.limitedUser(of: run.job) != nil
     )
   }
 }

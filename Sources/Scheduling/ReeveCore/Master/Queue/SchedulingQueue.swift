@@ -4,6 +4,8 @@ import ReeveModel
 struct SchedulingQueue: Sendable {
   var ready = ReadyQueue()
   var backoffs = BackoffQueue()
+  /// Tasks in back-off that wait for a lost input, by the task that makes it again.
+  var readersByProducer: [TaskNumber: [TaskNumber]] = [:]
   var beginTimes = BeginTimes()
   var throttle = ArrayThrottle()
   var powerCuts = PowerCutGuard()

@@ -12,6 +12,8 @@ struct UserQueue: Sendable {
     var limit: TimeSpan?
     /// Whether the tasks prefer nodes with their inputs or their image.
     var readsData: Bool
+    /// The owner, if that has a limit. Otherwise its tasks could block those of others in a common queue.
+    var limitedUser: UserNumber?
   }
 
   struct Lane: Sendable {
@@ -36,16 +38,31 @@ struct UserQueue: Sendable {
   /// A counter of the queue at the user's last start.
   var lastServed: UInt64 = 0
 
-  init(of user: UserNumber) { self.user = user }
+  /// The weight of priorities in ranks, and the priority that counts as 1.
+  private let priorityTerm: (weight: Double, per: Double)
+  private var hasExcessPriorities = false
+
+  init(of user: UserNumber, priorityTerm: (weight: Double, per: Double)) {
+    (self.user, self.priorityTerm) = (user, priorityTerm)
+  }
 
   var isEmpty: Bool { laneIndexByKey.isEmpty }
 
   /// First position of this queue among all users, without lanes that are set aside.
-  var front: QueuePosition? { fronts.winner.flatMap { fronts[$0] }.map(globalPosition) }
+  var front: QueuePosition? {
+    guard let lane = fronts.winner else { return nil }
+    if hasExcessPriorities { return lanes[lane].ready.front.map { globalPosition(rank: cappedRank(of: $0)) } }
+    return fronts[lane].map { globalPosition(rank: $0.rank) }
+  }
+
+  /// The rank with which tasks compete against other users.
+  func cappedRank(of run: ReadyTaskRange) -> Double {
+    run.rank + priorityTerm.weight * (Double(run.excessPriority) / priorityTerm.per)
+  }
 
   /// The position of a task among all users: by rank, then by share, and then the least recently served.
-  func globalPosition(of position: QueuePosition) -> QueuePosition {
-    QueuePosition(rank: position.rank + offset, tieBreaker: share.bitPattern, task: TaskNumber(lastServed))
+  func globalPosition(rank: Double) -> QueuePosition {
+    QueuePosition(rank: rank + offset, tieBreaker: share.bitPattern, task: TaskNumber(lastServed))
   }
 
   /// Changes the window of a lane.
@@ -58,6 +75,7 @@ struct UserQueue: Sendable {
   mutating func add(_ run: ReadyTaskRange, of kind: LaneKey, _ resources: ResourceSet) {
     let lane = number(of: kind, resources)
     lanes[lane].ready.push(run)
+    if run.excessPriority > 0 { hasExcessPriorities = true }
     refresh(lane)
   }
 

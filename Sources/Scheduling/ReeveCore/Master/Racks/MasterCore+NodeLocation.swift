@@ -74,7 +74,8 @@ extension MasterCore {
       node: node,
       rack: rack,
       address: cluster.racks[rack].address,
-      generation: cluster.state.registry.generation(of: node)
+      generation: cluster.state.registry.generation(of: node),
+      alternatives: cluster.racks.alternatives(for: rack)
     )
     effects.append(.located(request, .success(location)))
   }

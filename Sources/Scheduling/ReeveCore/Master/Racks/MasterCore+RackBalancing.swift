@@ -49,6 +49,35 @@ extension MasterCore {
     return rack.map { ($0, lightestLoad.key) }
   }
 
+  /// Moves a rack if more nodes have reached only another rack scheduler than are connected to its own.
+  ///
+  /// A minority can't move it back, and balancing leaves it there.
+  mutating func noteUnreachable(
+    _ address: String,
+    from name: String,
+    reached: String,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    guard let node = cluster.state.registry.node(named: name) else { return }
+    let rack = cluster.state.registry[node].rack
+    guard cluster.racks[rack].address == address, cluster.racks.alternatives(for: rack).contains(reached)
+    else { return }
+    cluster.racks[rack].unreachableFrom[node] = now.boot
+    let row = cluster.racks[rack]
+    let cutOffCount = row.unreachableFrom.count {
+      now.boot - $0.value < Self.complaintLifetime && row.nodes[$0.key]?.state != .up
+    }
+    guard row.isSynchronized, cutOffCount > row.nodes.values.count(where: { $0.state == .up }),
+      let standby = cluster.racks.takeStandby(at: reached)
+    else { return }
+    let rackName = cluster.state.registry[rack].name
+    serve(rackName, standby.hello, on: standby.session, byOrder: true, at: now, into: &effects)
+  }
+
+  /// A node that is still cut off repeats its report within this time.
+  private static let complaintLifetime = TimeSpan.seconds(30)
+
   /// Moves a rack to the process at an address.
   /// - Returns: 1, or 0 if the rack is there already.
   mutating func moveRack(

@@ -273,7 +273,7 @@ extension MasterCore {
         end.override(by: activeTask.killReason)
       }
       if !cluster.state.registry.has(end.node) { (end.node, end.epoch) = (activeTask.node, .none) }
-      if end.ended == .none { end.ended = now.wall }
+      end.correctTimes(at: now.wall)
       let preemptor = usage.takePreemptor(of: end.attempt)
       if end.reason == .preempted, let preemptor { end.preemptor = preemptor }
       if activeTask.hasStarted { end.placement = activeTask.placement }

@@ -18,7 +18,7 @@ extension MasterCore {
 
   /// Rejects cycles: tasks of an open job can't depend on tasks that wait for the whole job.
   private func refuseCircle(of spec: JobSpec, _ targets: [ExternalTarget]) throws(Refusal) {
-    guard let head = cluster.state.jobs[spec.id],
+    guard let head = cluster.state.jobs[spec.id, of: spec.user],
       cluster.state.externalDependents[head]?.wholeEdges.isEmpty == false,
       // Dependencies within the job can't create a cycle, because there was none before.
       targets.contains(where: { $0.job < cluster.state.jobs.next && cluster.state.jobs[$0.job].head != head })
@@ -141,9 +141,19 @@ private struct TargetFinder {
   /// in `nightly`.
   private func job(of external: ExternalDependency) throws(Refusal) -> (JobNumber, String) {
     let id = external.isOwn ? spec.id : external.job
-    if let head = jobs[id] { return (head, external.task) }
+    if let head = jobs[id, of: spec.user] {
+      if id == spec.id || spec.addition.isEmpty || head != jobs[spec.id, of: spec.user] {
+        return (head, external.task)
+      }
+      throw Refusal(
+        .cycle,
+        field: "tasks[\(external.entry)].after",
+        "the task depends on its own job \(id.text.quoted)",
+        hint: "name a task of the job instead"
+      )
+    }
     if external.task.isEmpty, let indexed = TaskSelector.indexed(id.text),
-      let head = jobs[JobID(indexed.name)]
+      let head = jobs[JobID(indexed.name), of: spec.user]
     {
       let part = try arrayPart(of: head, external)
       let name = jobs[part].spec.taskNames[jobs[part].layout.arrays[0].entry]
@@ -153,7 +163,8 @@ private struct TargetFinder {
       .unknownDependency,
       field: "tasks[\(external.entry)].after",
       "job \(id.text.quoted) not found",
-      hint: jobs.arrayHint(for: id.text) ?? "submit that job first, or list all jobs with `reeve ps --all`"
+      hint: jobs[id].map { "for the job of another user, write \(jobs[$0].spec.qualifiedID)" }
+        ?? jobs.arrayHint(for: id.text) ?? "submit that job first, or list all jobs with `reeve ps --all`"
     )
   }
 

@@ -14,7 +14,14 @@ extension MasterCore {
     do throws(Refusal) {
       var record = CommandRecord(user: user, command: command.journalName)
       let countBefore = effects.count
+      switch command {
+      case .release, .priority, .resize:
+        if !cluster.state.limits.records.isEmpty { try admit(command, of: try runs(selectors), by: user) }
+      default: break
+      }
+      let holds = command == .hold ? try runs(selectors) : []
       let count = try apply(command, selectors, at: now, into: &effects)
+      protectHolds(of: holds, by: user, into: &effects)
       if command == .cancel {
         record.cancelled = Self.cancelled(by: effects[countBefore...], in: cluster.state)
       }
@@ -51,6 +58,7 @@ extension MasterCore {
     case .policy(let policy): return set(policy, at: now, into: &effects)
     case .placement(let rule): return set(rule, at: now, into: &effects)
     case .role(let change): return try set(change, into: &effects)
+    case .user(let change): return try set(change, at: now, into: &effects)
     case .forgetRole(let name): return try forgetRole(name, into: &effects)
     case .removeFramework(let id): return try removeFramework(id, at: now, into: &effects)
     case .drain(let nodes, let span): return try drain(nodes, within: span, at: now, into: &effects)
@@ -77,19 +85,31 @@ extension MasterCore {
       }
       return count
     case .deleteFiles:
-      let count = try checkDeletion(of: selectors, at: now.wall)
-      releaseFiles(of: selectors, into: &effects)
+      let count = try checkDeletion(of: selectors)
+      let jobs = Set(selectors.compactMap { cluster.state.jobs[JobID($0.job)] }).sorted()
+      for job in jobs where !cluster.state.jobs[job].spec.files.isDeleted {
+        commit(.filesDeleted(job), into: &effects)
+      }
+      releaseFiles(of: jobs.flatMap(cluster.state.jobs.deletable(with:)), into: &effects)
       return count
+    case .forget: return try forgetJobs(selectors, at: now, into: &effects)
     case .hold: return hold(try runs(selectors), into: &effects)
     case .release: return release(try runs(selectors), into: &effects)
     case .priority(let priority): return prioritise(try runs(selectors), priority, into: &effects)
-    case .retry(let alsoCancelled):
+    case .resize(let change): return try resizePending(try runs(selectors), by: change, into: &effects)
+    case .timeLimit(let limit):
+      let running = runs(try runs(selectors)) { state, _ in state == .running }
+      resize(running, by: ResourceChange(time: .to(limit.microseconds)), into: &effects)
+      return running.taskCount
+    case .retry(let alsoCancelled, let alsoCompleted, let change):
       for selector in selectors { try checkRetry(selector) }
-      return beginRound(
-        of: try runs(selectors).filter(isOfQueue),
+      try checkNotReused(try runs(selectors.filter { !$0.job.isEmpty }))
+      return try retry(
+        try runs(selectors).filter { isOfQueue($0) && !isReused($0) },
         // If no job is called `nightly.17`, this is a task.
         areWholeJobs: selectors.allSatisfy { $0.isWholeJob && cluster.state.jobs[JobID($0.job)] != nil },
-        alsoCancelled: alsoCancelled,
+        isWanted: { $0 == .failed || alsoCancelled && $0 == .cancelled || alsoCompleted && $0 == .succeeded },
+        change: change,
         at: now,
         into: &effects
       )
@@ -100,7 +120,7 @@ extension MasterCore {
   private func checkCancel(_ selector: TaskSelector) throws(Refusal) {
     guard let framework = cluster.state.frameworks[JobID(selector.job)],
       !cluster.state.frameworks[framework].isRemoved,
-      jobID(of: framework).text != selector.job
+      jobID(of: framework) != JobID(selector.job).plain
     else { return }
     let job = jobID(of: framework)
     throw Refusal(
@@ -123,7 +143,7 @@ extension MasterCore {
     )
   }
 
-  private func isOfQueue(_ run: TaskRange) -> Bool {
+  func isOfQueue(_ run: TaskRange) -> Bool {
     cluster.state.jobs[cluster.state.jobs.job(of: run.first)].framework == .batch
   }
 
@@ -233,7 +253,7 @@ extension MasterCore {
     cluster.racks.kill(activeTask.attempt, .cancelled, on: activeTask.rack)
   }
 
-  private mutating func hold(_ selectedRanges: [TaskRange], into effects: inout [MasterEffect]) -> Int {
+  mutating func hold(_ selectedRanges: [TaskRange], into effects: inout [MasterEffect]) -> Int {
     let affectedRanges = runs(selectedRanges) { state, isHeld in
       !isHeld && (state == .queued || state == .blocked)
     }
@@ -274,49 +294,6 @@ extension MasterCore {
     // Racks start their waiting tasks in the old order.
     if cluster.state.policy.order == .priority { recallAll() }
     return affectedRanges.taskCount
-  }
-
-  /// Runs failed tasks again, and the tasks of their jobs that never ran because of them.
-  ///
-  /// Tasks that a power cut has hit run again, too, if they are selected or if a retried task depends on them.
-  /// - Returns: The number of these tasks, without those that still depend on another failed task.
-  private mutating func beginRound(
-    of selected: [TaskRange],
-    areWholeJobs: Bool,
-    alsoCancelled: Bool,
-    at now: Now,
-    into effects: inout [MasterEffect]
-  ) -> Int {
-    let isWanted = { (state: TaskState) in state == .failed || alsoCancelled && state == .cancelled }
-    let markedRanges = runs(cluster.state.writes.markedTasks(among: selected, in: cluster.state.jobs)) {
-      state,
-      _ in
-      state == .succeeded
-    }
-    var selectedRanges = selected
-    if !areWholeJobs {
-      let failed = runs(selected) { state, _ in isWanted(state) }
-      let unrun = UnrunDependents(of: failed + markedRanges, in: cluster.state)
-      selectedRanges = (selected + unrun.ranges(in: cluster.state)).distinct
-    }
-    let retriedRanges = (runs(selectedRanges) { state, _ in isWanted(state) } + markedRanges).distinct
-    let affectedRanges = (retriedRanges + cluster.state.markedSources(of: retriedRanges)).distinct
-    guard !affectedRanges.isEmpty else { return 0 }
-    // Skipped tasks may be needed in the new round.
-    var reopened: [TaskRange] = []
-    for run in (affectedRanges + runs(selectedRanges) { state, _ in state == .skipped }).distinct {
-      let isFirstOfJob = cluster.state.jobs[cluster.state.jobs.job(of: run.first)].firstTask == run.first
-      reopened.append(run, joining: !isFirstOfJob)
-    }
-    let waiting = cluster.state.hasPowerCuts ? queuedDependents(of: reopened) : []
-    commit(.roundBegan(reopened), into: &effects)
-    dequeueBlocked(among: waiting)
-    markChanged(reopened)
-    // Tasks end again if they depend on a task that isn't retried.
-    for (job, indexRanges) in cluster.state.jobs.taskIndices(of: reopened) {
-      endUnmeetable(in: job, indexRanges, at: now.wall, into: &effects)
-    }
-    return runs(affectedRanges) { state, _ in !state.isTerminal }.taskCount
   }
 
   mutating func set(_ policy: PolicySetting, at now: Now, into effects: inout [MasterEffect]) -> Int {

@@ -2,31 +2,36 @@ import ReeveModel
 
 // Owners of jobs. These checks are in the core, because another user may take an ID at any time.
 extension MasterCore {
-  /// The IDs and owners of those jobs that exist. All other fields are empty.
+  /// The owners of all jobs and frameworks with these IDs. All other fields are empty.
   func owners(of ids: [JobID]) -> [JobProgress] {
-    ids.compactMap { id in owner(of: id).map { JobProgress(id: id, user: $0) } }
+    ids.flatMap { id -> [JobProgress] in
+      let frameworkJobs = cluster.state.frameworks.running(id).map { cluster.state.frameworks[$0].job }
+      return (cluster.state.jobs.ids.all(id) + frameworkJobs).map {
+        JobProgress(id: id, user: cluster.state.jobs[$0].spec.user)
+      }
+    }
   }
 
   /// The ID and owner of the job of an active attempt. Empty: the attempt isn't active.
   func owners(of attempt: AttemptID) -> [JobProgress] {
     guard let active = cluster.state.active.first(where: { $0.value.attempt == attempt }) else { return [] }
-    return owners(of: [cluster.state.jobs[active.value.job].spec.id])
+    let spec = cluster.state.jobs[active.value.job].spec
+    return [JobProgress(id: spec.id, user: spec.user)]
   }
 
-  private func owner(of id: JobID) -> String? {
-    cluster.state.jobs[id].map { cluster.state.jobs[$0].spec.user }
-  }
-
-  /// Rejects a submission, an addition or a framework with the ID of another user's job.
+  /// Rejects an addition to another user's job.
   ///
   /// This also applies to operators, because all tasks of a job run as one user.
-  func checkOwner(of id: JobID, is user: String, field: String) throws(Refusal) {
-    guard !user.isEmpty, let owner = owner(of: id), owner != user else { return }
+  func checkOwner(of spec: JobSpec) throws(Refusal) {
+    guard !spec.addition.isEmpty, !spec.user.isEmpty,
+      let job = cluster.state.jobs[spec.id, of: spec.user] ?? cluster.state.jobs[spec.id],
+      cluster.state.jobs[job].spec.user != spec.user
+    else { return }
     throw Refusal(
       .denied,
-      field: field,
-      "job \(id.text.quoted) belongs to \(owner.quoted), and you are \(user.quoted)",
-      hint: "choose another ID"
+      field: "id",
+      "job \(spec.id.text.quoted) belongs to \(cluster.state.jobs[job].spec.user.quoted), and you are \(spec.user.quoted)",
+      hint: "add tasks to a job of your own"
     )
   }
 
@@ -46,24 +51,31 @@ extension MasterCore {
     {
       effects.append(.replied(request, .failure(refusal)))
     } else {
-      handle(event, at: now, into: &effects)
+      dispatch(event, at: now, into: &effects)
     }
   }
 
   /// Finds an input that is data of another user's job. `nil`: the job has none.
-  private func foreignInput(among inputs: [String], of job: JobID, _ user: String) -> Refusal? {
-    for input in inputs {
+  ///
+  /// With `readsAllJobs`, an input may name such a job by its number or as `USER@ID`, but never by the ID alone.
+  func foreignInput(among inputs: [String], of job: JobID, _ user: String, readsAllJobs: Bool = false)
+    -> Refusal?
+  {
+    for input in inputs where !DataName.isObject(input) {
       let id = JobID(DataName.set(of: input, in: job))
-      guard id != job else { continue }
-      let owner = owner(of: id)
-      // Any user may get a number that isn't assigned yet.
-      guard owner.map({ $0 != user }) ?? id.isNumber else { continue }
+      guard id != job, !user.isEmpty else { continue }
+      let source = cluster.state.jobs[id, of: user] ?? cluster.state.jobs[files: id]
+      let owner = source.map { cluster.state.jobs[$0].spec.user }
+      // Any user may get a number or a file ID that isn't assigned yet. Other names are shared directories.
+      let isExplicit = id.isAbsolute || id.isFileID
+      guard owner == nil ? isExplicit : owner != user && !(readsAllJobs && isExplicit) else { continue }
       let problem = owner.map { "belongs to \($0.quoted)" } ?? "doesn't exist"
       return Refusal(
         .denied,
         field: "inputs",
         "the input \(input.quoted) is data of job \(id.text.quoted), which \(problem)",
         hint: "use data of your own jobs"
+          + (readsAllJobs && owner != nil ? ", or write \(owner ?? "")@\(input)" : "")
       )
     }
     return nil

@@ -9,12 +9,16 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     do throws(Refusal) {
-      let spec = try withID(spec)
-      try checkOwner(of: spec.id, is: spec.user, field: "id")
-      if let head = cluster.state.jobs[spec.id], cluster.state.jobs[head].framework != .batch {
+      var spec = try withID(spec)
+      applyDefaultTime(to: &spec)
+      try resolveInputSets(of: &spec)
+      try checkOwner(of: spec)
+      if let head = cluster.state.jobs[spec.id, of: spec.user], cluster.state.jobs[head].framework != .batch {
         throw isOfFramework(spec.id)
       }
-      let duplicate = try isDuplicate(spec)
+      let isResumption = spec.hasFiles && !isRepeatedCall(spec)
+      if isResumption { try prepareResumption(&spec) }
+      let duplicate = isResumption ? false : try isDuplicate(spec)
       if !duplicate { try acceptJob(spec, journalHasSpace: journalHasSpace, at: now, into: &effects) }
       let submission = Submission(
         id: spec.id,
@@ -27,7 +31,16 @@ extension MasterCore {
 
   /// Gives a job without a chosen ID its number. A repeated call gets the number of the first one.
   private func withID(_ spec: JobSpec) throws(Refusal) -> JobSpec {
-    let existingID = cluster.state.jobs.ids.job(withKey: spec.key).map { cluster.state.jobs[$0].spec.id }
+    let existing = cluster.state.jobs.ids.job(withKey: spec.key)
+    let existingID = existing.map { cluster.state.jobs[$0].spec.id }
+    if let existing, cluster.state.jobs[existing].spec.user != spec.user {
+      throw Refusal(
+        .denied,
+        field: "key",
+        "another user has used the key",
+        hint: "use a new key for each job"
+      )
+    }
     guard spec.id.text.isEmpty else {
       guard let existingID, existingID != spec.id, spec.addition.isEmpty else { return spec }
       throw Refusal(
@@ -53,7 +66,7 @@ extension MasterCore {
 
   /// Whether a known job was submitted by the same call, whose answer was lost.
   private func isRepeatedCall(_ spec: JobSpec) -> Bool {
-    guard !spec.key.isEmpty, let head = cluster.state.jobs[spec.id] else { return false }
+    guard !spec.key.isEmpty, let head = cluster.state.jobs[spec.id, of: spec.user] else { return false }
     let part = cluster.state.jobs.open(head)?.part(named: spec.addition) ?? head
     return cluster.state.jobs[part].spec.key == spec.key
   }
@@ -67,16 +80,20 @@ extension MasterCore {
     if let refusal = leadership.isDiskLow || !journalHasSpace ? Self.diskLow : neverFits(spec) {
       throw refusal
     }
-    var job = try submitted(spec, at: now.wall)
+    try admit(spec, at: now.wall)
+    var job = try submitted(checkingSecrets(of: spec), at: now.wall)
     // Tasks of frameworks don't get this, because they must keep the shape of their offer.
     job.needsTimeLeft = needsTimeLeft(spec)
     commit(.jobSubmitted(job), into: &effects)
     // Subscribers of an open job are notified about added tasks.
     markJobChanged(cluster.state.jobs[job.number].head)
-    if !spec.externalDependencies.isEmpty {
+    if !spec.externalDependencies.isEmpty || spec.hasFiles && spec.hasDependencies {
       endUnmeetable(in: job.number, at: now.wall, into: &effects)
     }
   }
+
+  /// Template numbers have 31 bits. The rest of them is left for resized tasks.
+  private static let numbersMax = 2_000_000_000
 
   /// Numbers a job that is about to be added.
   func submitted(
@@ -84,7 +101,17 @@ extension MasterCore {
     constraints: [AttributeConstraint] = [],
     at wall: WallTime
   ) throws(Refusal) -> SubmittedJob {
-    SubmittedJob(
+    guard
+      max(cluster.state.jobs.next.index, cluster.state.templates.end + spec.templates.count) < Self.numbersMax
+    else {
+      throw Refusal(
+        .tooLarge,
+        field: "job",
+        "the cluster has used all its \(Self.numbersMax) numbers for jobs or task settings",
+        hint: "ask an operator to start a new cluster"
+      )
+    }
+    return SubmittedJob(
       number: cluster.state.jobs.next,
       firstTask: cluster.state.jobs.nextTask,
       firstTemplate: cluster.state.nextTemplate,
@@ -98,13 +125,15 @@ extension MasterCore {
   /// Whether the same job was submitted before. A different job with this ID is rejected.
   func isDuplicate(_ spec: JobSpec) throws(Refusal) -> Bool {
     guard spec.addition.isEmpty else { return try knownPart(spec) }
-    guard let number = cluster.state.jobs[spec.id] else { return false }
+    guard let number = cluster.state.jobs[spec.id, of: spec.user] else { return false }
     guard cluster.state.jobs[number].spec.isSame(as: spec) else {
       throw Refusal(
         .conflict,
         field: "id",
         "job \"\(spec.id)\" already exists with different settings",
-        hint: "choose another ID, or leave it out"
+        hint: cluster.state.jobs[number].spec.files.isDeleted
+          ? "choose another ID, or free this one with `reeve delete --forget \(spec.id)`"
+          : "choose another ID, or reuse its results with --resume \(spec.id)"
       )
     }
     return true
@@ -112,7 +141,7 @@ extension MasterCore {
 
   /// Whether the same tasks were added to an open job before. Different tasks with this name are rejected.
   private func knownPart(_ spec: JobSpec) throws(Refusal) -> Bool {
-    guard let head = cluster.state.jobs[spec.id] else { throw noJob(spec.id.text) }
+    guard let head = cluster.state.jobs[spec.id, of: spec.user] else { throw noJob(spec.id.text) }
     guard let openJob = cluster.state.jobs.open(head) else {
       throw Refusal(
         .conflict,

@@ -24,14 +24,16 @@ extension ClusterState {
     }
   }
 
-  /// Whether a target as a whole meets the condition of a dependency.
+  /// Whether a target as a whole meets the condition of a dependency. Only finished jobs have missing targets.
   func isMet(_ condition: DependencyKind.Condition, by target: ExternalTarget) -> Bool {
+    guard jobs.has(target.job) else { return true }
     guard target.isWhole else { return jobs[target.job].isMet(condition, by: target.indices) }
     return jobs.isOver(target.job) && outcomes(ofJob: target.job).satisfies(condition)
   }
 
   /// Reason why a condition can't come true in this round. `.none`: the condition is met or can still be met.
   func verdict(_ condition: DependencyKind.Condition, by target: ExternalTarget) -> FailureReason {
+    guard jobs.has(target.job) else { return .none }
     guard target.isWhole else { return jobs[target.job].verdict(condition, by: target.indices) }
     return outcomes(ofJob: target.job).verdict(condition, isOver: jobs.isOver(target.job))
   }
@@ -106,7 +108,8 @@ extension ClusterState {
   }
 
   mutating func noteExternalDependencies(of job: Job) {
-    for (external, target) in zip(job.spec.externalDependencies, job.externalTargets) {
+    for (external, target) in zip(job.spec.externalDependencies, job.externalTargets)
+    where jobs.has(target.job) {
       let edge = ExternalEdge(
         job: job.number,
         entry: Int(external.entry),
@@ -135,13 +138,19 @@ extension ClusterState {
     let unmet =
       reopened.flatMap { job, indexRanges in edgesMet(byPartsOf: indexRanges, of: job) }
       + Set(reopened.map { jobs[$0.job].head }).flatMap(edgesMet(byAllOf:))
-    let repeated = writes.markedTasks(among: runs, in: jobs)
+    let marked = writes.markedTasks(among: runs, in: jobs).distinct
+    let completed = reopened.flatMap { job, ranges in
+      ranges.flatMap { jobs[job].runs(in: $0) { state, _ in state == .succeeded } }
+    }
+    if !marked.isEmpty { outputs = outputs.filter { !marked.hasTask($0.key) } }
+    if !lostOutputs.isEmpty { for task in runs.tasks { lostOutputs[task] = nil } }
+    noteRepeats(of: completed)
     writes.reopen(runs, in: jobs)
     for (job, indexRanges) in reopened { jobs.reopen(job, indexRanges) }
     if !frameworks.unacknowledged.isEmpty { forgetEnds(of: runs) }
     cancellations.set(nil, of: runs, in: jobs)
     for edge in unmet { jobs[edge.job].unmeet(edge.entry) }
-    if !repeated.isEmpty { withdrawResults(of: repeated) }
+    blockDependents(of: marked + completed)
     for (job, indexRanges) in reopened {
       for taskIndices in indexRanges {
         for taskIndex in taskIndices { queueIfReady(taskIndex, of: job, queued: &queued) }
@@ -149,11 +158,9 @@ extension ClusterState {
     }
   }
 
-  /// Blocks the queued dependents of tasks that are repeated after a power cut, and drops the old values.
-  private mutating func withdrawResults(of repeated: [TaskRange]) {
-    let distinct = repeated.distinct
-    outputs = outputs.filter { !distinct.hasTask($0.key) }
-    for job in jobsWaiting(for: jobs.taskIndices(of: distinct).map(\.job)) {
+  /// Blocks the queued dependents of tasks whose results no longer count.
+  private mutating func blockDependents(of repeated: [TaskRange]) {
+    for job in jobsWaiting(for: jobs.taskIndices(of: repeated).map(\.job)) {
       let queued = jobs[job].runs(in: 0..<jobs[job].count) { state, _ in state == .queued }
       for taskIndex in queued.map(jobs[job].taskIndices).joined() where !isReady(taskIndex, of: job) {
         jobs[job].move(taskIndex, to: .blocked)

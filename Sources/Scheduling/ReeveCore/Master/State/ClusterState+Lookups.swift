@@ -4,11 +4,23 @@ extension ClusterState {
   package var firstFreeAttempt: AttemptID { AttemptID(term: term, number: nextAttempt) }
 
   /// Number of the next template. The first is 0.
-  package var nextTemplate: TemplateNumber { TemplateNumber(UInt32(templates.count)) }
+  package var nextTemplate: TemplateNumber { TemplateNumber(UInt32(templates.end)) }
+
+  /// Current attempt of a task. `nil`: the given attempt has ended or isn't the current one.
+  @inline(__always) package func current(_ task: TaskNumber, _ attempt: AttemptID) -> ActiveTask? {
+    guard let activeTask = active[task], activeTask.attempt == attempt else { return nil }
+    return activeTask
+  }
 
   /// State of a task. `nil`: no task has this number.
   package func state(of task: TaskNumber) -> TaskState? {
     jobs.number(of: task).map { jobs[$0].states[jobs[$0].taskIndex(task)] }
+  }
+
+  /// `JOB/TASK`.
+  func fullName(of task: TaskNumber) -> String {
+    let job = jobs.job(of: task)
+    return "\(jobs[job].spec.id)/\(jobs[job].name(at: jobs[job].taskIndex(task)))"
   }
 
   /// Role whose share the job's tasks count towards.

@@ -7,7 +7,47 @@ extension ClusterState {
   /// An open job keeps all outputs, because tasks added later may refer to any of them.
   func referencedOutputs(_ outputs: TaskOutputs, of taskIndex: Int, in job: JobNumber) -> TaskOutputs {
     if mayBeAddedTo(job) { return outputs }
-    return outputs.only(jobs[job].references.keys(of: jobs[job].layout.entry(at: taskIndex)))
+    let keys = jobs[job].references.keys(of: jobs[job].layout.entry(at: taskIndex))
+    // The matches of its patterns tell whether the task has made a file that is lost later.
+    return outputs.only(jobs[job].hasDependents ? keys.union([TaskOutputs.filesKey]) : keys)
+  }
+
+  /// Outdates the files of an earlier round. If the task has completed again, it also forgets the values.
+  mutating func replaceResult(with end: TaskEnd) {
+    let task = end.task
+    outdateOutputs(of: task, after: end)
+    guard end.reason == .none else { return }
+    let nextAttempt = firstFreeAttempt
+    outputs[task] = nil
+    lostOutputs[task]?.remadeBefore = nextAttempt
+  }
+
+  /// Finds a completed task whose values were deleted, although tasks of a new round refer to them.
+  /// - Parameter round: distinct ranges.
+  /// - Returns: `nil` if all values exist, or are set again in the round.
+  func sourceWithoutValues(for round: [TaskRange]) -> TaskNumber? {
+    var seenTargets: Set<ExternalTarget> = []
+    for (job, ranges) in jobs.taskIndices(of: round) where !jobs[job].references.isEmpty {
+      for taskIndex in ranges.joined() where jobs[job].states[taskIndex] == .succeeded {
+        let entry = jobs[job].layout.entry(at: taskIndex)
+        let element = taskIndex - jobs[job].layout.indices(ofEntry: entry).lowerBound
+        let references = jobs[job].references
+        let needs =
+          references[entry].map { ($0.source, false) }
+          + (references.producers[entry] ?? []).map { ($0.source, true) }
+        for (source, needsPaths) in needs {
+          guard let target = target(of: source, in: job, element), seenTargets.insert(target).inserted else {
+            continue
+          }
+          for index in target.indices where jobs[target.job].states[index] == .succeeded {
+            let task = jobs[target.job].task(index)
+            guard outputs[task] == nil, !round.hasTask(task) else { continue }
+            if !needsPaths || outputPaths(of: index, in: target.job) == nil { return task }
+          }
+        }
+      }
+    }
+    return nil
   }
 
   private func mayBeAddedTo(_ job: JobNumber) -> Bool {
@@ -22,7 +62,9 @@ extension ClusterState {
       jobs.counts(of: head)[.succeeded] == jobs.counts(of: head).total
     else { return }
     for part in jobs.parts(of: head) {
-      let entries = mayBeAddedTo(part) ? Array(0..<jobs[part].spec.entryCount) : jobs[part].references.entries
+      let entries =
+        mayBeAddedTo(part) || jobs[part].hasDependents
+        ? Array(0..<jobs[part].spec.entryCount) : jobs[part].references.entries
       for entry in entries {
         for taskIndex in jobs[part].layout.indices(ofEntry: entry) {
           outputs[jobs[part].task(taskIndex)] = nil
@@ -39,6 +81,14 @@ struct ReferredValues {
   private var entry = 0
   /// Value of each reference of `entry`. `nil`: each task of the array has its own.
   private var sharedOutputs: [ReferredOutput?] = []
+  private var matchedInputs = MatchedInputs()
+
+  /// The values for a task's placeholders, followed by the files that its patterns select.
+  mutating func launchValues(of taskIndex: Int, in job: JobNumber, _ state: ClusterState) -> [ReferredOutput]
+  {
+    let values = values(of: taskIndex, in: job, state)
+    return matchedInputs.list(of: taskIndex, in: job, values: values, state).map { values + [$0] } ?? values
+  }
 
   /// Values for a task's placeholders, such as `%{fetch.rows}`. The values of an array's tasks are joined by
   /// spaces in index order.
@@ -49,13 +99,13 @@ struct ReferredValues {
     if job != self.job || entry != self.entry {
       (self.job, self.entry) = (job, entry)
       sharedOutputs = references.map { reference in
-        state.target(of: reference, in: job).map { state.value(of: reference, from: $0) }
+        state.target(of: reference.source, in: job).map { state.value(of: reference, from: $0) }
       }
     }
     let element = taskIndex - state.jobs[job].layout.indices(ofEntry: entry).lowerBound
     let values = zip(references, sharedOutputs).compactMap { reference, sharedOutput in
       sharedOutput
-        ?? state.target(of: reference, in: job, element).map { state.value(of: reference, from: $0) }
+        ?? state.target(of: reference.source, in: job, element).map { state.value(of: reference, from: $0) }
     }
     return Self.bounded(values)
   }
@@ -74,17 +124,18 @@ struct ReferredValues {
 
 extension ClusterState {
   /// Tasks whose outputs a reference reads. `nil`: they depend on `element`, which is missing.
-  fileprivate func target(
-    of reference: OutputReferences.Reference,
+  func target(
+    of source: OutputReferences.Source,
     in job: JobNumber,
     _ element: Int? = nil
   ) -> ExternalTarget? {
-    switch reference.source {
+    switch source {
     case .tasks(let taskIndices): return ExternalTarget(taskIndices, of: job)
     case .sameElement(let first):
       return element.map { ExternalTarget(first + $0..<first + $0 + 1, of: job) }
     case .external(let i):
       let target = jobs[job].externalTargets[i]
+      guard jobs.has(target.job) else { return nil }
       guard jobs[job].spec.externalDependencies[i].kind.isEach else { return target }
       return element.map { ExternalTarget(job: target.job, first: target.first + UInt32($0), count: 1) }
     }
@@ -118,5 +169,13 @@ extension ClusterState {
       }
     }
     return ReferredOutput(name: reference.name, value: values.joined(separator: " "))
+  }
+}
+
+extension JobTable {
+  /// Whether a task has completed, possibly in an earlier round. Its dependents may still need those values.
+  func mayHaveValues(_ task: TaskNumber) -> Bool {
+    guard let job = number(of: task) else { return false }
+    return self[job].states[self[job].taskIndex(task)] == .succeeded || self[job].hasRetriedEndedTasks
   }
 }

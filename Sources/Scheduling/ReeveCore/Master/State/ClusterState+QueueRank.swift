@@ -52,6 +52,7 @@ extension ClusterState {
   ///
   /// `tasks` is the range to search. `nil`: the whole job, which takes long if each task has its own template.
   func queuedTasks(of template: TemplateNumber, in tasks: TaskRange? = nil) -> [TaskRange] {
+    guard templates.has(template.index) else { return [] }
     let job = jobs.job(of: template)
     var queuedRanges: [TaskRange] = []
     for run in jobs[job].runs(

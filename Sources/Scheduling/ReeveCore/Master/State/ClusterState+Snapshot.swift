@@ -21,10 +21,20 @@ extension ClusterState {
     _ body: (SnapshotPart) throws -> Void
   ) rethrows {
     var head = head(at: wall)
+    head.limits = limits.snapshot
     head.credentials = credentials.sorted()
     head.blockedNames = credentials.blockedNames.sorted()
+    (head.nextJob, head.nextTask, head.removed) = (jobs.next, jobs.nextTask, jobs.removed)
+    (head.nextTemplate, head.nextFramework) = (nextTemplate, frameworks.next)
+    head.ledger = ledger
+    head.unsuccessful = jobs.unsuccessful
+    head.resizedTemplates = resizedTemplates.rows
+    head.lostOutputs = lostOutputs.map { NumberedTask(task: $0.key, value: $0.value) }.sorted {
+      $0.task < $1.task
+    }
+    head.lostOutputs += versions.rows
     try body(.head(head))
-    try Self.forEachPart(of: jobs.jobs, size.bytes) { jobs in try body(.jobs(jobs.map(snapshot(of:)))) }
+    try Self.forEachPart(of: jobs.jobs, size.bytes) { jobs in try body(.jobs(jobs.map { snapshot(of: $0) })) }
     try Self.forEachPart(of: active, size.tasks) { try body(.active($0)) }
     try Self.forEachPart(of: retryStates, size.tasks) { try body(.setbacks($0)) }
     try Self.forEachPart(of: awaited, size.tasks) { try body(.awaited($0)) }
@@ -71,18 +81,7 @@ extension ClusterState {
           isKept: node.isKept
         )
       },
-      frameworks: frameworks.rows.indices.dropFirst().map { i in
-        SnapshotFramework(
-          framework: SubscribedFramework(
-            number: FrameworkNumber(UInt32(i)),
-            job: frameworks.rows[i].job,
-            jobID: jobs[frameworks.rows[i].job].spec.id,
-            info: frameworks.rows[i].info,
-            submitted: jobs[frameworks.rows[i].job].submitted
-          ),
-          end: frameworks.rows[i].end
-        )
-      },
+      frameworks: frameworks.rows.numbers.dropFirst().map { snapshot(of: FrameworkNumber(UInt32($0))) },
       roles: frameworks.roles.values.sorted { $0.name < $1.name },
       jobCount: jobs.jobs.count,
       taskCount: jobs.taskCount,
@@ -118,7 +117,19 @@ extension ClusterState {
     }
   }
 
-  private func snapshot(of job: Job) -> SnapshotJob {
+  func snapshot(of number: FrameworkNumber) -> SnapshotFramework {
+    let row = frameworks[number]
+    let framework = SubscribedFramework(
+      number: number,
+      job: row.job,
+      jobID: jobs[row.job].spec.id,
+      info: row.info,
+      submitted: jobs[row.job].submitted
+    )
+    return SnapshotFramework(framework: framework, end: row.end)
+  }
+
+  func snapshot(of job: Job) -> SnapshotJob {
     SnapshotJob(
       job: SubmittedJob(
         number: job.number,
@@ -136,9 +147,11 @@ extension ClusterState {
       states: job.states,
       priorities: job.priorities.runs,
       unstartedEnds: job.unstartedEnds.runs,
-      memorySteps: job.memorySteps.runs,
+      resized: job.resized.runs,
       hasRetriedEndedTasks: job.hasRetriedEndedTasks,
       lastEnd: job.lastEnd,
+      reasons: job.reasons,
+      usage: job.usage,
       locality: job.locality
     )
   }

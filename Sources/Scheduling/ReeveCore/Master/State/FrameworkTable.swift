@@ -16,12 +16,12 @@ package struct FrameworkTable: Equatable, Sendable {
     package var isRemoved: Bool { end != nil }
   }
 
-  package private(set) var rows = [
+  package private(set) var rows = SparseArray([
     RegisteredFramework(
       info: FrameworkInfo(id: JobID(Role.batchName), role: Role.batchName),
       job: JobNumber(0)
     )
-  ]
+  ])
   /// Frameworks that aren't removed or still hold resources, by number.
   package private(set) var live = [FrameworkNumber.batch]
   private var numbersByID: [JobID: FrameworkNumber] = [:]
@@ -35,10 +35,15 @@ package struct FrameworkTable: Equatable, Sendable {
 
   package subscript(number: FrameworkNumber) -> RegisteredFramework { rows[number.index] }
 
-  /// The latest framework with an ID.
-  package subscript(id: JobID) -> FrameworkNumber? { numbersByID[id] }
+  /// The latest framework with a reference `USER@ID`, or any running one with an ID.
+  package subscript(id: JobID) -> FrameworkNumber? { numbersByID[id] ?? running(id).first }
 
-  package var next: FrameworkNumber { FrameworkNumber(UInt32(rows.count)) }
+  /// The frameworks of all users that have this ID and haven't ended.
+  func running(_ id: JobID) -> [FrameworkNumber] {
+    live.filter { $0 != .batch && self[$0].info.id == id && !self[$0].isRemoved }
+  }
+
+  package var next: FrameworkNumber { FrameworkNumber(UInt32(rows.end)) }
 
   /// Framework that owns the tasks of a job.
   func framework(ofJob head: JobNumber) -> FrameworkNumber { byJob[head] ?? .batch }
@@ -56,7 +61,7 @@ package struct FrameworkTable: Equatable, Sendable {
   mutating func subscribe(_ framework: SubscribedFramework) {
     if framework.number == next {
       rows.append(RegisteredFramework(info: framework.info, job: framework.job))
-      numbersByID[framework.info.id] = framework.number
+      numbersByID[framework.info.qualifiedID] = framework.number
       byJob[framework.job] = framework.number
       live.append(framework.number)
     } else {
@@ -97,8 +102,33 @@ package struct FrameworkTable: Equatable, Sendable {
 
   /// Restores a framework from a snapshot.
   mutating func restore(_ savedFramework: SnapshotFramework) {
+    skip(to: savedFramework.framework.number)
     subscribe(savedFramework.framework)
     rows[savedFramework.framework.number.index].end = savedFramework.end
+  }
+
+  mutating func skip(to number: FrameworkNumber) { rows.skip(to: number.index) }
+
+  /// Removes ended frameworks whose jobs leave the state.
+  mutating func forget(_ numbers: [FrameworkNumber]) {
+    guard !numbers.isEmpty else { return }
+    rows.remove(numbers.map { $0.index })
+    rebuildIndices()
+  }
+
+  /// Adds the ended framework of a job that returns from the archive.
+  mutating func insert(_ saved: SnapshotFramework) {
+    let row = RegisteredFramework(info: saved.framework.info, job: saved.framework.job, end: saved.end)
+    rows.insert([row], at: [saved.framework.number.index])
+    rebuildIndices()
+  }
+
+  private mutating func rebuildIndices() {
+    (numbersByID, byJob) = ([:], [:])
+    for (index, row) in zip(rows.numbers, rows.values).dropFirst() {
+      numbersByID[row.info.qualifiedID] = FrameworkNumber(UInt32(index))
+      byJob[row.job] = FrameworkNumber(UInt32(index))
+    }
   }
 
   /// Removes frameworks without resources from `live`. Called after `restore`, when all attempts are known.

@@ -65,7 +65,7 @@ struct InheritedPriorities: Sendable {
   /// Computes all inherited priorities from the state.
   mutating func rebuild(from state: ClusterState) {
     self = InheritedPriorities()
-    let numbers = state.jobs.jobs.indices.lazy.map { JobNumber(UInt32($0) + 1) }
+    let numbers = state.jobs.jobs.indices.lazy.map { state.jobs.jobs[$0].number }
     _ = raise(from: numbers.flatMap { waiting(in: $0, state) }, in: state)
   }
 
@@ -230,7 +230,7 @@ extension InheritedPriorities {
     var upstreamJobs = jobs
     var unvisited = Array(jobs)
     while let next = unvisited.popLast() {
-      for target in state.jobs[next].externalTargets {
+      for target in state.jobs[next].externalTargets where state.jobs.has(target.job) {
         for part in state.jobs.parts(of: target)
         where state.jobs[part].counts.unfinished > 0 && upstreamJobs.insert(part).inserted {
           unvisited.append(part)
@@ -278,11 +278,14 @@ extension InheritedPriorities {
           for part in target.job == nextJob.number ? [nextJob.number] : state.jobs.parts(of: target) {
             let partJob = part == nextJob.number ? nextJob : state.jobs[part]
             let taskIndices = target.isWhole ? 0..<partJob.count : target.indices
-            guard raise(taskIndices, of: partJob, isWhole: target.isWhole, to: next.value) else { continue }
+            var value = next.value
+            if part != nextJob.number, partJob.spec.user != nextJob.spec.user {
+              value.priority = state.cappedPriority(value.priority, in: nextJob.number)
+            }
+            guard raise(taskIndices, of: partJob, isWhole: target.isWhole, to: value) else { continue }
             raised.append(partJob.run(taskIndices))
             unvisited +=
-              target.isWhole
-              ? partJob.waitingOutside(next.value) : partJob.waiting(in: taskIndices, next.value)
+              target.isWhole ? partJob.waitingOutside(value) : partJob.waiting(in: taskIndices, value)
           }
         }
       }
@@ -309,7 +312,7 @@ extension InheritedPriorities {
   /// Removes ended jobs when the table has doubled in size.
   private mutating func dropEnded(_ state: ClusterState) {
     guard jobs.count > room else { return }
-    jobs = jobs.filter { state.jobs[$0.key].counts.unfinished > 0 }
+    jobs = jobs.filter { state.jobs.has($0.key) && state.jobs[$0.key].counts.unfinished > 0 }
     room = max(Self.leastRoom, 2 * jobs.count)
   }
 }

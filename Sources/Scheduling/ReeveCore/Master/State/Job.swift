@@ -11,7 +11,7 @@ package struct Job: Equatable, Sendable {
   package let head: JobNumber
   /// Framework that owns the tasks.
   package let framework: FrameworkNumber
-  package let spec: JobSpec
+  package internal(set) var spec: JobSpec
   package let layout: TaskLayout
   package let firstTask: TaskNumber
   package let firstTemplate: TemplateNumber
@@ -31,19 +31,23 @@ package struct Job: Equatable, Sendable {
   /// Priorities that differ from the template's.
   package private(set) var priorities = RunLengthMap<Int32>()
   package private(set) var unstartedEnds = RunLengthMap<UnstartedEnd>()
-  /// Index in `TaskTemplate.memorySteps` of tasks that ran out of memory, counted from 1.
-  package private(set) var memorySteps = RunLengthMap<UInt8>()
+  /// Templates of tasks with other resources than submitted.
+  package internal(set) var resized = RunLengthMap<TemplateNumber>()
   /// Whether ended tasks of this job were retried.
   private(set) var hasRetriedEndedTasks = false
-  /// Index of each template's first memory step among the job's templates. Empty: no template has steps.
-  private let stepTemplates: [UInt32]
   /// Lowest and highest priority of the templates.
   private let templatePriorities: ClosedRange<Int32>
   /// Number of tasks that failed because of a dependency.
   private(set) var dependencyFailures = 0
-  package var lastEnd = LastEnd()
+  package var lastEnd = LastEnd() {
+    didSet { if lastEnd.reason != .none { reasons.formUnion(FailureReasons(lastEnd.reason)) } }
+  }
+  /// The reasons for which tasks have ended, in any round.
+  package private(set) var reasons: FailureReasons = []
   /// Ended attempts with inputs. The first part of an open job counts for all parts.
   package var locality = LocalityCounts()
+  /// All ended attempts. The first part of an open job counts for all parts.
+  package var usage = UsageSum()
   private let graph: Dependents
   /// References of entries to the outputs of other tasks.
   let references: OutputReferences
@@ -67,7 +71,6 @@ package struct Job: Equatable, Sendable {
     references =
       job.spec.hasDependencies
       ? (try? OutputReferences(of: job.spec)) ?? OutputReferences() : OutputReferences()
-    stepTemplates = Self.stepTemplates(of: job.spec)
     let priorities = job.spec.templates.lazy.map(\.priority)
     templatePriorities = (priorities.min() ?? 0)...(priorities.max() ?? 0)
     outcomes = Array(repeating: DependencyOutcome(), count: job.spec.arrays.count)
@@ -94,18 +97,15 @@ package struct Job: Equatable, Sendable {
   }
 
   @inline(__always) func template(at taskIndex: Int) -> TemplateNumber {
-    let templateIndex = spec.taskTemplates[layout.entry(at: taskIndex)]
-    if !memorySteps.isEmpty, let step = memorySteps[taskIndex] {
-      return TemplateNumber(firstTemplate.rawValue + stepTemplates[Int(templateIndex)] + UInt32(step) - 1)
-    }
-    return TemplateNumber(firstTemplate.rawValue + templateIndex)
+    if !resized.isEmpty, let template = resized[taskIndex] { return template }
+    return TemplateNumber(firstTemplate.rawValue + spec.taskTemplates[layout.entry(at: taskIndex)])
   }
 
   package func name(at taskIndex: Int) -> String { spec.taskName(at: taskIndex, layout) }
 
   /// End of the range of tasks like the one at `taskIndex`. They share its template and array.
   func end(ofTasksLike taskIndex: Int, before limit: Int) -> Int {
-    let limit = memorySteps.isEmpty ? limit : memorySteps.run(in: taskIndex..<limit).indices.upperBound
+    let limit = resized.isEmpty ? limit : resized.run(in: taskIndex..<limit).indices.upperBound
     if let array = layout.array(at: taskIndex) { return min(limit, layout.arrays[array].end) }
     if spec.templates.count == 1, layout.arrays.isEmpty { return limit }
     let template = template(at: taskIndex)
@@ -147,21 +147,33 @@ extension Job {
   mutating func restore(_ savedJob: SnapshotJob) -> Bool {
     guard savedJob.states.count == count, let priorities = RunLengthMap(savedJob.priorities, end: count),
       let unstartedEnds = RunLengthMap(savedJob.unstartedEnds, end: count),
-      let memorySteps = RunLengthMap(savedJob.memorySteps, end: count), areSteps(memorySteps)
+      let resized = RunLengthMap(savedJob.resized, end: count)
     else { return false }
     ended = savedJob.ended
     lastEnd = savedJob.lastEnd
+    reasons = savedJob.reasons
     locality = savedJob.locality
-    (self.priorities, self.unstartedEnds, self.memorySteps) = (priorities, unstartedEnds, memorySteps)
+    usage = savedJob.usage
+    (self.priorities, self.unstartedEnds, self.resized) = (priorities, unstartedEnds, resized)
     hasRetriedEndedTasks = savedJob.hasRetriedEndedTasks
     countDependencyFailures()
     states = savedJob.states
+    countStates()
+    return true
+  }
+
+  mutating func completeReusedTasks() {
+    for run in spec.files.reused.runs { states.fill(run.indices, .succeeded, keepingHeld: false) }
+    countStates()
+  }
+
+  /// Counts the states of a new job after they were set.
+  private mutating func countStates() {
     counts = TaskCounts()
     forEachRun(in: 0..<count) { state, _, taskIndices in counts[state] += taskIndices.count }
     for (array, taskIndices) in layout.arrays.enumerated() {
       forEachRun(in: taskIndices.start..<taskIndices.end) { outcomes[array].count($0, $2.count) }
     }
-    return true
   }
 
   /// Calls `body` with each range of tasks that have the same state.
@@ -222,10 +234,6 @@ extension Job {
     priorities.set(indexRanges, to: priority)
   }
 
-  mutating func setMemoryStep(_ step: UInt8, at taskIndex: Int) {
-    memorySteps.set([taskIndex..<taskIndex + 1], to: step)
-  }
-
   mutating func noteUnstartedEnds(_ indexRanges: [Range<Int>], _ end: UnstartedEnd) {
     unstartedEnds.set(indexRanges, to: end)
     if end.reason == .dependencyFailed { dependencyFailures += indexRanges.reduce(0) { $0 + $1.count } }
@@ -243,6 +251,9 @@ extension Job {
     countDependencyFailures()
     ended = .none
     hasRetriedEndedTasks = true
+    guard spec.hasFiles else { return }
+    spec.files.reused.set(indexRanges, to: nil)
+    spec.files.isDeleted = false
   }
 
   private mutating func countDependencyFailures() {

@@ -1,42 +1,62 @@
 package import ReeveModel
 
-/// All jobs, by number and by ID.
+/// The jobs that aren't archived, by number and by ID.
 ///
 /// Jobs are numbered from 1. Each addition to an open job has its own number.
 package struct JobTable: Equatable, Sendable {
-  package private(set) var jobs: [Job] = []
+  private var rows = SparseArray<Job>(from: 1)
   package private(set) var ids = JobIDs()
   /// Jobs that are or were open, by the number of their first part.
   private var openJobs: [JobNumber: OpenJob] = [:]
+  /// The jobs that have reused results of each job.
+  private var successors: [JobNumber: [JobNumber]] = [:]
   /// Number of tasks in all jobs.
   package private(set) var taskCount = 0
   /// Tasks of all jobs in each state.
   package private(set) var counts = TaskCounts()
+  /// The failed tasks of all jobs that never ran because of a dependency.
+  private(set) var dependencyFailures = 0
+  /// Tasks that have ended without success. A retry doesn't lower these counts.
+  var unsuccessful: [FailureReason: Int] = [:]
   /// Number of unfinished jobs that were never open.
-  private var unfinishedCount = 0
+  private(set) var unfinishedCount = 0
   private(set) var users = UserTable()
   /// User of each job.
-  private var owners: [UserNumber] = []
+  private var owners = SparseArray<UserNumber>(from: 1)
+  /// Jobs of the templates that were derived from others. Their numbers lie between those of later jobs.
+  private var jobsOfResized: [TemplateNumber: JobNumber] = [:]
+  var removed = RemovedJobs()
+  package private(set) var nextTask = TaskNumber(1)
 
-  package var next: JobNumber { JobNumber(UInt32(jobs.count) + 1) }
-  package var nextTask: TaskNumber { TaskNumber(UInt64(taskCount) + 1) }
+  /// In the order of their numbers.
+  package var jobs: [Job] { @inline(__always) _read { yield rows.values } }
+  package var next: JobNumber { JobNumber(UInt32(rows.end)) }
+  /// Whether jobs were removed, or lost by a restore.
+  package var hasGaps: Bool { removed.jobs > 0 || nextTask.index != taskCount + 1 }
+
+  package func has(_ job: JobNumber) -> Bool { rows.has(job.index) }
+
+  /// The index in `jobs` of the first job with later tasks than this one.
+  func index(after task: TaskNumber) -> Int {
+    jobs.partitioningIndex { $0.task($0.count).rawValue - 1 > task.rawValue }
+  }
 
   package subscript(number: JobNumber) -> Job {
-    // The span avoids a copy.
-    @inline(__always) _read { yield jobs.span[number.index - 1] }
+    @inline(__always) _read { yield rows[number.index] }
     @inline(__always) _modify {
-      let previousCounts = jobs[number.index - 1].counts
-      yield &jobs[number.index - 1]
+      let previousCounts = rows[number.index].counts
+      yield &rows[number.index]
       recount(number, since: previousCounts)
     }
   }
 
   @inline(__always) private mutating func recount(_ part: JobNumber, since previousCounts: TaskCounts) {
-    let newCounts = jobs[part.index - 1].counts
+    let newCounts = rows[part.index].counts
     guard newCounts != previousCounts else { return }
     counts -= previousCounts
     counts += newCounts
-    if jobs[part.index - 1].isOfOpenJob {
+    countUnfinished(newCounts.unfinished - previousCounts.unfinished, of: part)
+    if rows[part.index].isOfOpenJob {
       let head = self[part].head
       openJobs[head]?.counts -= previousCounts
       openJobs[head]?.counts += newCounts
@@ -45,24 +65,34 @@ package struct JobTable: Equatable, Sendable {
     }
   }
 
+  /// Updates the sums of a job's user, after the job's number of unfinished tasks has changed.
+  private mutating func countUnfinished(_ change: Int, of job: JobNumber) {
+    guard change != 0 else { return }
+    let (user, unfinished) = (user(of: job), rows[job.index].counts.unfinished)
+    users[user].unfinishedCount += change
+    guard unfinished == 0 || unfinished == change else { return }
+    users[user].storedBytes += change.signum() * rows[job.index].spec.storedBytes
+  }
+
   /// Faster version of `Job.template(at:)`. Calling a method of a job in this table would copy the job.
   func template(at taskIndex: Int, of job: JobNumber) -> TemplateNumber {
-    guard self[job].memorySteps.isEmpty else { return self[job].template(at: taskIndex) }
+    guard self[job].resized.isEmpty else { return self[job].template(at: taskIndex) }
     let entry = self[job].layout.entry(at: taskIndex)
     return TemplateNumber(self[job].firstTemplate.rawValue + self[job].spec.taskTemplates[entry])
   }
 
   /// Moves one task to another state. The subscript does the same, but compares all counts after each change.
   mutating func move(_ taskIndex: Int, of job: JobNumber, to next: TaskState) {
-    let previousState = jobs[job.index - 1].move(taskIndex, to: next)
+    let previousState = rows[job.index].move(taskIndex, to: next)
     counts[previousState] -= 1
     counts[next] += 1
-    if jobs[job.index - 1].isOfOpenJob {
+    if previousState.isTerminal != next.isTerminal { countUnfinished(next.isTerminal ? -1 : 1, of: job) }
+    if rows[job.index].isOfOpenJob {
       let head = self[job].head
       openJobs[head]?.counts[previousState] -= 1
       openJobs[head]?.counts[next] += 1
     } else if previousState.isTerminal != next.isTerminal {
-      let unfinished = jobs[job.index - 1].counts.unfinished
+      let unfinished = rows[job.index].counts.unfinished
       if next.isTerminal, unfinished == 0 { unfinishedCount -= 1 }
       if previousState.isTerminal, unfinished == 1 { unfinishedCount += 1 }
     }
@@ -74,12 +104,20 @@ package struct JobTable: Equatable, Sendable {
     self[job].setHeld(isHeld, taskIndices)
   }
 
-  mutating func noteLastEnd(_ end: LastEnd, of job: JobNumber) { jobs[job.index - 1].lastEnd = end }
+  mutating func noteUnstartedEnds(_ indexRanges: [Range<Int>], _ end: UnstartedEnd, of job: JobNumber) {
+    rows[job.index].noteUnstartedEnds(indexRanges, end)
+    for range in indexRanges where !range.isEmpty {
+      unsuccessful[end.reason, default: 0] += range.count
+      if end.reason == .dependencyFailed { dependencyFailures += range.count }
+    }
+  }
+
+  mutating func noteLastEnd(_ end: LastEnd, of job: JobNumber) { rows[job.index].lastEnd = end }
 
   mutating func addLocality(of end: TaskEnd, to job: JobNumber) {
     guard let counts = end.locality else { return }
     let head = self[job].head
-    jobs[head.index - 1].locality += counts
+    rows[head.index].locality += counts
   }
 
   /// Number of jobs. An open job counts once.
@@ -88,12 +126,23 @@ package struct JobTable: Equatable, Sendable {
   /// Number of jobs that aren't over.
   var openCount: Int { unfinishedCount + openJobs.values.count { !$0.isOver } }
 
-  /// Job with an ID. For an open job, this is its first part.
-  package subscript(id: JobID) -> JobNumber? { ids[id] }
+  /// The jobs that reuse results of a job, and aren't deleted.
+  func reusers(of job: JobNumber) -> [JobNumber] {
+    successors[job]?.filter { !self[$0].spec.files.isDeleted } ?? []
+  }
+
+  /// Gives a job a number as its ID, because a new job takes over the old one.
+  mutating func renumber(_ job: JobNumber) {
+    let spec = self[job].spec
+    ids.remove(spec, job)
+    rows[job.index].rename(to: ids.next)
+    ids.append(rows[job.index].spec, job)
+  }
 
   /// Job of a task. `nil`: no task has this number.
   package func number(of task: TaskNumber) -> JobNumber? {
-    task.rawValue >= 1 && task < nextTask ? job(of: task) : nil
+    let i = jobs.partitioningIndex { $0.firstTask > task }
+    return i > 0 && task < nextTask && jobs[i - 1].has(task) ? jobs[i - 1].number : nil
   }
 
   /// Job of an existing task.
@@ -103,12 +152,18 @@ package struct JobTable: Equatable, Sendable {
   /// - Returns: The number of its job.
   @inline(__always) func job(of task: TaskNumber, guess: JobNumber = JobNumber(0)) -> JobNumber {
     if guess.rawValue > 0, self[guess].has(task) { return guess }
-    return JobNumber(UInt32(jobs.partitioningIndex { $0.firstTask > task }))
+    return jobs[jobs.partitioningIndex { $0.firstTask > task } - 1].number
   }
 
   /// Job of an existing template. A job without templates has the same first template as the next job.
   func job(of template: TemplateNumber) -> JobNumber {
-    JobNumber(UInt32(jobs.partitioningIndex { $0.firstTemplate > template }))
+    if !jobsOfResized.isEmpty, let job = jobsOfResized[template] { return job }
+    return jobs[jobs.partitioningIndex { $0.firstTemplate > template } - 1].number
+  }
+
+  mutating func add(_ template: ResizedTemplate) {
+    let owner = job(of: template.base)
+    jobsOfResized[template.number] = owner
   }
 
   /// Converts task numbers to indices in their jobs. Consecutive ranges of one job are grouped.
@@ -125,16 +180,33 @@ package struct JobTable: Equatable, Sendable {
   /// Adds a job.
   /// - Returns: `false` if its ID, or its name within an open job, is already used.
   @discardableResult mutating func append(_ job: Job) -> Bool {
-    precondition(job.number == next, "job \(job.number) does not follow \(jobs.count)")
-    jobs.append(job)
+    precondition(job.number == next, "job \(job.number) is not \(next)")
+    rows.append(job)
     owners.append(users.number(of: job.spec.user))
+    nextTask = job.task(job.count)
+    return register(job)
+  }
+
+  /// Adds a stored job to the sums and indices.
+  private mutating func register(_ job: Job) -> Bool {
     taskCount += job.count
+    for id in job.spec.files.keptIDs {
+      if let source = self[files: id] { successors[source, default: []].append(job.number) }
+    }
     counts += job.counts
+    countUnfinished(job.counts.unfinished, of: job.number)
+    if job.spec.isOpen, job.head == job.number {
+      users[user(of: job.number)].storedBytes += UserTable.openJobBytes
+    }
+    dependencyFailures += job.dependencyFailures
     if !job.isOfOpenJob, job.counts.unfinished > 0 { unfinishedCount += 1 }
     if job.isOfOpenJob {
       guard openJobs[job.head, default: OpenJob()].append(job) else { return false }
     }
-    return job.head != job.number || ids.append(job.spec, job.number)
+    guard job.head == job.number else { return true }
+    if let other = self[job.spec.id, of: job.spec.user], self[other].spec.id == job.spec.id { return false }
+    ids.append(job.spec, job.number)
+    return true
   }
 
   /// Makes a new job share its inherited variables in memory with the user's previous job, if they are equal.
@@ -148,20 +220,23 @@ package struct JobTable: Equatable, Sendable {
     return job
   }
 
-  func user(of job: JobNumber) -> UserNumber { owners[job.index - 1] }
+  func user(of job: JobNumber) -> UserNumber { owners[job.index] }
 
   /// Adds the resources of new attempts to those of the job's user.
   mutating func hold(_ resources: ResourceSet, times count: Int, of job: JobNumber) {
     users[user(of: job)].used.add(resources, times: count)
+    users[user(of: job)].attemptCount += count
   }
 
   mutating func release(_ resources: ResourceSet, of job: JobNumber) {
-    users[user(of: job)].used -= resources
+    let user = user(of: job)
+    users[user].used -= resources
+    users[user].attemptCount -= 1
   }
 
   /// Allocates memory for `count` jobs in total.
   mutating func reserveCapacity(_ count: Int) {
-    jobs.reserveCapacity(count)
+    rows.reserveCapacity(count)
     ids.reserveCapacity(count)
   }
 
@@ -199,6 +274,7 @@ extension JobTable {
   }
 
   mutating func close(_ head: JobNumber, _ reason: FailureReason, at wall: WallTime) {
+    if openJobs[head]?.isOpen == true { users[user(of: head)].storedBytes -= UserTable.openJobBytes }
     openJobs[head]?.close(reason, at: wall)
     noteEnd(of: head)
   }
@@ -212,8 +288,65 @@ extension JobTable {
   }
 
   mutating func reopen(_ job: JobNumber, _ indexRanges: [Range<Int>]) {
+    dependencyFailures -= self[job].dependencyFailures
     self[job].reopen(indexRanges)
+    dependencyFailures += self[job].dependencyFailures
     let head = self[job].head
     openJobs[head]?.ended = .none
+  }
+}
+
+// Gaps in the numbers.
+extension JobTable {
+  /// Raises the next numbers.
+  mutating func skip(to job: JobNumber, _ task: TaskNumber) {
+    rows.skip(to: job.index)
+    owners.skip(to: job.index)
+    nextTask = max(nextTask, task)
+  }
+
+  /// The jobs whose results a job reuses, and those that reuse its results.
+  func relatives(of job: JobNumber) -> [JobNumber] {
+    self[job].spec.files.keptIDs.compactMap { self[files: $0] } + (successors[job] ?? [])
+  }
+
+  /// Removes finished jobs with all their parts.
+  mutating func remove(_ heads: [JobNumber]) {
+    let numbers = Set(heads.flatMap { parts(of: $0) })
+    for head in heads {
+      precondition(isOver(head), "job \(head) is removed before its end")
+      for relative in relatives(of: head) {
+        let others = successors[relative]?.filter { $0 != head } ?? []
+        successors[relative] = others.isEmpty ? nil : others
+      }
+      ids.remove(rows[head.index].spec, head)
+      (openJobs[head], successors[head]) = (nil, nil)
+    }
+    removed.jobs += heads.count
+    for job in numbers.map({ self[$0] }) {
+      taskCount -= job.count
+      counts -= job.counts
+      dependencyFailures -= job.dependencyFailures
+      removed.tasks += job.counts
+      removed.dependencyFailures += job.dependencyFailures
+    }
+    jobsOfResized = jobsOfResized.filter { !numbers.contains($0.value) }
+    rows.remove(numbers.map { $0.index })
+    owners.remove(numbers.map { $0.index })
+  }
+
+  /// Adds the parts of a removed job again.
+  mutating func insert(_ parts: [Job]) {
+    let (numbers, userNumbers) = (parts.map { $0.number.index }, parts.map { users.number(of: $0.spec.user) })
+    rows.insert(parts, at: numbers)
+    owners.insert(userNumbers, at: numbers)
+    removed.jobs -= 1
+    for job in parts {
+      _ = register(job)
+      // A query inserts archived jobs into an empty table.
+      nextTask = max(nextTask, job.task(job.count))
+      removed.tasks -= job.counts
+      removed.dependencyFailures -= job.dependencyFailures
+    }
   }
 }

@@ -33,9 +33,8 @@ extension MasterCore {
       }
       return
     }
-    guard let first = cluster.state.jobs.number(of: TaskNumber(page.last + 1)) else { return }
-    for i in first.index - 1..<cluster.state.jobs.jobs.count {
-      let job = JobNumber(UInt32(i) + 1)
+    for i in cluster.state.jobs.index(after: TaskNumber(page.last))..<cluster.state.jobs.jobs.count {
+      let job = cluster.state.jobs.jobs[i].number
       select([0..<cluster.state.jobs[job].count], of: job, by: selector, onto: &page)
       if page.next != 0 { return }
     }

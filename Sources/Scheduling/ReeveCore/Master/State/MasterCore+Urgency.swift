@@ -59,9 +59,12 @@ extension MasterCore {
     }
   }
 
-  /// Priority of a task: its own, or a higher one that it inherits.
+  /// Priority of a task against other users: its own, or a higher one that it inherits.
   func urgency(at taskIndex: Int, of job: JobNumber) -> Int32 {
-    cluster.state.urgency(at: taskIndex, of: job, queue.factors.priorities)
+    cluster.state.cappedPriority(
+      cluster.state.urgency(at: taskIndex, of: job, queue.factors.priorities),
+      in: job
+    )
   }
 
   /// Task that a priority is inherited from. `nil`: the priority is the task's own.
@@ -70,7 +73,7 @@ extension MasterCore {
       let value = queue.factors.priorities.value(at: taskIndex, of: job)
     else { return nil }
     let task = queue.factors.priorities.source(of: value, at: taskIndex, of: job, in: cluster.state)
-    let source = cluster.state.jobs[cluster.state.jobs.job(of: task)]
+    guard let source = cluster.state.jobs.number(of: task).map({ cluster.state.jobs[$0] }) else { return nil }
     let name = source.name(at: source.taskIndex(task))
     return TaskView.PrioritySource(priority: value.priority, task: "\(source.spec.id)/\(name)")
   }

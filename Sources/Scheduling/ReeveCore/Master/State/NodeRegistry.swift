@@ -7,9 +7,11 @@ package struct NodeRegistry: Equatable, Sendable {
     let resources: ResourceSet
     /// Tasks with the same name are spread over racks. `nil`: no anti-affinity.
     let antiAffinity: String?
+    let isExclusive: Bool
 
     init(of template: TaskTemplate) {
       (resources, antiAffinity) = (template.shape.amounts, template.placement.rackAntiAffinity)
+      isExclusive = template.placement.isExclusive
     }
   }
 

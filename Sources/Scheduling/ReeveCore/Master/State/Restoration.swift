@@ -15,7 +15,9 @@ package struct SnapshotFlaw: Error, Equatable, Sendable, CustomStringConvertible
 package struct Restoration: Sendable {
   private var head: SnapshotHead?
   private var jobs = JobTable()
-  private var templates: [TaskTemplate] = []
+  private var templates = SparseArray<TaskTemplate>()
+  /// The derived templates that follow later jobs.
+  private var resizedTemplates: ArraySlice<ResizedTemplate> = []
   private var registry = NodeRegistry()
   private var active: [TaskNumber: ActiveTask] = [:]
   private var retryStates: [TaskNumber: RetryState] = [:]
@@ -57,6 +59,15 @@ package struct Restoration: Sendable {
           + "but its header says \(head.jobCount), \(head.taskCount) and \(head.activeCount)"
       )
     }
+    guard resizedTemplates.isEmpty, head.lostOutputs.allSatisfy({ jobs.number(of: $0.task) != nil }) else {
+      throw SnapshotFlaw("its header refers to unknown templates or tasks")
+    }
+    guard jobs.next <= head.nextJob, jobs.nextTask <= head.nextTask, templates.end <= head.nextTemplate.index,
+      frameworks.next <= head.nextFramework
+    else { throw SnapshotFlaw("it has higher numbers than its header allows") }
+    jobs.skip(to: head.nextJob, head.nextTask)
+    templates.skip(to: head.nextTemplate.index)
+    frameworks.skip(to: head.nextFramework)
     for (job, reason, wall) in closedJobs { jobs.close(job, reason, at: wall) }
     frameworks.settle()
     var state = ClusterState(
@@ -73,13 +84,14 @@ package struct Restoration: Sendable {
     state.cancellations = cancellations
     state.pools = pools
     state.writes = writes
+    state.restoreLimits(head.limits)
     try check(state)
     return (state, head.wall)
   }
 
   private mutating func restore(_ snapshot: PoolSnapshot) throws(SnapshotFlaw) {
     pools = PoolState(snapshot)
-    if let job = pools.files.jobs.first(where: { $0.index < 1 || $0.index > jobs.jobs.count }) {
+    if let job = pools.files.jobs.first(where: { !jobs.has($0) }) {
       throw SnapshotFlaw("a node has files of the unknown job \(job)")
     }
     let names = snapshot.machines.map(\.pool) + snapshot.orders.map(\.pool)
@@ -115,18 +127,21 @@ package struct Restoration: Sendable {
       if node.isForgotten { registry.forget(node.node.number) }
     }
     for savedFramework in head.frameworks {
-      guard savedFramework.framework.number == frameworks.next,
-        frameworks[savedFramework.framework.info.id].map({ frameworks[$0].isRemoved }) ?? true
+      guard savedFramework.framework.number >= frameworks.next,
+        frameworks[savedFramework.framework.info.qualifiedID].map({ frameworks[$0].isRemoved }) ?? true
       else {
         throw SnapshotFlaw(
-          "framework \(savedFramework.framework.number) does not follow \(frameworks.rows.count - 1)"
+          "framework \(savedFramework.framework.number) does not follow \(frameworks.rows.end - 1)"
         )
       }
       frameworks.restore(savedFramework)
     }
     for role in head.roles { frameworks.set(role) }
     self.head = head
+    resizedTemplates = head.resizedTemplates[...]
     jobs.resumeIDs(after: head.lastJobID)
+    jobs.removed = head.removed
+    jobs.unsuccessful = head.unsuccessful
     jobs.reserveCapacity(min(head.jobCount, Self.reservedMax))
     templates.reserveCapacity(min(head.jobCount, Self.reservedMax))
     active.reserveCapacity(min(head.activeCount, Self.reservedMax))
@@ -159,14 +174,17 @@ package struct Restoration: Sendable {
 
   private mutating func restore(_ savedJob: SnapshotJob) throws(SnapshotFlaw) {
     let job = jobs.shareEnvironment(of: savedJob.job)
-    guard head != nil, active.isEmpty, job.number == jobs.next, job.firstTask == jobs.nextTask,
-      job.firstTemplate.index == templates.count, let head = head(of: job),
+    restoreResizedTemplates(before: job.firstTemplate.index)
+    guard head != nil, active.isEmpty, job.number >= jobs.next, job.firstTask >= jobs.nextTask,
+      job.firstTemplate.index >= templates.end, let head = head(of: job),
       job.externalTargets.count == job.spec.externalDependencies.count,
       zip(job.spec.externalDependencies, job.spec.externalDependencies.dropFirst()).allSatisfy({
         $0.entry <= $1.entry
       }),
       savedJob.closed == .none || job.spec.isOpen
-    else { throw SnapshotFlaw("job \(job.number) \"\(job.spec.id)\" does not follow \(jobs.jobs.count)") }
+    else { throw SnapshotFlaw("job \(job.number) \"\(job.spec.id)\" does not follow \(jobs.next.index - 1)") }
+    jobs.skip(to: job.number, job.firstTask)
+    templates.skip(to: job.firstTemplate.index)
     var newJob = Job(job, head: head, framework: frameworks.framework(ofJob: head))
     guard newJob.restore(savedJob) else {
       throw SnapshotFlaw(
@@ -186,12 +204,28 @@ package struct Restoration: Sendable {
     guard jobs.append(newJob) else { throw SnapshotFlaw("duplicate job ID \"\(job.spec.id)\"") }
     if savedJob.closed != .none { closedJobs.append((job.number, savedJob.closedFor, savedJob.closed)) }
     templates.append(contentsOf: job.templates)
+    if jobs.jobs.count == self.head?.jobCount { restoreResizedTemplates(before: .max) }
+  }
+
+  /// Only the next job tells which derived templates precede it, because it may have no templates itself.
+  private mutating func restoreResizedTemplates(before end: Int) {
+    while let row = resizedTemplates.first, row.number.index < end, row.number.index >= templates.end,
+      templates.has(row.base.index)
+    {
+      templates.skip(to: row.number.index)
+      templates.append(templates[row.base.index].resized(by: row.change))
+      jobs.add(resizedTemplates.removeFirst())
+    }
+  }
+
+  private func isTemplate(_ template: TemplateNumber, of job: JobNumber) -> Bool {
+    templates.has(template.index) && jobs.job(of: template) == job
   }
 
   /// First part of the job that a part belongs to. `nil`: the job doesn't exist or was never open.
   private func head(of job: SubmittedJob) -> JobNumber? {
     if job.spec.addition.isEmpty { return job.number }
-    return jobs[job.spec.id].flatMap { jobs.open($0) == nil ? nil : $0 }
+    return jobs[job.spec.id, of: job.spec.user].flatMap { jobs.open($0) == nil ? nil : $0 }
   }
 
   /// Whether a target exists and fits its dependency. For `each`, both arrays need the same size.
@@ -199,6 +233,7 @@ package struct Restoration: Sendable {
     guard target.job.rawValue >= 1, target.job <= job.number, Int(external.entry) < job.spec.entryCount else {
       return false
     }
+    guard target.job == job.number || jobs.has(target.job) else { return job.counts.unfinished == 0 }
     let layout = target.job == job.number ? job.layout : jobs[target.job].layout
     guard target.indices.upperBound <= layout.count else { return false }
     if target.isWhole {
@@ -214,7 +249,7 @@ package struct Restoration: Sendable {
     let (task, attempt) = (row.task, row.value)
     guard let head, let job = jobs.number(of: task), job == attempt.job, active[task] == nil,
       isRack(attempt.rack), attempt.attempt < AttemptID(term: head.term, number: head.nextAttempt),
-      attempt.template == jobs[job].template(at: jobs[job].taskIndex(task)),
+      isTemplate(attempt.template, of: job),
       jobs[job].states[jobs[job].taskIndex(task)] == (attempt.hasStarted ? .running : .assigned),
       !attempt.hasStarted || attempt.node.index <= registry.nodes.count
     else { throw SnapshotFlaw("task \(task) cannot have attempt \(attempt.attempt) on rack \(attempt.rack)") }
@@ -247,7 +282,7 @@ package struct Restoration: Sendable {
   }
 
   private mutating func restore(_ row: NumberedTask<TaskOutputs>) throws(SnapshotFlaw) {
-    guard let job = jobs.number(of: row.task), jobs[job].states[jobs[job].taskIndex(row.task)] == .succeeded,
+    guard jobs.mayHaveValues(row.task),
       outputs[row.task] == nil
     else { throw SnapshotFlaw("task \(row.task) can't have output values") }
     outputs[row.task] = row.value
@@ -259,6 +294,9 @@ package struct Restoration: Sendable {
   private func check(_ state: ClusterState) throws(SnapshotFlaw) {
     var held = 0
     for i in state.jobs.jobs.indices {
+      for run in jobs.jobs[i].resized.runs where !isTemplate(run.value, of: jobs.jobs[i].number) {
+        throw SnapshotFlaw("job \(jobs.jobs[i].number) can't have template \(run.value)")
+      }
       held += state.jobs.jobs[i].counts[.assigned] + state.jobs.jobs[i].counts[.running]
       if state.jobs.jobs[i].counts[.blocked] > 0 { try checkBlocked(state.jobs.jobs[i], state) }
     }

@@ -19,7 +19,7 @@ extension MasterCore {
         requeued.append(a)
       }
     }
-    requeue(requeued, lost: false, into: &effects)
+    requeue(requeued, lostAt: nil, into: &effects)
     finish(finalEnds, at: now, into: &effects)
   }
 
@@ -58,7 +58,7 @@ extension MasterCore {
       commit(.nodeAwaited(awaitedAttempts), into: &effects)
       for a in awaitedAttempts { markChanged(a.name.task) }
     }
-    requeue(requeued, lost: true, into: &effects)
+    requeue(requeued, lostAt: now.wall, into: &effects)
     finish(finalEnds, at: now, into: &effects)
     finish(failed, mayBeRetried: false, at: now, into: &effects)
   }
@@ -176,9 +176,13 @@ extension MasterCore {
     }.map { nodes[$0].movedBefore }.max() ?? .none
   }
 
-  private mutating func requeue(_ attempts: [TaskAttempt], lost: Bool, into effects: inout [MasterEffect]) {
+  private mutating func requeue(
+    _ attempts: [TaskAttempt],
+    lostAt: WallTime?,
+    into effects: inout [MasterEffect]
+  ) {
     guard !attempts.isEmpty else { return }
-    commit(lost ? .lost(attempts) : .returned(attempts), into: &effects)
+    commit(lostAt.map { JournalEntry.lost(attempts, at: $0) } ?? .returned(attempts), into: &effects)
     for a in attempts {
       markChanged(a.task)
       if let retryState = cluster.state.retryStates[a.task] { queue.suspicion.recordRetryState(retryState) }

@@ -15,7 +15,9 @@ extension MasterCore {
     var final: [TaskEnd] = []
     var retriedEnds: [TaskEnd] = []
     final.reserveCapacity(ends.count)
+    var recovery = OutputRecovery()
     for var end in ends {
+      if end.awaitsInputs { recovery.review(&end, in: cluster.state) }
       end.memoryStep = memoryStep(after: end)
       if end.reason == .dataMissing { namePowerCut(in: &end) }
       if end.reason != .none, mayBeRetried, isToBeRetried(end) {
@@ -24,7 +26,10 @@ extension MasterCore {
         final.append(counted(end))
       }
     }
+    if !cluster.state.limits.surcharges.isEmpty { chargeExclusiveNodes(of: ends, into: &effects) }
     retry(retriedEnds, at: now, into: &effects)
+    // This comes last, so that it knows about producers that end together with their readers.
+    defer { remakeOutputs(recovery, at: now, into: &effects) }
     guard !final.isEmpty else { return }
     let kinds = queue.kinds(of: final, in: cluster.state)
     commit(.ended(final), into: &effects)
@@ -58,14 +63,14 @@ extension MasterCore {
     else {
       return 0
     }
-    return cluster.state.jobs[activeTask.job].memoryStep(after: end)
+    return cluster.state.templates[activeTask.template.index].memoryStep(forPeak: end.usage.memoryPeak)
   }
 
   private func isToBeRetried(_ end: TaskEnd) -> Bool {
     guard let activeTask = cluster.state.active[end.task], activeTask.killReason == .none else {
       return false
     }
-    if end.reason.isEviction || end.memoryStep > 0 { return true }
+    if end.reason.isEviction || end.memoryStep > 0 || end.awaitsInputs { return true }
     if end.reason.isNodeLoss, cluster.state.templates[activeTask.template.index].onNodeLoss != .fail {
       // A node that was shut down in order isn't the fault of its tasks.
       return end.reason == .nodeLost
@@ -102,7 +107,7 @@ extension MasterCore {
     commit(.retried(ends), into: &effects)
     for end in ends {
       markChanged(end.task)
-      guard !end.reason.isEviction, end.reason != .nodeLost, end.memoryStep == 0,
+      guard !end.reason.isEviction, end.reason != .nodeLost, end.memoryStep == 0, !end.awaitsInputs,
         let retryState = cluster.state.retryStates[end.task]
       else { continue }
       queue.suspicion.recordRetryState(retryState)

@@ -3,7 +3,9 @@ import ReeveModel
 /// Statistics about the use of the cluster. They start when this master becomes the leader.
 struct UsageRecorder: Sendable {
   private(set) var tally = Tally()
+  var uploads = RecentUploads()
   private var roleShares = ShareRecorder()
+  private var frameworkShares = ShareRecorder()
   private var userShares = ShareRecorder()
   /// Work lost by each role.
   private var wastedWorkByRole: [String: WastedWork] = [:]
@@ -48,62 +50,90 @@ struct UsageRecorder: Sendable {
   /// Whether the next sample of the shares is due.
   func isSampleDue(at now: Instant) -> Bool { roleShares.isDue(at: now) }
 
-  /// Records the shares of roles and users.
+  /// Records the shares of roles, frameworks and users.
   /// - Parameters:
-  ///   - cluster: the resources, and the use of all users.
+  ///   - cluster: the resources, and the use of all frameworks.
   ///   - frameworks: the offers, which count as use.
-  ///   - fairShares: the fair share of each role.
+  ///   - fairShares: the fair share of each role and framework.
+  ///   - users: the shares of users.
   ///   - now: current time.
   mutating func sample(
     _ cluster: Cluster,
     _ frameworks: FrameworkSessions,
-    fairShares: [String: Double],
+    fairShares: (roles: [String: Double], frameworks: [FrameworkNumber: Double]),
+    users: [String: UserView],
     at now: Instant
   ) {
     let total = cluster.total
     var roles: [String: SharePair] = [:]
     for name in cluster.state.frameworks.roleNames {
       let usage = frameworks.usage(ofRole: name, in: cluster.state.frameworks)
-      roles[name] = SharePair(share: usage.dominantShare(of: total), fairShare: fairShares[name] ?? 0)
+      roles[name] = SharePair(share: usage.dominantShare(of: total), fairShare: fairShares.roles[name] ?? 0)
     }
     roleShares.recordShares(roles, at: now)
-    userShares.recordShares(cluster.state.userShares(of: total), at: now)
+    var shares: [String: SharePair] = [:]
+    for number in cluster.state.frameworks.live {
+      let row = cluster.state.frameworks[number]
+      let share = (row.used + frameworks[number].offered).dominantShare(of: total)
+      shares[row.info.qualifiedID.text] = SharePair(
+        share: share,
+        fairShare: fairShares.frameworks[number] ?? 0
+      )
+    }
+    frameworkShares.recordShares(shares, at: now)
+    userShares.recordShares(users.mapValues { $0.now }, at: now)
   }
 
   func history(ofRole name: String, at now: Instant) -> ShareHistory {
     roleShares.history(of: name, at: now)
   }
 
-  func userViews(in cluster: Cluster, at now: Instant) -> [UserView] {
-    let shares = cluster.state.userShares(of: cluster.total)
-    return cluster.state.jobs.users.active.sorted { $0.name < $1.name }.map { user in
-      UserView(
-        name: user.name,
-        used: user.used,
-        now: shares[user.name] ?? SharePair(),
-        history: userShares.history(of: user.name, at: now)
-      )
-    }
+  func history(ofFramework id: JobID, at now: Instant) -> ShareHistory {
+    frameworkShares.history(of: id.text, at: now)
+  }
+
+  func history(ofUser name: String, at now: Instant) -> ShareHistory {
+    userShares.history(of: name, at: now)
   }
 }
 
-extension ClusterState {
-  /// Shares of users whose tasks hold resources. The fair share divides their total use by weight.
-  fileprivate func userShares(of total: ResourceSet) -> [String: SharePair] {
-    let users = jobs.users.active
-    let totalShare = users.reduce(ResourceSet.zero) { $0 + $1.used }.dominantShare(of: total)
-    let entitledShares = users.map { policy.criteria.entitledShare(of: $0.name) }
-    let sum = entitledShares.reduce(0, +)
-    return Dictionary(
-      zip(users, entitledShares).map { user, fairAmount in
-        (
-          user.name,
-          SharePair(
-            share: user.used.dominantShare(of: total),
-            fairShare: sum > 0 ? totalShare * fairAmount / sum : 0
-          )
-        )
-      }
-    ) { first, _ in first }
+extension MasterCore {
+  /// The users whose tasks hold resources or wait for their turn. The fair share divides their total use by weight.
+  func competingUsers() -> [String: UserView] {
+    var users: [(name: String, used: ResourceSet, weight: Double)] = []
+    var (sum, weights) = (ResourceSet.zero, 0.0)
+    for number in cluster.state.jobs.users.all {
+      let user = cluster.state.jobs.users[number]
+      guard user.used != .zero || user.pendingCount > 0 && queue.ready.hasOwnQueue(number) else { continue }
+      let used = cluster.chargedAccount(of: number).used
+      let weight: Double = cluster.state.policy.criteria.entitledShare(of: user.name)
+      users.append((name: user.name, used: used, weight: weight))
+      sum += used
+      weights += weight
+    }
+    let total = cluster.total
+    var views: [String: UserView] = [:]
+    for user in users {
+      var used = user.used
+      // Tasks in the backlogs of racks count as use, so the sum can exceed the cluster.
+      used.standard = Resources(
+        cpuMillis: Self.scaled(
+          used.standard.cpuMillis,
+          from: sum.standard.cpuMillis,
+          to: total.standard.cpuMillis
+        ),
+        memory: Self.scaled(used.standard.memory, from: sum.standard.memory, to: total.standard.memory),
+        disk: Self.scaled(used.standard.disk, from: sum.standard.disk, to: total.standard.disk)
+      )
+      var pair = SharePair(share: min(1, used.dominantShare(of: total)))
+      if weights > 0 { pair.fairShare = min(1, sum.dominantShare(of: total)) * user.weight / weights }
+      views[user.name] = UserView(name: user.name, used: used, now: pair)
+    }
+    return views
+  }
+
+  private static func scaled(_ amount: Int64, from sum: Int64, to total: Int64) -> Int64 {
+    guard total > 0, sum > total else { return amount }
+    return Int64(Double(amount) * Double(total) / Double(sum))
   }
 }

@@ -12,10 +12,12 @@ extension ClusterState {
   /// The tasks among `runs` that must not start because of a power cut.
   ///
   /// A dependency is marked, or a user has retried it since, and it hasn't completed again.
+  /// A dependency that only remakes a lost output dooms nothing.
   func doomedByPowerCut(among runs: [TaskRange]) -> [TaskRange] {
     guard hasPowerCuts else { return [] }
     return tasks(among: runs) { dependency, taskIndex, job in
       dependency.condition == .succeeded && !isMet(.succeeded, by: dependency.target)
+        && !lostOutputs.keys.contains { jobs[jobs.job(of: $0)].head == jobs[dependency.target.job].head }
         || !sources(among: writes.marked, in: dependency.target, of: taskIndex, in: job).isEmpty
     }
   }
@@ -128,7 +130,7 @@ extension ClusterState {
   private func readsData(of source: JobNumber, at taskIndex: Int, in job: JobNumber) -> Bool {
     templates[jobs.template(at: taskIndex, of: job).index].inputs.contains { input in
       let set = input.firstIndex(of: ":").map { input[..<$0] } ?? ""
-      return set.isEmpty ? jobs[source].head == jobs[job].head : set == jobs[source].spec.id.text
+      return set.isEmpty ? jobs[source].head == jobs[job].head : set == jobs[source].spec.fileID.text
     }
   }
 

@@ -72,22 +72,6 @@ extension MasterCore {
     endUnstarted(doomed, .dataMissing, at: wall, into: &effects)
   }
 
-  /// The queued tasks of all jobs that depend on the jobs of these tasks.
-  func queuedDependents(of tasks: [TaskRange]) -> [TaskRange] {
-    cluster.state.jobsWaiting(for: cluster.state.jobs.taskIndices(of: tasks).map(\.job)).flatMap { job in
-      cluster.state.jobs[job].runs(in: 0..<cluster.state.jobs[job].count) { state, _ in state == .queued }
-    }
-  }
-
-  /// Takes tasks out of the queue that are blocked again, because a dependency is repeated.
-  mutating func dequeueBlocked(among tasks: [TaskRange]) {
-    let blocked = runs(tasks) { state, _ in state == .blocked }
-    guard !blocked.isEmpty else { return }
-    markChanged(blocked)
-    dequeue(blocked)
-    queue.releaseEnded(blocked, in: &cluster)
-  }
-
   /// Adds the message to the result of an attempt that was stopped because of a power cut.
   func namePowerCut(in end: inout TaskEnd) {
     guard let activeTask = cluster.state.active[end.task], activeTask.killReason == .dataMissing else {

@@ -24,6 +24,10 @@ struct PowerCutGuard: Sendable {
 
   func isPaused(_ task: TaskNumber) -> Bool { !paused.isEmpty && paused.hasTask(task) }
 
+  mutating func forget(_ tasks: [TaskRange]) {
+    (paused, doomed) = (paused.subtracting(tasks), doomed.subtracting(tasks))
+  }
+
   mutating func recordStatus(_ node: NodeStatus) {
     if node.state != .up || !absences.isEmpty && absences[node.number] != nil { needsReview = true }
   }

@@ -17,6 +17,8 @@ extension [TaskRange] {
     return distinct
   }
 
+  var tasks: [TaskNumber] { flatMap { ($0.first.rawValue..<$0.end.rawValue).map { TaskNumber($0) } } }
+
   /// Whether a task is in one of the ranges, which must be distinct.
   func hasTask(_ task: TaskNumber) -> Bool {
     let i = partitioningIndex { $0.end > task }

@@ -115,7 +115,12 @@ struct WriteTable: Equatable, Sendable {
   mutating func restore(_ savedWrites: SnapshotWrites, in jobs: JobTable) {
     unsynced[savedWrites.node] = savedWrites.unsynced.isEmpty ? nil : savedWrites.unsynced
     lost[savedWrites.node] = savedWrites.lost
-    marked.set(savedWrites.node, of: savedWrites.marked, in: jobs)
-    countReaders(among: savedWrites.unsynced.flatMap(\.tasks) + savedWrites.marked, 1, in: jobs)
+    countReaders(among: savedWrites.unsynced.flatMap(\.tasks), 1, in: jobs)
+    mark(savedWrites.marked, on: savedWrites.node, in: jobs)
+  }
+
+  mutating func mark(_ tasks: [TaskRange], on node: NodeNumber, in jobs: JobTable) {
+    marked.set(node, of: tasks, in: jobs)
+    countReaders(among: tasks, 1, in: jobs)
   }
 }

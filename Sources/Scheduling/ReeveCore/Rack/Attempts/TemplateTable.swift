@@ -48,6 +48,7 @@ package struct TemplateTable: Sendable {
       template: NumberedTemplate(
         number: localNumber,
         job: incoming.job,
+        fileID: incoming.fileID,
         role: incoming.role,
         user: incoming.user,
         template: template

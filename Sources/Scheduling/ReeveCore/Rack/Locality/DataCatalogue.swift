@@ -20,6 +20,8 @@ package struct DataCatalogue: Sendable {
     var copies: [Copy] = []
     /// The version that counts.
     var best: DataItem?
+    /// Copies from earlier attempts don't count, even if the rack has no others.
+    var oldest = AttemptID.none
     /// Number of launches on their way that need the file there, by node index.
     var expected: [Int: Int] = [:]
     /// Number of input lists that contain the file.
@@ -69,6 +71,19 @@ package struct DataCatalogue: Sendable {
     return superseded
   }
 
+  /// All copies of some files, whose paths can have wildcards.
+  func copies(matching patterns: [DataName]) -> [(node: Int, name: DataName)] {
+    guard !patterns.isEmpty else { return [] }
+    var names = Set(patterns)
+    for name in names where entryOf[name] == nil && PathPattern.hasWildcard(name.path) {
+      let pattern = PathPattern(name.path)
+      names.formUnion(entryOf.keys.filter { $0.set == name.set && pattern.matches($0.path) })
+    }
+    return names.sorted().compactMap { entryOf[$0] }.flatMap { entry in
+      entries[entry].copies.map { (node: $0.node, name: entries[entry].name) }
+    }
+  }
+
   /// Removes files that a node no longer has.
   package mutating func drop(_ names: [DataName], on node: Int) {
     for name in names {
@@ -91,8 +106,20 @@ package struct DataCatalogue: Sendable {
     dropIfIdle(entry)
   }
 
+  /// Stops offering the versions that a launch excludes, so that its node gets the files from other racks.
+  mutating func ignoreCopies(before attempts: [DataName: AttemptID]) {
+    for (name, attempt) in attempts {
+      guard let entry = entryOf[name], entries[entry].oldest < attempt else { continue }
+      entries[entry].oldest = attempt
+      chooseBest(entry)
+    }
+  }
+
   private mutating func chooseBest(_ entry: Int) {
-    let counts = entries[entry].copies.reduce(into: [DataItem: Int]()) { $0[$1.item, default: 0] += 1 }
+    var counts: [DataItem: Int] = [:]
+    for held in entries[entry].copies where !held.item.predates(entries[entry].oldest) {
+      counts[held.item, default: 0] += 1
+    }
     // Files in shared directories take precedence over files written by jobs.
     entries[entry].best =
       counts.max { a, b in

@@ -46,6 +46,10 @@ extension RackCore {
 
   /// Handles requests and answers from other racks, which arrive through the master.
   mutating func apply(_ exchange: DataExchange) {
+    for (node, name) in locality.catalogue.copies(matching: exchange.withdrawn) {
+      locality.catalogue.drop([name], on: node)
+      if nodes[node].isConnected { outbox.supersede(name, on: node) }
+    }
     for query in exchange.queries { answer(query) }
     for name in exchange.soughtNames {
       if let location = location(of: name, for: nil) { master.located(location) }
@@ -83,10 +87,14 @@ extension RackCore {
       value: launch.index == nil || batch.values.isEmpty ? nil : batch.values[line],
       outputs: batch.outputs(of: line)
     )
-    let names = try? sharedTemplate.template.inputs.map {
-      try DataName(parsing: placeholders.expand($0), of: sharedTemplate.job)
+    let names = try? placeholders.expand(inputs: sharedTemplate.template.inputs).map {
+      try DataName(parsing: $0, of: sharedTemplate.fileID)
     }
-    guard let names else { return .none }
-    return locality.catalogue.retain(names)
+    guard let names, !names.isEmpty else { return .none }
+    let number = locality.catalogue.retain(names)
+    locality.catalogue.ignoreCopies(
+      before: ReferredOutput.oldestVersions(of: names, in: batch.outputs(of: line))
+    )
+    return number
   }
 }

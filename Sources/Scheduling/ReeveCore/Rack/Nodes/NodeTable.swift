@@ -317,10 +317,11 @@ package struct NodeTable: Sendable {
   ///
   /// For short tasks, this is the number that ends in 50 ms. For longer ones, it is a quarter of the running
   /// tasks, so that a task waits for at most a quarter of its own duration, and for at most 0.5 s.
+  /// Tasks of up to 10 ms are sent for 100 ms, because a message costs about as much as one of them.
   private mutating func backlogTarget(on node: Int, waiting: Int, at now: Instant) -> Int {
-    let ends = rows[node].pace.current(at: now)
-    let ofLonger = min((rows[node].running - waiting) / 4, 5 * ends)
-    return min(max(ends / 2, ofLonger), Self.aheadMax)
+    let (ends, running) = (rows[node].pace.current(at: now), rows[node].running - waiting)
+    let ofShort = ends >= 10 * max(1, running) ? ends : ends / 2
+    return min(max(ofShort, min(running / 4, 5 * ends)), Self.aheadMax)
   }
 
   private static let aheadMax = 64

@@ -7,7 +7,7 @@ import Testing
   var master = MasterStory.withFourNodes()
 
   private mutating func firstJob() -> JobProgress? {
-    master.turn(.jobsWanted(master.request(), [1]))
+    master.turn(.asked(master.request(), .jobs(Query.JobFilter(all: true, before: 2))))
     if case .answered(_, .jobs(let jobs, _))? = master.sent.first { return jobs.first }
     return nil
   }

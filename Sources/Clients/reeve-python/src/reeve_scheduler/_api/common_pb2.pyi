@@ -65,6 +65,28 @@ class Resources(_message.Message):
     memory_bytes: int
     def __init__(self, cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ...) -> None: ...
 
+class UsageSum(_message.Message):
+    __slots__ = ["requested_cpu_seconds", "requested_gpu_seconds", "requested_memory_byte_seconds", "run_seconds", "used_cpu_seconds", "used_memory_byte_seconds", "wasted_cpu_seconds", "wasted_gpu_seconds", "wasted_memory_byte_seconds"]
+    REQUESTED_CPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    REQUESTED_GPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    REQUESTED_MEMORY_BYTE_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    RUN_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    USED_CPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    USED_MEMORY_BYTE_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    WASTED_CPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    WASTED_GPU_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    WASTED_MEMORY_BYTE_SECONDS_FIELD_NUMBER: _ClassVar[int]
+    requested_cpu_seconds: float
+    requested_gpu_seconds: float
+    requested_memory_byte_seconds: float
+    run_seconds: float
+    used_cpu_seconds: float
+    used_memory_byte_seconds: float
+    wasted_cpu_seconds: float
+    wasted_gpu_seconds: float
+    wasted_memory_byte_seconds: float
+    def __init__(self, run_seconds: _Optional[float] = ..., requested_cpu_seconds: _Optional[float] = ..., used_cpu_seconds: _Optional[float] = ..., wasted_cpu_seconds: _Optional[float] = ..., requested_memory_byte_seconds: _Optional[float] = ..., used_memory_byte_seconds: _Optional[float] = ..., wasted_memory_byte_seconds: _Optional[float] = ..., requested_gpu_seconds: _Optional[float] = ..., wasted_gpu_seconds: _Optional[float] = ...) -> None: ...
+
 class PlacementRule(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []
 

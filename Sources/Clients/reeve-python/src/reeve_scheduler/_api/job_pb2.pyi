@@ -61,7 +61,7 @@ class Dependency(_message.Message):
     def __init__(self, task_id: _Optional[str] = ..., job_id: _Optional[str] = ..., condition: _Optional[_Union[DependencyCondition, str]] = ..., each: bool = ...) -> None: ...
 
 class Job(_message.Message):
-    __slots__ = ["cancelling_users", "create_time", "end_time", "exit_code", "files_expire_time", "job_id", "labels", "locality", "name", "open", "power_cut_task_count", "progress", "reason", "signal", "state", "stopped", "task_counts", "user"]
+    __slots__ = ["cancelling_users", "create_time", "end_time", "exit_code", "files_expire_time", "framework_id", "job_id", "labels", "locality", "name", "open", "power_cut_task_count", "progress", "reason", "resume_report", "reused_by", "signal", "state", "stopped", "task_counts", "user"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -74,6 +74,7 @@ class Job(_message.Message):
     END_TIME_FIELD_NUMBER: _ClassVar[int]
     EXIT_CODE_FIELD_NUMBER: _ClassVar[int]
     FILES_EXPIRE_TIME_FIELD_NUMBER: _ClassVar[int]
+    FRAMEWORK_ID_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
     LOCALITY_FIELD_NUMBER: _ClassVar[int]
@@ -82,6 +83,8 @@ class Job(_message.Message):
     POWER_CUT_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
     PROGRESS_FIELD_NUMBER: _ClassVar[int]
     REASON_FIELD_NUMBER: _ClassVar[int]
+    RESUME_REPORT_FIELD_NUMBER: _ClassVar[int]
+    REUSED_BY_FIELD_NUMBER: _ClassVar[int]
     SIGNAL_FIELD_NUMBER: _ClassVar[int]
     STATE_FIELD_NUMBER: _ClassVar[int]
     STOPPED_FIELD_NUMBER: _ClassVar[int]
@@ -92,6 +95,7 @@ class Job(_message.Message):
     end_time: _timestamp_pb2.Timestamp
     exit_code: int
     files_expire_time: _timestamp_pb2.Timestamp
+    framework_id: str
     job_id: str
     labels: _containers.ScalarMap[str, str]
     locality: JobLocality
@@ -100,12 +104,14 @@ class Job(_message.Message):
     power_cut_task_count: int
     progress: JobProgress
     reason: _common_pb2.FailureReason
+    resume_report: ResumeReport
+    reused_by: str
     signal: int
     state: JobState
     stopped: bool
     task_counts: TaskCounts
     user: str
-    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., stopped: bool = ..., power_cut_task_count: _Optional[int] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., name: _Optional[str] = ..., user: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., state: _Optional[_Union[JobState, str]] = ..., task_counts: _Optional[_Union[TaskCounts, _Mapping]] = ..., open: bool = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., files_expire_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., cancelling_users: _Optional[_Iterable[str]] = ..., locality: _Optional[_Union[JobLocality, _Mapping]] = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., stopped: bool = ..., power_cut_task_count: _Optional[int] = ..., progress: _Optional[_Union[JobProgress, _Mapping]] = ..., framework_id: _Optional[str] = ..., resume_report: _Optional[_Union[ResumeReport, _Mapping]] = ..., reused_by: _Optional[str] = ...) -> None: ...
 
 class JobLocality(_message.Message):
     __slots__ = ["node_local_starts", "rack_local_starts", "remote_bytes", "remote_starts"]
@@ -160,6 +166,50 @@ class JobSpec(_message.Message):
     tasks: _containers.RepeatedCompositeFieldContainer[TaskSpec]
     def __init__(self, name: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., max_failures: _Optional[int] = ..., hold: bool = ..., allow_pending: bool = ..., open: bool = ..., defaults: _Optional[_Union[TaskSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[TaskSpec, _Mapping]]] = ...) -> None: ...
 
+class ResourceChange(_message.Message):
+    __slots__ = ["added_cpus", "added_disk_bytes", "added_memory_bytes", "added_time_limit", "cpus", "disk_bytes", "memory_bytes", "time_limit"]
+    ADDED_CPUS_FIELD_NUMBER: _ClassVar[int]
+    ADDED_DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
+    ADDED_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    ADDED_TIME_LIMIT_FIELD_NUMBER: _ClassVar[int]
+    CPUS_FIELD_NUMBER: _ClassVar[int]
+    DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
+    MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    TIME_LIMIT_FIELD_NUMBER: _ClassVar[int]
+    added_cpus: float
+    added_disk_bytes: int
+    added_memory_bytes: int
+    added_time_limit: _duration_pb2.Duration
+    cpus: float
+    disk_bytes: int
+    memory_bytes: int
+    time_limit: _duration_pb2.Duration
+    def __init__(self, cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., added_cpus: _Optional[float] = ..., added_memory_bytes: _Optional[int] = ..., added_disk_bytes: _Optional[int] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., added_time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
+
+class ResumeOptions(_message.Message):
+    __slots__ = ["dry_run", "job_id", "rerun"]
+    DRY_RUN_FIELD_NUMBER: _ClassVar[int]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    RERUN_FIELD_NUMBER: _ClassVar[int]
+    dry_run: bool
+    job_id: str
+    rerun: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, job_id: _Optional[str] = ..., rerun: _Optional[_Iterable[str]] = ..., dry_run: bool = ...) -> None: ...
+
+class ResumeReport(_message.Message):
+    __slots__ = ["reasons", "renamed_job_id", "reused_task_count", "run_task_count", "warnings"]
+    REASONS_FIELD_NUMBER: _ClassVar[int]
+    RENAMED_JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    REUSED_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    RUN_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
+    reasons: _containers.RepeatedCompositeFieldContainer[RunReason]
+    renamed_job_id: str
+    reused_task_count: int
+    run_task_count: int
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, reused_task_count: _Optional[int] = ..., run_task_count: _Optional[int] = ..., reasons: _Optional[_Iterable[_Union[RunReason, _Mapping]]] = ..., warnings: _Optional[_Iterable[str]] = ..., renamed_job_id: _Optional[str] = ...) -> None: ...
+
 class RetryPolicy(_message.Message):
     __slots__ = ["delay", "exit_codes", "limit", "reasons"]
     DELAY_FIELD_NUMBER: _ClassVar[int]
@@ -171,6 +221,14 @@ class RetryPolicy(_message.Message):
     limit: int
     reasons: _containers.RepeatedScalarFieldContainer[_common_pb2.FailureReason]
     def __init__(self, limit: _Optional[int] = ..., delay: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., exit_codes: _Optional[_Iterable[int]] = ..., reasons: _Optional[_Iterable[_Union[_common_pb2.FailureReason, str]]] = ...) -> None: ...
+
+class RunReason(_message.Message):
+    __slots__ = ["reason", "task_id"]
+    REASON_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    reason: str
+    task_id: str
+    def __init__(self, task_id: _Optional[str] = ..., reason: _Optional[str] = ...) -> None: ...
 
 class SignalWarning(_message.Message):
     __slots__ = ["lead_time", "signal"]
@@ -205,7 +263,7 @@ class TaskCounts(_message.Message):
     def __init__(self, total: _Optional[int] = ..., pending: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., cancelled: _Optional[int] = ..., blocked: _Optional[int] = ..., dependency_failed: _Optional[int] = ..., not_needed: _Optional[int] = ..., queued: _Optional[int] = ...) -> None: ...
 
 class TaskSpec(_message.Message):
-    __slots__ = ["apart", "apart_by", "append_output", "array", "begin_time", "checkpoint", "command", "constraints", "cpus", "custom_resources", "deadline", "dependencies", "directory", "disk_bytes", "driver", "env", "exclusive", "gpus", "grace_period", "image", "inherited_env", "inputs", "labels", "max_memory_bytes", "memory_bytes", "mounts", "network", "on_node_loss", "outputs", "placement", "priority", "pull", "retry", "shell_command", "stderr_path", "stdin", "stdout_path", "stream_stdin", "task_id", "time_limit", "umask", "uploads", "warning"]
+    __slots__ = ["apart", "apart_by", "append_output", "array", "begin_time", "checkpoint", "command", "constraints", "cpus", "custom_resources", "deadline", "dependencies", "directory", "disk_bytes", "driver", "env", "exclusive", "gpus", "grace_period", "image", "inherited_env", "inputs", "labels", "max_memory_bytes", "memory_bytes", "mounts", "network", "on_node_loss", "outputs", "placement", "priority", "pull", "retry", "secrets", "shell_command", "stderr_path", "stdin", "stdout_path", "stream_stdin", "task_id", "time_limit", "umask", "uploads", "warning"]
     class CustomResourcesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -267,6 +325,7 @@ class TaskSpec(_message.Message):
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
     PULL_FIELD_NUMBER: _ClassVar[int]
     RETRY_FIELD_NUMBER: _ClassVar[int]
+    SECRETS_FIELD_NUMBER: _ClassVar[int]
     SHELL_COMMAND_FIELD_NUMBER: _ClassVar[int]
     STDERR_PATH_FIELD_NUMBER: _ClassVar[int]
     STDIN_FIELD_NUMBER: _ClassVar[int]
@@ -310,6 +369,7 @@ class TaskSpec(_message.Message):
     priority: int
     pull: _common_pb2.PullPolicy
     retry: RetryPolicy
+    secrets: _containers.RepeatedScalarFieldContainer[str]
     shell_command: str
     stderr_path: str
     stdin: bytes
@@ -320,7 +380,7 @@ class TaskSpec(_message.Message):
     umask: int
     uploads: _containers.RepeatedScalarFieldContainer[str]
     warning: SignalWarning
-    def __init__(self, task_id: _Optional[str] = ..., command: _Optional[_Iterable[str]] = ..., shell_command: _Optional[str] = ..., array: _Optional[_Union[ArraySpec, _Mapping]] = ..., dependencies: _Optional[_Iterable[_Union[Dependency, _Mapping]]] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., warning: _Optional[_Union[SignalWarning, _Mapping]] = ..., grace_period: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., deadline: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., priority: _Optional[int] = ..., retry: _Optional[_Union[RetryPolicy, _Mapping]] = ..., on_node_loss: _Optional[_Union[NodeLossAction, str]] = ..., env: _Optional[_Mapping[str, str]] = ..., inherited_env: _Optional[_Mapping[str, str]] = ..., umask: _Optional[int] = ..., directory: _Optional[str] = ..., stdin: _Optional[bytes] = ..., stream_stdin: bool = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., append_output: bool = ..., inputs: _Optional[_Iterable[str]] = ..., uploads: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., checkpoint: _Optional[_Union[CheckpointPolicy, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., placement: _Optional[_Union[_common_pb2.PlacementRule, str]] = ..., exclusive: bool = ..., apart: _Optional[str] = ..., apart_by: _Optional[_Union[FailureDomain, str]] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., mounts: _Optional[_Iterable[_Union[_common_pb2.Mount, _Mapping]]] = ..., network: _Optional[_Union[_common_pb2.NetworkMode, str]] = ..., pull: _Optional[_Union[_common_pb2.PullPolicy, str]] = ..., gpus: _Optional[float] = ...) -> None: ...
+    def __init__(self, task_id: _Optional[str] = ..., command: _Optional[_Iterable[str]] = ..., shell_command: _Optional[str] = ..., array: _Optional[_Union[ArraySpec, _Mapping]] = ..., dependencies: _Optional[_Iterable[_Union[Dependency, _Mapping]]] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., warning: _Optional[_Union[SignalWarning, _Mapping]] = ..., grace_period: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., deadline: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., priority: _Optional[int] = ..., retry: _Optional[_Union[RetryPolicy, _Mapping]] = ..., on_node_loss: _Optional[_Union[NodeLossAction, str]] = ..., env: _Optional[_Mapping[str, str]] = ..., inherited_env: _Optional[_Mapping[str, str]] = ..., secrets: _Optional[_Iterable[str]] = ..., umask: _Optional[int] = ..., directory: _Optional[str] = ..., stdin: _Optional[bytes] = ..., stream_stdin: bool = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., append_output: bool = ..., inputs: _Optional[_Iterable[str]] = ..., uploads: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., checkpoint: _Optional[_Union[CheckpointPolicy, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., placement: _Optional[_Union[_common_pb2.PlacementRule, str]] = ..., exclusive: bool = ..., apart: _Optional[str] = ..., apart_by: _Optional[_Union[FailureDomain, str]] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., mounts: _Optional[_Iterable[_Union[_common_pb2.Mount, _Mapping]]] = ..., network: _Optional[_Union[_common_pb2.NetworkMode, str]] = ..., pull: _Optional[_Union[_common_pb2.PullPolicy, str]] = ..., gpus: _Optional[float] = ...) -> None: ...
 
 class DependencyCondition(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -1,4 +1,5 @@
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
+from reeve_scheduler._api import common_pb2 as _common_pb2
 from reeve_scheduler._api import job_pb2 as _job_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf import descriptor as _descriptor
@@ -8,9 +9,10 @@ from typing import ClassVar as _ClassVar, Iterable as _Iterable, Mapping as _Map
 DESCRIPTOR: _descriptor.FileDescriptor
 
 class AddTasksRequest(_message.Message):
-    __slots__ = ["allow_pending", "defaults", "hold", "job_file", "job_id", "request_id", "tasks"]
+    __slots__ = ["allow_pending", "defaults", "file_options", "hold", "job_file", "job_id", "request_id", "tasks"]
     ALLOW_PENDING_FIELD_NUMBER: _ClassVar[int]
     DEFAULTS_FIELD_NUMBER: _ClassVar[int]
+    FILE_OPTIONS_FIELD_NUMBER: _ClassVar[int]
     HOLD_FIELD_NUMBER: _ClassVar[int]
     JOB_FILE_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
@@ -18,12 +20,13 @@ class AddTasksRequest(_message.Message):
     TASKS_FIELD_NUMBER: _ClassVar[int]
     allow_pending: bool
     defaults: _job_pb2.TaskSpec
+    file_options: JobFileOptions
     hold: bool
     job_file: str
     job_id: str
     request_id: str
     tasks: _containers.RepeatedCompositeFieldContainer[_job_pb2.TaskSpec]
-    def __init__(self, job_id: _Optional[str] = ..., tasks: _Optional[_Iterable[_Union[_job_pb2.TaskSpec, _Mapping]]] = ..., defaults: _Optional[_Union[_job_pb2.TaskSpec, _Mapping]] = ..., hold: bool = ..., allow_pending: bool = ..., job_file: _Optional[str] = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., tasks: _Optional[_Iterable[_Union[_job_pb2.TaskSpec, _Mapping]]] = ..., defaults: _Optional[_Union[_job_pb2.TaskSpec, _Mapping]] = ..., hold: bool = ..., allow_pending: bool = ..., job_file: _Optional[str] = ..., request_id: _Optional[str] = ..., file_options: _Optional[_Union[JobFileOptions, _Mapping]] = ...) -> None: ...
 
 class AddTasksResponse(_message.Message):
     __slots__ = ["job", "task_ids"]
@@ -32,6 +35,14 @@ class AddTasksResponse(_message.Message):
     job: _job_pb2.Job
     task_ids: _containers.RepeatedScalarFieldContainer[str]
     def __init__(self, job: _Optional[_Union[_job_pb2.Job, _Mapping]] = ..., task_ids: _Optional[_Iterable[str]] = ...) -> None: ...
+
+class BatchDeleteJobsRequest(_message.Message):
+    __slots__ = ["forget", "job_ids"]
+    FORGET_FIELD_NUMBER: _ClassVar[int]
+    JOB_IDS_FIELD_NUMBER: _ClassVar[int]
+    forget: bool
+    job_ids: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, job_ids: _Optional[_Iterable[str]] = ..., forget: bool = ...) -> None: ...
 
 class BatchGetJobsResponse(_message.Message):
     __slots__ = ["jobs"]
@@ -52,10 +63,12 @@ class CancelJobRequest(_message.Message):
     def __init__(self, job_id: _Optional[str] = ...) -> None: ...
 
 class ChangeJobsResponse(_message.Message):
-    __slots__ = ["task_count"]
+    __slots__ = ["task_count", "warnings"]
     TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    WARNINGS_FIELD_NUMBER: _ClassVar[int]
     task_count: int
-    def __init__(self, task_count: _Optional[int] = ...) -> None: ...
+    warnings: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, task_count: _Optional[int] = ..., warnings: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class CloseJobRequest(_message.Message):
     __slots__ = ["job_id"]
@@ -64,38 +77,52 @@ class CloseJobRequest(_message.Message):
     def __init__(self, job_id: _Optional[str] = ...) -> None: ...
 
 class CreateJobFromStreamRequest(_message.Message):
-    __slots__ = ["job_id", "last", "request_id", "spec", "tasks"]
+    __slots__ = ["job_id", "last", "request_id", "resume", "spec", "tasks"]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     LAST_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    RESUME_FIELD_NUMBER: _ClassVar[int]
     SPEC_FIELD_NUMBER: _ClassVar[int]
     TASKS_FIELD_NUMBER: _ClassVar[int]
     job_id: str
     last: bool
     request_id: str
+    resume: _job_pb2.ResumeOptions
     spec: _job_pb2.JobSpec
     tasks: _containers.RepeatedCompositeFieldContainer[_job_pb2.TaskSpec]
-    def __init__(self, spec: _Optional[_Union[_job_pb2.JobSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[_job_pb2.TaskSpec, _Mapping]]] = ..., job_id: _Optional[str] = ..., request_id: _Optional[str] = ..., last: bool = ...) -> None: ...
+    def __init__(self, spec: _Optional[_Union[_job_pb2.JobSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[_job_pb2.TaskSpec, _Mapping]]] = ..., job_id: _Optional[str] = ..., request_id: _Optional[str] = ..., last: bool = ..., resume: _Optional[_Union[_job_pb2.ResumeOptions, _Mapping]] = ...) -> None: ...
 
 class CreateJobRequest(_message.Message):
-    __slots__ = ["job_file", "job_id", "request_id", "spec", "submitter"]
+    __slots__ = ["file_options", "job_file", "job_id", "request_id", "resume", "spec", "submitter"]
+    FILE_OPTIONS_FIELD_NUMBER: _ClassVar[int]
     JOB_FILE_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    RESUME_FIELD_NUMBER: _ClassVar[int]
     SPEC_FIELD_NUMBER: _ClassVar[int]
     SUBMITTER_FIELD_NUMBER: _ClassVar[int]
+    file_options: JobFileOptions
     job_file: str
     job_id: str
     request_id: str
+    resume: _job_pb2.ResumeOptions
     spec: _job_pb2.JobSpec
     submitter: Submitter
-    def __init__(self, spec: _Optional[_Union[_job_pb2.JobSpec, _Mapping]] = ..., job_file: _Optional[str] = ..., job_id: _Optional[str] = ..., request_id: _Optional[str] = ..., submitter: _Optional[_Union[Submitter, _Mapping]] = ...) -> None: ...
+    def __init__(self, spec: _Optional[_Union[_job_pb2.JobSpec, _Mapping]] = ..., job_file: _Optional[str] = ..., job_id: _Optional[str] = ..., request_id: _Optional[str] = ..., submitter: _Optional[_Union[Submitter, _Mapping]] = ..., file_options: _Optional[_Union[JobFileOptions, _Mapping]] = ..., resume: _Optional[_Union[_job_pb2.ResumeOptions, _Mapping]] = ...) -> None: ...
 
 class DeleteJobRequest(_message.Message):
-    __slots__ = ["job_id"]
+    __slots__ = ["forget", "job_id"]
+    FORGET_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    forget: bool
     job_id: str
-    def __init__(self, job_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., forget: bool = ...) -> None: ...
+
+class DeleteSecretRequest(_message.Message):
+    __slots__ = ["name"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    def __init__(self, name: _Optional[str] = ...) -> None: ...
 
 class GetJobGraphRequest(_message.Message):
     __slots__ = ["job_id"]
@@ -124,6 +151,36 @@ class HoldJobRequest(_message.Message):
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     job_id: str
     def __init__(self, job_id: _Optional[str] = ...) -> None: ...
+
+class JobFileOptions(_message.Message):
+    __slots__ = ["begin_time", "dependencies", "env", "params", "priority", "secrets"]
+    class EnvEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    class ParamsEntry(_message.Message):
+        __slots__ = ["key", "value"]
+        KEY_FIELD_NUMBER: _ClassVar[int]
+        VALUE_FIELD_NUMBER: _ClassVar[int]
+        key: str
+        value: str
+        def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+    BEGIN_TIME_FIELD_NUMBER: _ClassVar[int]
+    DEPENDENCIES_FIELD_NUMBER: _ClassVar[int]
+    ENV_FIELD_NUMBER: _ClassVar[int]
+    PARAMS_FIELD_NUMBER: _ClassVar[int]
+    PRIORITY_FIELD_NUMBER: _ClassVar[int]
+    SECRETS_FIELD_NUMBER: _ClassVar[int]
+    begin_time: _timestamp_pb2.Timestamp
+    dependencies: _containers.RepeatedCompositeFieldContainer[_job_pb2.Dependency]
+    env: _containers.ScalarMap[str, str]
+    params: _containers.ScalarMap[str, str]
+    priority: int
+    secrets: _containers.RepeatedScalarFieldContainer[str]
+    def __init__(self, params: _Optional[_Mapping[str, str]] = ..., env: _Optional[_Mapping[str, str]] = ..., secrets: _Optional[_Iterable[str]] = ..., priority: _Optional[int] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., dependencies: _Optional[_Iterable[_Union[_job_pb2.Dependency, _Mapping]]] = ...) -> None: ...
 
 class JobGraph(_message.Message):
     __slots__ = ["entries", "omitted_count"]
@@ -154,11 +211,12 @@ class JobStateMap(_message.Message):
     def __init__(self, states: _Optional[str] = ..., task_count: _Optional[int] = ...) -> None: ...
 
 class ListJobsRequest(_message.Message):
-    __slots__ = ["label", "order_by", "page_size", "page_token", "recent", "since", "states", "text", "until", "user"]
+    __slots__ = ["label", "order_by", "page_size", "page_token", "reasons", "recent", "since", "states", "text", "until", "user"]
     LABEL_FIELD_NUMBER: _ClassVar[int]
     ORDER_BY_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
+    REASONS_FIELD_NUMBER: _ClassVar[int]
     RECENT_FIELD_NUMBER: _ClassVar[int]
     SINCE_FIELD_NUMBER: _ClassVar[int]
     STATES_FIELD_NUMBER: _ClassVar[int]
@@ -169,13 +227,14 @@ class ListJobsRequest(_message.Message):
     order_by: str
     page_size: int
     page_token: str
+    reasons: _containers.RepeatedScalarFieldContainer[_common_pb2.FailureReason]
     recent: bool
     since: _timestamp_pb2.Timestamp
     states: _containers.RepeatedScalarFieldContainer[_job_pb2.JobState]
     text: str
     until: _timestamp_pb2.Timestamp
     user: str
-    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., order_by: _Optional[str] = ..., states: _Optional[_Iterable[_Union[_job_pb2.JobState, str]]] = ..., user: _Optional[str] = ..., label: _Optional[str] = ..., text: _Optional[str] = ..., since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., recent: bool = ...) -> None: ...
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., order_by: _Optional[str] = ..., states: _Optional[_Iterable[_Union[_job_pb2.JobState, str]]] = ..., user: _Optional[str] = ..., label: _Optional[str] = ..., text: _Optional[str] = ..., since: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., until: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., recent: bool = ..., reasons: _Optional[_Iterable[_Union[_common_pb2.FailureReason, str]]] = ...) -> None: ...
 
 class ListJobsResponse(_message.Message):
     __slots__ = ["jobs", "next_page_token"]
@@ -185,6 +244,16 @@ class ListJobsResponse(_message.Message):
     next_page_token: str
     def __init__(self, jobs: _Optional[_Iterable[_Union[_job_pb2.Job, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
+class ListSecretsRequest(_message.Message):
+    __slots__ = []
+    def __init__(self) -> None: ...
+
+class ListSecretsResponse(_message.Message):
+    __slots__ = ["secrets"]
+    SECRETS_FIELD_NUMBER: _ClassVar[int]
+    secrets: _containers.RepeatedCompositeFieldContainer[Secret]
+    def __init__(self, secrets: _Optional[_Iterable[_Union[Secret, _Mapping]]] = ...) -> None: ...
+
 class ReleaseJobRequest(_message.Message):
     __slots__ = ["job_id"]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
@@ -192,14 +261,36 @@ class ReleaseJobRequest(_message.Message):
     def __init__(self, job_id: _Optional[str] = ...) -> None: ...
 
 class RetryJobRequest(_message.Message):
-    __slots__ = ["include_cancelled", "job_id", "request_id"]
+    __slots__ = ["change", "include_cancelled", "include_completed", "job_id", "request_id"]
+    CHANGE_FIELD_NUMBER: _ClassVar[int]
     INCLUDE_CANCELLED_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_COMPLETED_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
+    change: _job_pb2.ResourceChange
     include_cancelled: bool
+    include_completed: bool
     job_id: str
     request_id: str
-    def __init__(self, job_id: _Optional[str] = ..., include_cancelled: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., include_cancelled: bool = ..., request_id: _Optional[str] = ..., include_completed: bool = ..., change: _Optional[_Union[_job_pb2.ResourceChange, _Mapping]] = ...) -> None: ...
+
+class Secret(_message.Message):
+    __slots__ = ["name", "unreadable", "update_time"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    UNREADABLE_FIELD_NUMBER: _ClassVar[int]
+    UPDATE_TIME_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    unreadable: bool
+    update_time: _timestamp_pb2.Timestamp
+    def __init__(self, name: _Optional[str] = ..., update_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., unreadable: bool = ...) -> None: ...
+
+class SetSecretRequest(_message.Message):
+    __slots__ = ["name", "value"]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    VALUE_FIELD_NUMBER: _ClassVar[int]
+    name: str
+    value: str
+    def __init__(self, name: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
 
 class Submitter(_message.Message):
     __slots__ = ["directory", "env", "umask", "uploads"]

@@ -90,18 +90,20 @@ class ListImagesResponse(_message.Message):
     def __init__(self, images: _Optional[_Iterable[_Union[Image, _Mapping]]] = ..., next_page_token: _Optional[str] = ...) -> None: ...
 
 class ListNodesRequest(_message.Message):
-    __slots__ = ["order_by", "page_size", "page_token", "rack", "states"]
+    __slots__ = ["loads", "order_by", "page_size", "page_token", "rack", "states"]
+    LOADS_FIELD_NUMBER: _ClassVar[int]
     ORDER_BY_FIELD_NUMBER: _ClassVar[int]
     PAGE_SIZE_FIELD_NUMBER: _ClassVar[int]
     PAGE_TOKEN_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
     STATES_FIELD_NUMBER: _ClassVar[int]
+    loads: bool
     order_by: str
     page_size: int
     page_token: str
     rack: str
     states: _containers.RepeatedScalarFieldContainer[NodeState]
-    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., order_by: _Optional[str] = ..., states: _Optional[_Iterable[_Union[NodeState, str]]] = ..., rack: _Optional[str] = ...) -> None: ...
+    def __init__(self, page_size: _Optional[int] = ..., page_token: _Optional[str] = ..., order_by: _Optional[str] = ..., states: _Optional[_Iterable[_Union[NodeState, str]]] = ..., rack: _Optional[str] = ..., loads: bool = ...) -> None: ...
 
 class ListNodesResponse(_message.Message):
     __slots__ = ["next_page_token", "nodes"]
@@ -158,7 +160,7 @@ class MoveRackResponse(_message.Message):
     def __init__(self, moved: bool = ...) -> None: ...
 
 class Node(_message.Message):
-    __slots__ = ["address", "attributes", "custom_resources", "data", "drain_deadline_time", "drained", "free", "free_custom_resources", "free_gpus", "name", "problem", "rack", "running_task_count", "state", "total", "usage"]
+    __slots__ = ["address", "attributes", "custom_resources", "data", "drain_deadline_time", "drained", "free", "free_custom_resources", "free_gpus", "loads", "name", "problem", "rack", "running_task_count", "state", "total", "usage"]
     class AttributesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -189,6 +191,7 @@ class Node(_message.Message):
     FREE_CUSTOM_RESOURCES_FIELD_NUMBER: _ClassVar[int]
     FREE_FIELD_NUMBER: _ClassVar[int]
     FREE_GPUS_FIELD_NUMBER: _ClassVar[int]
+    LOADS_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
@@ -205,6 +208,7 @@ class Node(_message.Message):
     free: _common_pb2.Resources
     free_custom_resources: _containers.ScalarMap[str, int]
     free_gpus: float
+    loads: _containers.RepeatedCompositeFieldContainer[NodeLoad]
     name: str
     problem: str
     rack: str
@@ -212,7 +216,7 @@ class Node(_message.Message):
     state: NodeState
     total: _common_pb2.Resources
     usage: NodeUsage
-    def __init__(self, name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[NodeState, str]] = ..., problem: _Optional[str] = ..., drained: bool = ..., drain_deadline_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., running_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., address: _Optional[str] = ..., usage: _Optional[_Union[NodeUsage, _Mapping]] = ..., data: _Optional[_Union[NodeDataStats, _Mapping]] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., free_custom_resources: _Optional[_Mapping[str, int]] = ..., free_gpus: _Optional[float] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[NodeState, str]] = ..., problem: _Optional[str] = ..., drained: bool = ..., drain_deadline_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., running_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., address: _Optional[str] = ..., usage: _Optional[_Union[NodeUsage, _Mapping]] = ..., data: _Optional[_Union[NodeDataStats, _Mapping]] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., free_custom_resources: _Optional[_Mapping[str, int]] = ..., free_gpus: _Optional[float] = ..., loads: _Optional[_Iterable[_Union[NodeLoad, _Mapping]]] = ...) -> None: ...
 
 class NodeDataStats(_message.Message):
     __slots__ = ["cached_bytes", "fetched_bytes", "file_count", "local_bytes", "served_bytes", "stored_bytes"]
@@ -229,6 +233,18 @@ class NodeDataStats(_message.Message):
     served_bytes: int
     stored_bytes: int
     def __init__(self, file_count: _Optional[int] = ..., stored_bytes: _Optional[int] = ..., cached_bytes: _Optional[int] = ..., local_bytes: _Optional[int] = ..., fetched_bytes: _Optional[int] = ..., served_bytes: _Optional[int] = ...) -> None: ...
+
+class NodeLoad(_message.Message):
+    __slots__ = ["cpus", "framework_id", "task_count", "user"]
+    CPUS_FIELD_NUMBER: _ClassVar[int]
+    FRAMEWORK_ID_FIELD_NUMBER: _ClassVar[int]
+    TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
+    USER_FIELD_NUMBER: _ClassVar[int]
+    cpus: float
+    framework_id: str
+    task_count: int
+    user: str
+    def __init__(self, framework_id: _Optional[str] = ..., user: _Optional[str] = ..., task_count: _Optional[int] = ..., cpus: _Optional[float] = ...) -> None: ...
 
 class NodeUsage(_message.Message):
     __slots__ = ["cpu_pressure", "cpus", "disk_available_bytes", "io_pressure", "load", "memory_bytes", "memory_pressure", "receive_byte_rate", "send_byte_rate"]

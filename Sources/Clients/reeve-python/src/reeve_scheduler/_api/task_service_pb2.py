@@ -11,13 +11,15 @@ from google.protobuf import symbol_database as _symbol_database
 _sym_db = _symbol_database.Default()
 
 
+from google.protobuf import duration_pb2 as google_dot_protobuf_dot_duration__pb2
 from google.protobuf import timestamp_pb2 as google_dot_protobuf_dot_timestamp__pb2
 from reeve_scheduler._api import common_pb2 as reeve__scheduler_dot___api_dot_common__pb2
 from reeve_scheduler._api import http_pb2 as reeve__scheduler_dot___api_dot_http__pb2
+from reeve_scheduler._api import job_pb2 as reeve__scheduler_dot___api_dot_job__pb2
 from reeve_scheduler._api import task_pb2 as reeve__scheduler_dot___api_dot_task__pb2
 
 
-DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\'reeve_scheduler/_api/task_service.proto\x12\x13reeve_scheduler.api\x1a\x1fgoogle/protobuf/timestamp.proto\x1a!reeve_scheduler/_api/common.proto\x1a\x1freeve_scheduler/_api/http.proto\x1a\x1freeve_scheduler/_api/task.proto\"1\n\x0eGetTaskRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\"\xab\x03\n\x10ListTasksRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\x12.\n\x06states\x18\x03 \x03(\x0e\x32\x1e.reeve_scheduler.api.TaskState\x12\x33\n\x07reasons\x18\x04 \x03(\x0e\x32\".reeve_scheduler.api.FailureReason\x12\x0c\n\x04node\x18\x05 \x01(\t\x12\x0c\n\x04user\x18\x06 \x01(\t\x12\r\n\x05label\x18\x07 \x01(\t\x12\x0c\n\x04text\x18\x08 \x01(\t\x12)\n\x05since\x18\t \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12)\n\x05until\x18\n \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x17\n\x0finclude_details\x18\x0b \x01(\x08\x12\x10\n\x08order_by\x18\x0c \x01(\t\x12\x11\n\tpage_size\x18\r \x01(\x05\x12\x12\n\npage_token\x18\x0e \x01(\t\x12\x16\n\x0estart_position\x18\x0f \x01(\x05\x12\x18\n\x10include_settings\x18\x10 \x01(\x08\"V\n\x11ListTasksResponse\x12(\n\x05tasks\x18\x01 \x03(\x0b\x32\x19.reeve_scheduler.api.Task\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"}\n\x11WatchTasksRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\x12.\n\x06states\x18\x03 \x03(\x0e\x32\x1e.reeve_scheduler.api.TaskState\x12\x17\n\x0finclude_details\x18\x04 \x01(\x08\">\n\x12WatchTasksResponse\x12(\n\x05tasks\x18\x01 \x03(\x0b\x32\x19.reeve_scheduler.api.Task\"\xb0\x01\n\x11StreamLogsRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\x12.\n\x06stream\x18\x03 \x01(\x0e\x32\x1e.reeve_scheduler.api.LogStream\x12\x0e\n\x06\x66ollow\x18\x04 \x01(\x08\x12\x12\n\ntail_lines\x18\x05 \x01(\x05\x12\x12\n\nattempt_id\x18\x06 \x01(\t\x12\x12\n\ntail_bytes\x18\x07 \x01(\x03\"\xfa\x01\n\x12StreamLogsResponse\x12\x0c\n\x04\x64\x61ta\x18\x01 \x01(\x0c\x12.\n\x06stream\x18\x02 \x01(\x0e\x32\x1e.reeve_scheduler.api.LogStream\x12\x12\n\nattempt_id\x18\x03 \x01(\t\x12\x0e\n\x06offset\x18\x04 \x01(\x03\x12\'\n\x04task\x18\x05 \x01(\x0b\x32\x19.reeve_scheduler.api.Task\x12\x0f\n\x07warning\x18\x06 \x01(\t\x12\x12\n\nsize_bytes\x18\x07 \x01(\x03\x12\x34\n\rwarning_error\x18\x08 \x01(\x0b\x32\x1d.reeve_scheduler.api.ApiError\"5\n\x12\x45xplainTaskRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\"\xd6\x02\n\x11ResizeTaskRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\x12\x0e\n\x04\x63pus\x18\x03 \x01(\x01H\x00\x12\x16\n\x0cmemory_bytes\x18\x04 \x01(\x03H\x01\x12\x14\n\ndisk_bytes\x18\x05 \x01(\x03H\x02\x12\x14\n\nadded_cpus\x18\x06 \x01(\x01H\x03\x12\x1c\n\x12\x61\x64\x64\x65\x64_memory_bytes\x18\x07 \x01(\x03H\x04\x12\x1a\n\x10\x61\x64\x64\x65\x64_disk_bytes\x18\x08 \x01(\x03H\x05\x42\x0f\n\roptional_cpusB\x17\n\x15optional_memory_bytesB\x15\n\x13optional_disk_bytesB\x15\n\x13optional_added_cpusB\x1d\n\x1boptional_added_memory_bytesB\x1b\n\x19optional_added_disk_bytes\"G\n\x12ResizeTaskResponse\x12\x31\n\tresources\x18\x01 \x01(\x0b\x32\x1e.reeve_scheduler.api.Resources\"{\n\x0cTaskSelector\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\x12-\n\x05state\x18\x03 \x01(\x0e\x32\x1e.reeve_scheduler.api.TaskState\x12\r\n\x05label\x18\x04 \x01(\t\x12\x0c\n\x04user\x18\x05 \x01(\t\"J\n\x12\x43\x61ncelTasksRequest\x12\x34\n\tselectors\x18\x01 \x03(\x0b\x32!.reeve_scheduler.api.TaskSelector\"x\n\x11RetryTasksRequest\x12\x34\n\tselectors\x18\x01 \x03(\x0b\x32!.reeve_scheduler.api.TaskSelector\x12\x19\n\x11include_cancelled\x18\x02 \x01(\x08\x12\x12\n\nrequest_id\x18\x03 \x01(\t\"H\n\x10HoldTasksRequest\x12\x34\n\tselectors\x18\x01 \x03(\x0b\x32!.reeve_scheduler.api.TaskSelector\"K\n\x13ReleaseTasksRequest\x12\x34\n\tselectors\x18\x01 \x03(\x0b\x32!.reeve_scheduler.api.TaskSelector\"s\n\x12UpdateTasksRequest\x12\x34\n\tselectors\x18\x01 \x03(\x0b\x32!.reeve_scheduler.api.TaskSelector\x12\x12\n\x08priority\x18\x02 \x01(\x05H\x00\x42\x13\n\x11optional_priority\",\n\x13\x43hangeTasksResponse\x12\x15\n\rchanged_count\x18\x01 \x01(\x05*U\n\tLogStream\x12\x1a\n\x16LOG_STREAM_UNSPECIFIED\x10\x00\x12\x15\n\x11LOG_STREAM_STDOUT\x10\x01\x12\x15\n\x11LOG_STREAM_STDERR\x10\x02\x62\x06proto3')
+DESCRIPTOR = _descriptor_pool.Default().AddSerializedFile(b'\n\'reeve_scheduler/_api/task_service.proto\x12\x13reeve_scheduler.api\x1a\x1egoogle/protobuf/duration.proto\x1a\x1fgoogle/protobuf/timestamp.proto\x1a!reeve_scheduler/_api/common.proto\x1a\x1freeve_scheduler/_api/http.proto\x1a\x1ereeve_scheduler/_api/job.proto\x1a\x1freeve_scheduler/_api/task.proto\"1\n\x0eGetTaskRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\"\xab\x03\n\x10ListTasksRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\x12.\n\x06states\x18\x03 \x03(\x0e\x32\x1e.reeve_scheduler.api.TaskState\x12\x33\n\x07reasons\x18\x04 \x03(\x0e\x32\".reeve_scheduler.api.FailureReason\x12\x0c\n\x04node\x18\x05 \x01(\t\x12\x0c\n\x04user\x18\x06 \x01(\t\x12\r\n\x05label\x18\x07 \x01(\t\x12\x0c\n\x04text\x18\x08 \x01(\t\x12)\n\x05since\x18\t \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12)\n\x05until\x18\n \x01(\x0b\x32\x1a.google.protobuf.Timestamp\x12\x17\n\x0finclude_details\x18\x0b \x01(\x08\x12\x10\n\x08order_by\x18\x0c \x01(\t\x12\x11\n\tpage_size\x18\r \x01(\x05\x12\x12\n\npage_token\x18\x0e \x01(\t\x12\x16\n\x0estart_position\x18\x0f \x01(\x05\x12\x18\n\x10include_settings\x18\x10 \x01(\x08\"V\n\x11ListTasksResponse\x12(\n\x05tasks\x18\x01 \x03(\x0b\x32\x19.reeve_scheduler.api.Task\x12\x17\n\x0fnext_page_token\x18\x02 \x01(\t\"}\n\x11WatchTasksRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\x12.\n\x06states\x18\x03 \x03(\x0e\x32\x1e.reeve_scheduler.api.TaskState\x12\x17\n\x0finclude_details\x18\x04 \x01(\x08\">\n\x12WatchTasksResponse\x12(\n\x05tasks\x18\x01 \x03(\x0b\x32\x19.reeve_scheduler.api.Task\"\xb0\x01\n\x11StreamLogsRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\x12.\n\x06stream\x18\x03 \x01(\x0e\x32\x1e.reeve_scheduler.api.LogStream\x12\x0e\n\x06\x66ollow\x18\x04 \x01(\x08\x12\x12\n\ntail_lines\x18\x05 \x01(\x05\x12\x12\n\nattempt_id\x18\x06 \x01(\t\x12\x12\n\ntail_bytes\x18\x07 \x01(\x03\"\xfa\x01\n\x12StreamLogsResponse\x12\x0c\n\x04\x64\x61ta\x18\x01 \x01(\x0c\x12.\n\x06stream\x18\x02 \x01(\x0e\x32\x1e.reeve_scheduler.api.LogStream\x12\x12\n\nattempt_id\x18\x03 \x01(\t\x12\x0e\n\x06offset\x18\x04 \x01(\x03\x12\'\n\x04task\x18\x05 \x01(\x0b\x32\x19.reeve_scheduler.api.Task\x12\x0f\n\x07warning\x18\x06 \x01(\t\x12\x12\n\nsize_bytes\x18\x07 \x01(\x03\x12\x34\n\rwarning_error\x18\x08 \x01(\x0b\x32\x1d.reeve_scheduler.api.ApiError\"5\n\x12\x45xplainTaskRequest\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\"~\n\x12ResizeTasksRequest\x12\x33\n\x08selector\x18\x01 \x01(\x0b\x32!.reeve_scheduler.api.TaskSelector\x12\x33\n\x06\x63hange\x18\x02 \x01(\x0b\x32#.reeve_scheduler.api.ResourceChange\"\x8e\x01\n\x13ResizeTasksResponse\x12\x15\n\rchanged_count\x18\x01 \x01(\x05\x12\x31\n\tresources\x18\x02 \x01(\x0b\x32\x1e.reeve_scheduler.api.Resources\x12-\n\ntime_limit\x18\x03 \x01(\x0b\x32\x19.google.protobuf.Duration\"{\n\x0cTaskSelector\x12\x0e\n\x06job_id\x18\x01 \x01(\t\x12\x0f\n\x07task_id\x18\x02 \x01(\t\x12-\n\x05state\x18\x03 \x01(\x0e\x32\x1e.reeve_scheduler.api.TaskState\x12\r\n\x05label\x18\x04 \x01(\t\x12\x0c\n\x04user\x18\x05 \x01(\t\"J\n\x12\x43\x61ncelTasksRequest\x12\x34\n\tselectors\x18\x01 \x03(\x0b\x32!.reeve_scheduler.api.TaskSelector\"\xc8\x01\n\x11RetryTasksRequest\x12\x34\n\tselectors\x18\x01 \x03(\x0b\x32!.reeve_scheduler.api.TaskSelector\x12\x19\n\x11include_cancelled\x18\x02 \x01(\x08\x12\x12\n\nrequest_id\x18\x03 \x01(\t\x12\x19\n\x11include_completed\x18\x04 \x01(\x08\x12\x33\n\x06\x63hange\x18\x05 \x01(\x0b\x32#.reeve_scheduler.api.ResourceChange\"H\n\x10HoldTasksRequest\x12\x34\n\tselectors\x18\x01 \x03(\x0b\x32!.reeve_scheduler.api.TaskSelector\"K\n\x13ReleaseTasksRequest\x12\x34\n\tselectors\x18\x01 \x03(\x0b\x32!.reeve_scheduler.api.TaskSelector\"s\n\x12UpdateTasksRequest\x12\x34\n\tselectors\x18\x01 \x03(\x0b\x32!.reeve_scheduler.api.TaskSelector\x12\x12\n\x08priority\x18\x02 \x01(\x05H\x00\x42\x13\n\x11optional_priority\",\n\x13\x43hangeTasksResponse\x12\x15\n\rchanged_count\x18\x01 \x01(\x05*U\n\tLogStream\x12\x1a\n\x16LOG_STREAM_UNSPECIFIED\x10\x00\x12\x15\n\x11LOG_STREAM_STDOUT\x10\x01\x12\x15\n\x11LOG_STREAM_STDERR\x10\x02\x62\x06proto3')
 
 _builder.BuildMessageAndEnumDescriptors(DESCRIPTOR, globals())
 _builder.BuildTopDescriptorsAndMessages(DESCRIPTOR, 'reeve_scheduler._api.task_service_pb2', globals())
@@ -26,31 +28,31 @@ if _descriptor._USE_C_DESCRIPTORS == False:
   DESCRIPTOR._options = None
   _LOGSTREAM._serialized_start=2500
   _LOGSTREAM._serialized_end=2585
-  _GETTASKREQUEST._serialized_start=198
-  _GETTASKREQUEST._serialized_end=247
-  _LISTTASKSREQUEST._serialized_start=250
-  _LISTTASKSREQUEST._serialized_end=677
-  _LISTTASKSRESPONSE._serialized_start=679
-  _LISTTASKSRESPONSE._serialized_end=765
-  _WATCHTASKSREQUEST._serialized_start=767
-  _WATCHTASKSREQUEST._serialized_end=892
-  _WATCHTASKSRESPONSE._serialized_start=894
-  _WATCHTASKSRESPONSE._serialized_end=956
-  _STREAMLOGSREQUEST._serialized_start=959
-  _STREAMLOGSREQUEST._serialized_end=1135
-  _STREAMLOGSRESPONSE._serialized_start=1138
-  _STREAMLOGSRESPONSE._serialized_end=1388
-  _EXPLAINTASKREQUEST._serialized_start=1390
-  _EXPLAINTASKREQUEST._serialized_end=1443
-  _RESIZETASKREQUEST._serialized_start=1446
-  _RESIZETASKREQUEST._serialized_end=1788
-  _RESIZETASKRESPONSE._serialized_start=1790
-  _RESIZETASKRESPONSE._serialized_end=1861
-  _TASKSELECTOR._serialized_start=1863
-  _TASKSELECTOR._serialized_end=1986
-  _CANCELTASKSREQUEST._serialized_start=1988
-  _CANCELTASKSREQUEST._serialized_end=2062
-  _RETRYTASKSREQUEST._serialized_start=2064
+  _GETTASKREQUEST._serialized_start=262
+  _GETTASKREQUEST._serialized_end=311
+  _LISTTASKSREQUEST._serialized_start=314
+  _LISTTASKSREQUEST._serialized_end=741
+  _LISTTASKSRESPONSE._serialized_start=743
+  _LISTTASKSRESPONSE._serialized_end=829
+  _WATCHTASKSREQUEST._serialized_start=831
+  _WATCHTASKSREQUEST._serialized_end=956
+  _WATCHTASKSRESPONSE._serialized_start=958
+  _WATCHTASKSRESPONSE._serialized_end=1020
+  _STREAMLOGSREQUEST._serialized_start=1023
+  _STREAMLOGSREQUEST._serialized_end=1199
+  _STREAMLOGSRESPONSE._serialized_start=1202
+  _STREAMLOGSRESPONSE._serialized_end=1452
+  _EXPLAINTASKREQUEST._serialized_start=1454
+  _EXPLAINTASKREQUEST._serialized_end=1507
+  _RESIZETASKSREQUEST._serialized_start=1509
+  _RESIZETASKSREQUEST._serialized_end=1635
+  _RESIZETASKSRESPONSE._serialized_start=1638
+  _RESIZETASKSRESPONSE._serialized_end=1780
+  _TASKSELECTOR._serialized_start=1782
+  _TASKSELECTOR._serialized_end=1905
+  _CANCELTASKSREQUEST._serialized_start=1907
+  _CANCELTASKSREQUEST._serialized_end=1981
+  _RETRYTASKSREQUEST._serialized_start=1984
   _RETRYTASKSREQUEST._serialized_end=2184
   _HOLDTASKSREQUEST._serialized_start=2186
   _HOLDTASKSREQUEST._serialized_end=2258

@@ -1,6 +1,8 @@
+from google.protobuf import duration_pb2 as _duration_pb2
 from google.protobuf import timestamp_pb2 as _timestamp_pb2
 from reeve_scheduler._api import common_pb2 as _common_pb2
 from reeve_scheduler._api import http_pb2 as _http_pb2
+from reeve_scheduler._api import job_pb2 as _job_pb2
 from reeve_scheduler._api import task_pb2 as _task_pb2
 from google.protobuf.internal import containers as _containers
 from google.protobuf.internal import enum_type_wrapper as _enum_type_wrapper
@@ -97,41 +99,37 @@ class ReleaseTasksRequest(_message.Message):
     selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
     def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ...) -> None: ...
 
-class ResizeTaskRequest(_message.Message):
-    __slots__ = ["added_cpus", "added_disk_bytes", "added_memory_bytes", "cpus", "disk_bytes", "job_id", "memory_bytes", "task_id"]
-    ADDED_CPUS_FIELD_NUMBER: _ClassVar[int]
-    ADDED_DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
-    ADDED_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
-    CPUS_FIELD_NUMBER: _ClassVar[int]
-    DISK_BYTES_FIELD_NUMBER: _ClassVar[int]
-    JOB_ID_FIELD_NUMBER: _ClassVar[int]
-    MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
-    TASK_ID_FIELD_NUMBER: _ClassVar[int]
-    added_cpus: float
-    added_disk_bytes: int
-    added_memory_bytes: int
-    cpus: float
-    disk_bytes: int
-    job_id: str
-    memory_bytes: int
-    task_id: str
-    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., added_cpus: _Optional[float] = ..., added_memory_bytes: _Optional[int] = ..., added_disk_bytes: _Optional[int] = ...) -> None: ...
+class ResizeTasksRequest(_message.Message):
+    __slots__ = ["change", "selector"]
+    CHANGE_FIELD_NUMBER: _ClassVar[int]
+    SELECTOR_FIELD_NUMBER: _ClassVar[int]
+    change: _job_pb2.ResourceChange
+    selector: TaskSelector
+    def __init__(self, selector: _Optional[_Union[TaskSelector, _Mapping]] = ..., change: _Optional[_Union[_job_pb2.ResourceChange, _Mapping]] = ...) -> None: ...
 
-class ResizeTaskResponse(_message.Message):
-    __slots__ = ["resources"]
+class ResizeTasksResponse(_message.Message):
+    __slots__ = ["changed_count", "resources", "time_limit"]
+    CHANGED_COUNT_FIELD_NUMBER: _ClassVar[int]
     RESOURCES_FIELD_NUMBER: _ClassVar[int]
+    TIME_LIMIT_FIELD_NUMBER: _ClassVar[int]
+    changed_count: int
     resources: _common_pb2.Resources
-    def __init__(self, resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ...) -> None: ...
+    time_limit: _duration_pb2.Duration
+    def __init__(self, changed_count: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ...) -> None: ...
 
 class RetryTasksRequest(_message.Message):
-    __slots__ = ["include_cancelled", "request_id", "selectors"]
+    __slots__ = ["change", "include_cancelled", "include_completed", "request_id", "selectors"]
+    CHANGE_FIELD_NUMBER: _ClassVar[int]
     INCLUDE_CANCELLED_FIELD_NUMBER: _ClassVar[int]
+    INCLUDE_COMPLETED_FIELD_NUMBER: _ClassVar[int]
     REQUEST_ID_FIELD_NUMBER: _ClassVar[int]
     SELECTORS_FIELD_NUMBER: _ClassVar[int]
+    change: _job_pb2.ResourceChange
     include_cancelled: bool
+    include_completed: bool
     request_id: str
     selectors: _containers.RepeatedCompositeFieldContainer[TaskSelector]
-    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., include_cancelled: bool = ..., request_id: _Optional[str] = ...) -> None: ...
+    def __init__(self, selectors: _Optional[_Iterable[_Union[TaskSelector, _Mapping]]] = ..., include_cancelled: bool = ..., request_id: _Optional[str] = ..., include_completed: bool = ..., change: _Optional[_Union[_job_pb2.ResourceChange, _Mapping]] = ...) -> None: ...
 
 class StreamLogsRequest(_message.Message):
     __slots__ = ["attempt_id", "follow", "job_id", "stream", "tail_bytes", "tail_lines", "task_id"]

@@ -24,14 +24,16 @@ class PublishFiles(_message.Message):
     def __init__(self, paths: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class ResourceChange(_message.Message):
-    __slots__ = ["cpu_millis", "disk", "memory"]
+    __slots__ = ["cpu_millis", "disk", "memory", "time_micros"]
     CPU_MILLIS_FIELD_NUMBER: _ClassVar[int]
     DISK_FIELD_NUMBER: _ClassVar[int]
     MEMORY_FIELD_NUMBER: _ClassVar[int]
+    TIME_MICROS_FIELD_NUMBER: _ClassVar[int]
     cpu_millis: AmountChange
     disk: AmountChange
     memory: AmountChange
-    def __init__(self, cpu_millis: _Optional[_Union[AmountChange, _Mapping]] = ..., memory: _Optional[_Union[AmountChange, _Mapping]] = ..., disk: _Optional[_Union[AmountChange, _Mapping]] = ...) -> None: ...
+    time_micros: AmountChange
+    def __init__(self, cpu_millis: _Optional[_Union[AmountChange, _Mapping]] = ..., memory: _Optional[_Union[AmountChange, _Mapping]] = ..., disk: _Optional[_Union[AmountChange, _Mapping]] = ..., time_micros: _Optional[_Union[AmountChange, _Mapping]] = ...) -> None: ...
 
 class Resources(_message.Message):
     __slots__ = ["cpu_millis", "disk", "memory"]

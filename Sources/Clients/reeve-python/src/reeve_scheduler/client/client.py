@@ -3,7 +3,7 @@
 import math
 import os
 import uuid
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from datetime import datetime
 from pathlib import Path
 from typing import Any, Literal, Self, TypeVar, Unpack
@@ -19,6 +19,7 @@ from . import spec, submission
 from .connection import Connection
 from .files import Sandbox, TaskFile
 from .logs import LogReader
+from .resizing import Resize, encode_change
 from .spec import Command, Dependencies, FilePath, JobSettings, Settings, Target, TaskSpec, Time
 from .status import Job, Node, TaskStatus, decode_job, decode_node, decode_task, encode_word, encode_words
 from .upload import send_directory
@@ -87,14 +88,33 @@ class Client:
         method, request = submission.create_job(self._connection, tasks, spec.given(settings))
         return decode_job(self._connection.call(method, request, job_pb2.Job))
 
-    def submit_file(self, path: FilePath, *, id: str = "", upload: FilePath | None = None) -> Job:
+    def submit_file(
+        self,
+        path: FilePath,
+        *,
+        id: str = "",
+        upload: FilePath | None = None,
+        params: Mapping[str, object] | None = None,
+        env: Mapping[str, object] | None = None,
+        secrets: Sequence[str] | None = None,
+        priority: int | None = None,
+        begin_time: datetime | None = None,
+        after: Dependencies = (),
+        resume: Target | spec.Resume | None = None,
+    ) -> Job:
         """Submits a job file in YAML or JSON, like `reeve submit -f`.
 
-        `JobSettings` describes `id` and `upload`. Raises `OSError` if a file can't be read.
+        `params` has values or lists for the file's parameters. `after` names jobs or tasks that the job waits for.
+        `JobSettings` describes the other settings, which take precedence over the file.
+        Raises `OSError` if a file can't be read.
         """
-        text = Path(path).read_text(encoding="utf-8")
-        uploads = [] if upload is None else send_directory(self._connection, upload)
+        text = Path(path).read_bytes().decode()
+        settings = {"env": env, "secrets": secrets, "priority": priority, "begin_time": begin_time}
+        options = spec.encode_file_options(params or {}, after, settings)
+        uploads = [] if upload is None else send_directory(self._connection, upload, text.encode())
         request = submission.create_job_from_file(text, id, uploads)
+        request.file_options.CopyFrom(options)
+        request.MergeFrom(jobs_pb.CreateJobRequest(resume=submission.encode_resume(resume)))
         return decode_job(self._connection.call("JobService/CreateJob", request, job_pb2.Job))
 
     def add_tasks(
@@ -233,6 +253,8 @@ class Client:
         self,
         *,
         state: str | Iterable[str] = (),
+        reason: str | Iterable[str] = (),
+        name: str = "",
         user: str = "",
         label: str = "",
         since: datetime | None = None,
@@ -242,11 +264,17 @@ class Client:
         """Yields the jobs that match all filters, the newest first. It fetches them page by page.
 
         `label` is "key=value". `since` and `until` limit the time of submission. `order_by` is "create_time" or
-        "end_time", optionally followed by " desc".
+        "end_time", optionally followed by " desc". `name` is a part of the ID or name. `reason` selects jobs in which
+        a task has ended for it, such as "out-of-memory".
         """
-        states = encode_words(job_pb2.JobState, state, "state")
         request = jobs_pb.ListJobsRequest(
-            states=states, user=user, label=label, order_by=order_by, **_period(since, until)
+            states=encode_words(job_pb2.JobState, state, "state"),
+            reasons=encode_words(common_pb2.FailureReason, reason, "reason"),
+            text=name,
+            user=user,
+            label=label,
+            order_by=order_by,
+            **_period(since, until),
         )
         for page in self._pages("JobService/ListJobs", request, jobs_pb.ListJobsResponse):
             yield from map(decode_job, page.jobs)
@@ -295,10 +323,22 @@ class Client:
         """Cancels jobs or tasks, and returns the number of affected tasks. Running tasks get their grace period."""
         return self._change("CancelTasks", tasks_pb.CancelTasksRequest(), targets)
 
-    def retry(self, *targets: Target, cancelled: bool = False) -> int:
-        """Runs failed tasks again, and with `cancelled` also cancelled ones. Returns their number."""
-        request = tasks_pb.RetryTasksRequest(include_cancelled=cancelled, request_id=uuid.uuid4().hex)
+    def retry(
+        self, *targets: Target, cancelled: bool = False, completed: bool = False, **amounts: Unpack[Resize]
+    ) -> int:
+        """Runs failed tasks again, and optionally cancelled and completed ones. Returns their number.
+
+        Amounts such as `memory="8GiB"` apply to all of them, except those that never ran because of a dependency.
+        """
+        request = tasks_pb.RetryTasksRequest(change=encode_change(amounts), request_id=uuid.uuid4().hex)
+        request.include_cancelled, request.include_completed = cancelled, completed
         return self._change("RetryTasks", request, targets)
+
+    def resize(self, target: Target, **amounts: Unpack[Resize]) -> int:
+        """Sets the resources or the time limit of pending and running tasks, and returns their number."""
+        request = tasks_pb.ResizeTasksRequest(change=encode_change(amounts))
+        request.selector.job_id, request.selector.task_id = spec.split(target)
+        return self._connection.call("TaskService/ResizeTasks", request, tasks_pb.ResizeTasksResponse).changed_count
 
     def hold(self, *targets: Target) -> int:
         """Keeps pending tasks from starting, and returns their number."""
@@ -312,9 +352,24 @@ class Client:
         """Changes the priority of tasks that haven't ended, and returns their number."""
         return self._change("UpdateTasks", tasks_pb.UpdateTasksRequest(priority=priority), targets)
 
-    def delete(self, job: Target) -> None:
-        """Deletes the output and files of an ended job on all nodes. The job stays in the lists."""
-        self._connection.call("JobService/DeleteJob", jobs_pb.DeleteJobRequest(job_id=_job_id(job)), job_pb2.Job)
+    def delete(self, job: Target, *, forget: bool = False) -> None:
+        """Deletes the output and files of an ended job on all nodes. With `forget`, it also leaves the lists."""
+        request = jobs_pb.DeleteJobRequest(job_id=_job_id(job), forget=forget)
+        self._connection.call("JobService/DeleteJob", request, job_pb2.Job)
+
+    def set_secret(self, name: str, value: str) -> None:
+        """Stores a value of up to 16 KiB, or replaces it. Your tasks get it as a variable with `secrets=[name]`."""
+        self._connection.call("JobService/SetSecret", jobs_pb.SetSecretRequest(name=name, value=value), jobs_pb.Secret)
+
+    def secrets(self) -> list[str]:
+        """Returns the sorted names of your secrets. No method returns their values."""
+        request = jobs_pb.ListSecretsRequest()
+        response = self._connection.call("JobService/ListSecrets", request, jobs_pb.ListSecretsResponse)
+        return [secret.name for secret in response.secrets]
+
+    def remove_secret(self, name: str) -> None:
+        """Removes a secret. Pending tasks that need it fail at their start."""
+        self._connection.call("JobService/DeleteSecret", jobs_pb.DeleteSecretRequest(name=name), jobs_pb.Secret)
 
     def _change(self, method: str, request: Any, targets: Iterable[Target]) -> int:
         request.selectors.extend(

@@ -15,7 +15,7 @@ from google.protobuf.message import Message
 from ..cluster import Cluster
 from ..errors import ReeveError, parse_status
 from ..login import Login
-from ..stream import open_channel
+from ..masters import Masters
 
 log = logging.getLogger("reeve")
 
@@ -24,11 +24,12 @@ M = TypeVar("M", bound=Message)
 # A suspended master keeps its connections open. Pings detect it, so that the client moves to the next one.
 _OPTIONS = [
     ("grpc.keepalive_time_ms", 3_000),
-    ("grpc.keepalive_timeout_ms", 10_000),
-    ("grpc.http2.ping_timeout_ms", 10_000),
     ("grpc.http2.max_pings_without_data", 0),
     ("grpc.min_reconnect_backoff_ms", 10_000),  # despite its name, the time limit for connecting
 ]
+# On a slow link, a ping waits behind the bytes of files. Its time limit doubles each time that it expires.
+_PING_MILLIS_FIRST, _PING_MILLIS_MAX = 10_000, 600_000
+_PING_OPTIONS = ("grpc.keepalive_timeout_ms", "grpc.http2.ping_timeout_ms")
 # gRPC reports a broken connection with any of these.
 _BROKEN = (grpc.StatusCode.UNAVAILABLE, grpc.StatusCode.CANCELLED, grpc.StatusCode.UNKNOWN, grpc.StatusCode.INTERNAL)
 _PAUSE_SECONDS_FIRST, _PAUSE_SECONDS_MAX = 0.05, 1.0
@@ -61,18 +62,13 @@ class Cancellation:
 class _Outage:
     """A series of failed tries."""
 
-    def __init__(self, addresses: int) -> None:
+    def __init__(self) -> None:
         self._began = time.monotonic()
-        self._addresses = addresses
-        self._tries = 0
         self._pause = _PAUSE_SECONDS_FIRST
         self._has_warned = False
 
     def pause_after(self, error: ReeveError, limit: float) -> float:
-        """Returns the seconds until the next try. Raises `error` if all addresses have failed and `limit` has passed."""
-        self._tries += 1
-        if self._tries % self._addresses:
-            return 0
+        """Returns the seconds until the next try. Raises `error` if `limit` has passed."""
         seconds = time.monotonic() - self._began
         if seconds >= limit:
             raise error from None
@@ -91,8 +87,11 @@ class Connection:
         self._patience = patience
         self._token = cluster.token
         self._lock = threading.Lock()
+        self._connecting = threading.Lock()
+        self._masters = Masters(cluster)
         self._channel: grpc.Channel | None = None
-        self._index = 0
+        self._address = ""
+        self._ping_millis = _PING_MILLIS_FIRST
         self._is_closed = False
 
     def close(self) -> None:
@@ -124,17 +123,26 @@ class Connection:
         end = time.monotonic() + timeout
         limit, outage, may_renew = self._patience, None, True
         while not cancellation.requested.is_set():
-            channel, address, call = self._start(method, request(), kind, end)
-            cancellation.attach(call)
+            channel = call = None
             try:
-                for response in call:
-                    limit, outage, may_renew = math.inf if is_long else limit, None, True
-                    yield response
-                return
+                error = self._connect(lambda: cancellation.requested.is_set() or time.monotonic() >= end)
+                status = grpc.StatusCode.UNAVAILABLE
+                if not error:
+                    channel, call = self._start(method, request(), kind, end)
+                    if not call:
+                        continue
+                    cancellation.attach(call)
+                    for count, response in enumerate(call):
+                        if count == 0:
+                            self._masters.learn(call)
+                        limit, outage, may_renew = math.inf if is_long else limit, None, True
+                        yield response
+                    return
             except grpc.RpcError as failure:
                 status, error = failure.code(), parse_status(failure)
             finally:
-                call.cancel()
+                if call:
+                    call.cancel()
             if cancellation.requested.is_set():
                 break
             if time.monotonic() >= end or status is grpc.StatusCode.DEADLINE_EXCEEDED:
@@ -145,21 +153,41 @@ class Connection:
                 continue
             if status not in _BROKEN or error.code != "unavailable":
                 raise error
-            self._move_on(channel)
-            outage = outage or _Outage(len(self._cluster.addresses))
+            address = self._address if channel else ",".join(self._masters.addresses)
+            if channel:
+                self._move_on(channel, error)
+            outage = outage or _Outage()
             hint = error.hint or "check the cluster with `reeve status`"
             error = ReeveError(error.code, f"{address}: {error.message}", error.field, hint)
             cancellation.requested.wait(min(outage.pause_after(error, limit), end - time.monotonic()))
         raise ReeveError("unavailable", "the call was cancelled")
 
+    def _connect(self, is_cancelled: Callable[[], bool]) -> ReeveError | None:
+        """Opens a channel if there is none. Returns the reason if no master answers."""
+        while not self._connecting.acquire(timeout=_PAUSE_SECONDS_MAX):
+            if is_cancelled():
+                return ReeveError("unavailable", "the call was cancelled")
+        try:
+            if not self._channel and not self._is_closed:
+                options = [*_OPTIONS, *((name, self._ping_millis) for name in _PING_OPTIONS)]
+                self._address, self._channel = self._masters.connect(lambda: self._is_closed or is_cancelled(), options)
+                if self._is_closed:
+                    self.close()
+        except ReeveError as error:
+            return error
+        finally:
+            self._connecting.release()
+        return None
+
     def _start(
         self, method: str, request: Message | Sequence[Message], kind: type[M], end: float
-    ) -> tuple[grpc.Channel, str, Any]:
+    ) -> tuple[grpc.Channel | None, Any]:
+        """Returns no call while another thread replaces the channel."""
         with self._lock:
             if self._is_closed:
                 raise ReeveError("conflict", "the client is closed", hint="use it inside its `with` block")
-            address = self._cluster.addresses[self._index]
-            channel = self._channel = self._channel or open_channel(self._cluster, address, _OPTIONS)
+            if not (channel := self._channel):
+                return None, None
             # On the wire, a single response is a stream of one message.
             make: Any = channel.unary_stream if isinstance(request, Message) else channel.stream_stream
             call = make(f"/reeve.api.v1.{method}", lambda message: message.SerializeToString(), kind.FromString)(
@@ -167,12 +195,14 @@ class Connection:
                 timeout=None if end == math.inf else end - time.monotonic(),
                 metadata=(("authorization", f"Bearer {self._token}"),),
             )
-            return channel, address, call
+            return channel, call
 
-    def _move_on(self, failed: grpc.Channel) -> None:
+    def _move_on(self, failed: grpc.Channel, error: ReeveError) -> None:
         with self._lock:
             # Another thread may already have switched to the next master.
             if self._channel is failed:
                 self._channel = None
-                self._index = (self._index + 1) % len(self._cluster.addresses)
+                self._masters.failed = self._address
+                if "ping timeout" in error.message or "keepalive" in error.message:
+                    self._ping_millis = min(2 * self._ping_millis, _PING_MILLIS_MAX)
         failed.close()

@@ -24,7 +24,7 @@ _KINDS: dict[int, FileKind] = {
     pb.FILE_KIND_LINK: "link",
 }
 # The limit of ReadFiles.
-_PATHS_MAX = 1_000
+_PATHS_MAX = 10_000
 _EPOCH = datetime.fromtimestamp(0, UTC)
 
 

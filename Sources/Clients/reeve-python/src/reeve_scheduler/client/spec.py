@@ -1,17 +1,18 @@
 """The description of tasks to submit."""
 
 import difflib
+import json
 import os
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from datetime import datetime, timedelta
-from typing import Any, Literal, TypedDict, Unpack
+from typing import Any, Literal, TypedDict, Unpack, cast
 
 from google.protobuf.duration_pb2 import Duration
 from google.protobuf.timestamp_pb2 import Timestamp
 
 from .. import quantity
-from .._api import common_pb2, job_pb2
+from .._api import common_pb2, job_pb2, job_service_pb2
 from ..errors import ReeveError
 from ..model import Constraint
 from .status import Job, TaskStatus, encode_word, encode_words
@@ -86,6 +87,7 @@ class Settings(TypedDict, total=False):
         retries: The number of automatic retries, or a `Retry` (default: 0).
         on_node_loss: The reaction if the task's node is lost (default: "requeue").
         env: Environment variables. Tasks also inherit PATH, the locale and the variables of virtual environments.
+        secrets: Names from `Client.set_secret`, which the task gets as variables.
         directory: The working directory (default: your current one, or the sandbox for tasks with files or checkpoints).
         sandbox: Whether the task starts in an empty directory of its own.
         stdin: The standard input, at most 16 MiB.
@@ -120,6 +122,7 @@ class Settings(TypedDict, total=False):
     retries: int | Retry | None
     on_node_loss: Literal["requeue", "wait", "fail"] | None
     env: Mapping[str, object] | None
+    secrets: Sequence[str] | None
     directory: FilePath | None
     sandbox: bool | None
     stdin: str | bytes | None
@@ -142,6 +145,17 @@ class Settings(TypedDict, total=False):
     pull: Literal["missing", "always", "never"] | None
 
 
+@dataclass(frozen=True, slots=True)
+class Resume:
+    """Lets a new job reuse the results of an ended one, like `reeve submit --resume`."""
+
+    job: Target
+    rerun: str | Sequence[str] = ()
+    """The tasks or arrays that run in any case."""
+    dry_run: bool = False
+    """Whether to submit nothing. Only `resume_report` of the returned job is set then."""
+
+
 class JobSettings(Settings, total=False):
     """The keyword arguments that describe a job. Those of `Settings` apply to all its tasks, and `labels` to the job.
 
@@ -152,8 +166,10 @@ class JobSettings(Settings, total=False):
         allow_pending: Whether to accept tasks that fit on no current node.
         max_failures: The number of failed tasks at which the others are cancelled (default: no limit).
         open: Whether you can add tasks. The job then doesn't end before `Client.close_job`.
-        upload: A directory of at most 100 MiB. Each task starts in a copy of it, without the files that Git ignores.
+        upload: A directory of at most 100 MiB. Each task starts in a copy of it, without the files that
+            .gitignore or .reeveignore exclude. Files that can't arrive intact cause a warning.
             You get `OSError` if a file can't be read.
+        resume: An ended job, or a `Resume`. Its unchanged, completed tasks don't run again.
     """
 
     id: str | None
@@ -163,6 +179,7 @@ class JobSettings(Settings, total=False):
     max_failures: int | None
     open: bool | None
     upload: FilePath | None
+    resume: Target | Resume | None
 
 
 class TaskSpec:
@@ -215,6 +232,11 @@ def dependencies(after: Dependencies) -> list[After]:
     """Returns one dependency or several as a list."""
     targets = [after] if isinstance(after, Target | After) else after
     return [each if isinstance(each, After) else After(each) for each in targets]
+
+
+def other_jobs(after: Dependencies) -> list[After]:
+    """Returns dependencies in which a name without a slash is a job, not a task."""
+    return [replace(each, target="/".join(split(each.target))) for each in dependencies(after)]
 
 
 def split(target: Target) -> tuple[str, str]:
@@ -276,6 +298,19 @@ def encode_framework_task(task: TaskSpec) -> job_pb2.TaskSpec:
     message = job_pb2.TaskSpec(directory=directory)
     message.MergeFrom(task._message)
     return message
+
+
+def encode_file_options(
+    params: Mapping[str, object], after: Dependencies, settings: Mapping[str, Any]
+) -> job_service_pb2.JobFileOptions:
+    """Returns the values that take precedence over those in a job file."""
+    fields = {field.name: value for field, value in _encode_settings(given(settings)).ListFields()}
+    options = job_service_pb2.JobFileOptions(dependencies=map(_dependency, other_jobs(after)), **fields)
+    for name, value in given(params).items():
+        is_list = isinstance(value, Iterable) and not isinstance(value, str | bytes | Mapping)
+        item = list(cast("Iterable[object]", value)) if is_list else value
+        options.params[name] = json.dumps(item, default=_text) if isinstance(item, list | dict | bool) else _text(item)
+    return options
 
 
 def _inherited_directory(own: Mapping[str, Any], defaults: Mapping[str, Any]) -> str:
@@ -407,6 +442,7 @@ _FIELDS: dict[str, tuple[str, Callable[[Any, str], Any]]] = {
     "retries": ("retry", _retry),
     "on_node_loss": ("on_node_loss", lambda word, field: encode_word(job_pb2.NodeLossAction, word, field)),
     "env": ("env", lambda env, _: {name: _text(value) for name, value in env.items()}),
+    "secrets": ("secrets", lambda names, _: texts(names)),
     "stdin": ("stdin", lambda data, _: data.encode() if isinstance(data, str) else data),
     "stdout": ("stdout_path", lambda path, _: _text(path)),
     "stderr": ("stderr_path", lambda path, _: _text(path)),

@@ -96,6 +96,20 @@ class TaskCounts:
 
 
 @dataclass(frozen=True, slots=True)
+class ResumeReport:
+    """The numbers of tasks that a new job reuses and runs."""
+
+    reused: int
+    to_run: int
+    reasons: Mapping[str, str]
+    """After a dry run, the reasons of the first 10,000 tasks that run, by their IDs."""
+    warnings: list[str]
+    """Sentences about reused tasks that may depend on changes that Reeve can't notice."""
+    renamed_job: str
+    """The new ID of the job that had this one's ID. Empty: none."""
+
+
+@dataclass(frozen=True, slots=True)
 class Job:
     """A job and its progress. `str(job)` is its ID. Times are in UTC."""
 
@@ -109,6 +123,8 @@ class Job:
     """Whether you can add tasks."""
     create_time: datetime
     end_time: datetime | None
+    resume_report: ResumeReport | None = None
+    """Only in the result of a submission with `resume`."""
 
     @property
     def ended(self) -> bool:
@@ -134,6 +150,10 @@ class TaskDetails:
     """The last report of a running task, from 0 to 1."""
     progress_message: str
     redacted: bool
+    failure_hint: str = ""
+    """The next step after the failure. Empty: none is known."""
+    rerun_message: str = ""
+    """Why Reeve has repeated the completed task. Empty: it hasn't."""
     image: str = ""
     """The image of the task's container. Empty: none."""
 
@@ -248,6 +268,14 @@ def decode_job(job: job_pb2.Job) -> Job:
         open=job.open,
         create_time=_time(job.create_time),
         end_time=_time(job.end_time) if job.HasField("end_time") else None,
+        resume_report=_decode_report(job.resume_report) if job.HasField("resume_report") else None,
+    )
+
+
+def _decode_report(report: job_pb2.ResumeReport) -> ResumeReport:
+    reasons = {each.task_id: each.reason for each in report.reasons}
+    return ResumeReport(
+        report.reused_task_count, report.run_task_count, reasons, list(report.warnings), report.renamed_job_id
     )
 
 
@@ -286,6 +314,8 @@ def _decode_details(details: task_pb2.TaskDetails) -> TaskDetails:
         progress=details.progress if details.HasField("progress") else None,
         progress_message=details.progress_message,
         redacted=details.redacted,
+        failure_hint=details.failure_hint,
+        rerun_message=details.rerun_message,
         image=details.image,
     )
 

@@ -4,7 +4,6 @@ import os
 import re
 import uuid
 from collections.abc import Iterable, Sequence
-from dataclasses import replace
 from typing import Any
 
 from google.protobuf.message import Message
@@ -33,8 +32,7 @@ def single_task(
     words = command.split() if isinstance(command, str) else command
     program = os.path.basename(str(words[0])) if words else ""
     name = program if re.fullmatch(r"[A-Za-z][A-Za-z0-9_.-]{0,63}", program) else "task"
-    # The job has no other tasks, so a dependency without a slash names a job.
-    others = [replace(each, target="/".join(spec.split(each.target))) for each in spec.dependencies(after)]
+    others = spec.other_jobs(after)
     return name, TaskSpec(name, command, array=array, values=values, max_parallel=max_parallel, after=others)
 
 
@@ -53,17 +51,28 @@ def prepare_tasks(
     return defaults, messages
 
 
+def encode_resume(resume: spec.Target | spec.Resume | None) -> job_pb2.ResumeOptions | None:
+    """Converts the setting `resume`."""
+    if resume is None:
+        return None
+    options = resume if isinstance(resume, spec.Resume) else spec.Resume(resume)
+    rerun = [options.rerun] if isinstance(options.rerun, str) else options.rerun
+    return job_pb2.ResumeOptions(job_id=str(options.job), rerun=rerun, dry_run=options.dry_run)
+
+
 def create_job(
     connection: Connection, tasks: Iterable[TaskSpec], settings: dict[str, Any]
 ) -> tuple[str, Message | Sequence[Message]]:
     """Returns the method to call, and its request or requests."""
     job_id, request_id = settings.pop("id", ""), uuid.uuid4().hex
+    resume = encode_resume(settings.pop("resume", None))
     own = {key: settings.pop(key) for key in _JOB_FIELDS if key in settings}
     defaults, messages = prepare_tasks(connection, tasks, settings)
     job = job_pb2.JobSpec(defaults=defaults, tasks=messages[:_TASKS_PER_MESSAGE], **own)
     if len(messages) <= _TASKS_PER_MESSAGE:
-        return "JobService/CreateJob", pb.CreateJobRequest(spec=job, job_id=job_id, request_id=request_id)
-    requests = [pb.CreateJobFromStreamRequest(spec=job, job_id=job_id, request_id=request_id)]
+        request = pb.CreateJobRequest(spec=job, job_id=job_id, request_id=request_id, resume=resume)
+        return "JobService/CreateJob", request
+    requests = [pb.CreateJobFromStreamRequest(spec=job, job_id=job_id, request_id=request_id, resume=resume)]
     requests += [
         pb.CreateJobFromStreamRequest(tasks=messages[start : start + _TASKS_PER_MESSAGE])
         for start in range(_TASKS_PER_MESSAGE, len(messages), _TASKS_PER_MESSAGE)

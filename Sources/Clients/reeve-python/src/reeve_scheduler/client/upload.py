@@ -1,11 +1,13 @@
 """Sends a directory to the cluster, by the rules of `reeve submit --upload`."""
 
 import hashlib
+import io
 import os
 import stat
-import subprocess
 import tarfile
 import tempfile
+import time
+import warnings
 import zlib
 from collections.abc import Iterator
 from pathlib import Path
@@ -15,80 +17,77 @@ from .._api import file_service_pb2 as pb
 from ..errors import ReeveError
 from .connection import Connection
 from .spec import FilePath
+from .upload_choice import Choice, invalid
 
 # Each task unpacks a copy, so more is better kept on a shared file system.
-_BYTES_MAX, _FILES_MAX = 100 << 20, 100_000
+_BYTES_MAX = 100 << 20
 # After a change, only the affected archives are sent again. Smaller ones aren't worth a request.
 _ARCHIVE_BYTES_MIN, _ARCHIVE_BYTES_MAX = 1 << 20, 4 << 20
-_PART_BYTES = 1 << 20
+# Each part costs a round trip. On a slow link, a small one loses less time if the connection breaks.
+_PART_BYTES, _FAST_PART_BYTES = 1 << 20, 4 << 20
 # Answers without progress, such as while the nodes that keep an archive change.
 _IDLE_ANSWERS_MAX = 20
 # A node takes a file with this name for the standard input.
 _RESERVED_NAME = ".reeve-stdin"
 
 
-def send_directory(connection: Connection, directory: FilePath) -> list[str]:
-    """Returns the value for `TaskSpec.uploads`. Raises `OSError` if a file can't be read."""
+def send_directory(connection: Connection, directory: FilePath, job_file: bytes = b"") -> list[str]:
+    """Returns the value for `TaskSpec.uploads`. Raises `OSError` if a file can't be read.
+
+    A file with the content `job_file` is left out. Otherwise each edit of a step would change all steps.
+    """
     if not os.fspath(directory):
-        raise _invalid("the directory has no name", 'pass "." for the current one')
+        raise invalid("the directory has no name", 'pass "." for the current one')
     root = Path(directory).resolve(strict=True)
-    checksums = []
-    for names in _divide(_sizes(root)):
+    checksums, digest = [], hashlib.sha256()
+    for names in _divide(_sizes(root, job_file)):
         with tempfile.TemporaryFile() as archive:
             with tarfile.open(fileobj=archive, mode="w") as tar:
                 for name in names:
-                    tar.add(root / name, name, recursive=False, filter=_without_owner)
+                    digest.update(_add(tar, root, name))
             checksums.append(_send(connection, archive))
-    return checksums
+    return [f"{checksum}#{digest.hexdigest()}" for checksum in checksums]
 
 
-def _invalid(message: str, hint: str) -> ReeveError:
-    return ReeveError("invalid", message, "upload", hint)
-
-
-def _sizes(root: Path) -> dict[str, int]:
+def _sizes(root: Path, job_file: bytes) -> dict[str, int]:
     """Returns the bytes of each file to send."""
     if not root.is_dir():
-        raise _invalid(f'"{root}" isn\'t a directory', "pass the directory of your project")
+        raise invalid(f'"{root}" isn\'t a directory', "pass the directory of your project")
     if Path.home().resolve().is_relative_to(root):
-        raise _invalid(f'"{root}" contains your home directory', "pass the directory of your project")
-    has_git = any((each / ".git").exists() for each in (root, *root.parents))
-    advice = "add files to .gitignore" if has_git else "choose a smaller directory"
-    sizes = {}
-    for path, size in _walk(root, has_git):
-        sizes[str(path.relative_to(root))] = size
-        if len(sizes) > _FILES_MAX:
-            raise _invalid(f'"{root}" has more than {_FILES_MAX:,} files', advice)
+        raise invalid(f'"{root}" contains your home directory', "pass the directory of your project")
+    choice = Choice(root)
+    sizes = {
+        name: size
+        for name, size in choice.sizes.items()
+        if not size or size != len(job_file) or (root / name).read_bytes() != job_file
+    } or choice.sizes
     if not sizes:
-        raise _invalid(f'"{root}" has no files' + has_git * " that Git doesn't ignore", "pass another directory")
+        raise invalid(f'"{root}" has no files to send', "pass another directory")
     if _RESERVED_NAME in sizes:
-        raise _invalid(f'tasks can\'t have a file named "{_RESERVED_NAME}"', "rename the file")
+        raise invalid(f'tasks can\'t have a file named "{_RESERVED_NAME}"', "rename the file")
     if sum(sizes.values()) > _BYTES_MAX:
         largest = max(sizes, key=sizes.__getitem__)
-        raise _invalid(f'"{root}" has more than {_BYTES_MAX >> 20} MiB, and its largest file is "{largest}"', advice)
+        message = f'"{root}" has more than {_BYTES_MAX >> 20} MiB, and its largest file is "{largest}"'
+        raise invalid(message, "add it to .reeveignore")
+    for warning in choice.warnings():
+        warnings.warn(warning, stacklevel=2)
     return sizes
 
 
-def _walk(directory: Path, has_git: bool) -> Iterator[tuple[Path, int]]:
-    for name in _names_from_git(directory) if has_git else os.listdir(directory):
-        path = directory / name
-        try:
-            found = path.lstat()
-        except (FileNotFoundError, NotADirectoryError):
-            # Git also names files that were deleted.
-            continue
-        if stat.S_ISREG(found.st_mode) or stat.S_ISLNK(found.st_mode):
-            yield path, found.st_size
-        elif stat.S_ISDIR(found.st_mode) and (not has_git or (path / ".git").exists()):
-            yield from _walk(path, has_git)
-
-
-def _names_from_git(directory: Path) -> list[str]:
-    command = ["git", "ls-files", "--cached", "--others", "--exclude-standard", "-z"]
-    ended = subprocess.run(command, cwd=directory, capture_output=True)
-    if ended.returncode:
-        raise _invalid(f'git can\'t list the files of "{directory}"', "check the repository with `git status`")
-    return os.fsdecode(ended.stdout).split("\0")[:-1]
+def _add(tar: tarfile.TarFile, root: Path, name: str) -> bytes:
+    """Adds a file, and returns its part of the digest. The command `reeve` computes the same."""
+    path, entry, content = root / name, tarfile.TarInfo(name), b""
+    found = path.lstat()
+    if stat.S_ISLNK(found.st_mode):
+        entry.type, entry.linkname = tarfile.SYMTYPE, os.readlink(path)
+    elif name.endswith("/"):
+        entry.type = tarfile.DIRTYPE
+    else:
+        content = path.read_bytes()
+    is_executable = bool(found.st_mode & stat.S_IXUSR) and not entry.issym()
+    entry.size, entry.mode, entry.mtime = len(content), 0o755 if is_executable else 0o644, int(found.st_mtime)
+    tar.addfile(entry, io.BytesIO(content))
+    return os.fsencode(f"{name}\0{is_executable:d}\0{entry.linkname}\0{hashlib.sha256(content).hexdigest()}")
 
 
 def _divide(sizes: dict[str, int]) -> Iterator[list[str]]:
@@ -105,12 +104,6 @@ def _divide(sizes: dict[str, int]) -> Iterator[list[str]]:
     yield names
 
 
-def _without_owner(entry: tarfile.TarInfo) -> tarfile.TarInfo:
-    entry.uid, entry.gid, entry.uname, entry.gname = 0, 0, "", ""
-    entry.mode, entry.mtime = 0o755 if entry.mode & stat.S_IXUSR else 0o644, int(entry.mtime)
-    return entry
-
-
 def _send(connection: Connection, archive: IO[bytes]) -> str:
     checksum = hashlib.sha256()
     archive.seek(0)
@@ -118,11 +111,12 @@ def _send(connection: Connection, archive: IO[bytes]) -> str:
         checksum.update(part)
     # The first request has no data, because the cluster may have the archive.
     request = pb.WriteUploadRequest(sha256=checksum.hexdigest(), size_bytes=archive.tell())
-    idle_answers = 0
+    idle_answers, start = 0, 0.0
     while not (response := connection.call("FileService/WriteUpload", request, pb.WriteUploadResponse)).complete:
         idle_answers = 0 if response.received_bytes > request.offset else idle_answers + 1
         if idle_answers == _IDLE_ANSWERS_MAX:
             raise ReeveError("unavailable", "the nodes didn't accept the uploaded files", hint="try again later")
         request.offset = archive.seek(response.received_bytes)
-        request.data = archive.read(_PART_BYTES)
+        is_fast = bool(request.data) and time.monotonic() - start < 1
+        request.data, start = archive.read(_FAST_PART_BYTES if is_fast else _PART_BYTES), time.monotonic()
     return request.sha256

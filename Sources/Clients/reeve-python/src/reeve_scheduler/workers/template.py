@@ -49,6 +49,7 @@ class WorkerSettings(TypedDict, total=False):
     time_limit: Time | None
     grace_period: Time | None
     env: Mapping[str, object] | None
+    secrets: Sequence[str] | None
     directory: FilePath | None
     sandbox: bool | None
     upload: FilePath | None

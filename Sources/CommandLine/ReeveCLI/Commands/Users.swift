@@ -1,0 +1,185 @@
+import ArgumentParser
+import ReeveAPI
+import ReeveClient
+import ReeveCommandClient
+import ReeveMaster
+import ReeveModel
+import ReeveOutput
+import SwiftProtobuf
+
+struct Users: ParsableCommand {
+  static let configuration = CommandConfiguration(
+    commandName: "users",
+    abstract: "List users and their shares, or set their limits",
+    discussion: """
+      Examples:
+        reeve users show ada                 Show the limits of a user
+        reeve users set ada --limit cpus=64  Limit the user's running tasks
+      """,
+    subcommands: [ListUsers.self, ShowUser.self, SetUser.self],
+    defaultSubcommand: ListUsers.self
+  )
+}
+
+struct ListUsers: Command {
+  static let configuration = CommandConfiguration(
+    commandName: "list",
+    abstract: "List users with running or ready tasks, or own limits",
+    discussion: """
+      Example:
+        reeve users list -o wide
+      """
+  )
+
+  @OptionGroup var list: ListOptions
+  @OptionGroup var connection: ConnectionOptions
+
+  @concurrent func perform() async throws -> Int32 {
+    let users = try await connection.with { try await $0.users() }
+    let output = ListOutput<UserRow>(list.format)
+    output.page(users.map { UserRow($0) })
+    output.end()
+    return ExitStatus.done
+  }
+}
+
+/// A user, or the defaults of all users.
+struct UserChoice: ParsableArguments {
+  @Argument(help: ArgumentHelp("Name of the user, which can be new", valueName: "user")) var user: String?
+  @Flag(name: .customLong("default"), help: "Select the defaults of all users instead") var isDefault = false
+
+  func name() throws(UsageError) -> String {
+    guard (user == nil) == isDefault else {
+      throw UsageError(
+        isDefault ? "a user and --default exclude each other" : "missing user",
+        hint: "name one user, or use --default"
+      )
+    }
+    return user ?? UserRecord.defaultName
+  }
+}
+
+struct ShowUser: Command {
+  static let configuration = CommandConfiguration(
+    commandName: "show",
+    abstract: "Show the limits of a user, or your own",
+    discussion: """
+      Example:
+        reeve users show ada
+      """
+  )
+
+  @OptionGroup var choice: UserChoice
+  @OptionGroup var output: JSONOption
+  @OptionGroup var connection: ConnectionOptions
+
+  @concurrent func perform() async throws -> Int32 {
+    let name = choice.user == nil && !choice.isDefault ? nil : try choice.name()
+    let row = UserRow(try await connection.with { try await $0.user(named: name) })
+    output.report(row.fields, line: row.limitLines.joined(separator: "\n"))
+    return ExitStatus.done
+  }
+}
+
+struct SetUser: Command {
+  static let configuration = CommandConfiguration(
+    commandName: "set",
+    abstract: "Set the limits of a user, or disable the user",
+    discussion: """
+      Examples:
+        reeve users set --default --limit cpus=64,gpu=2 --max-time 2d
+        reeve users set ada --limit none --max-priority 10
+        reeve users set bob --disable
+
+      The value `none` lifts a limit. Limits that you don't name stay as they are. Running tasks continue.
+      """
+  )
+
+  @OptionGroup var choice: UserChoice
+  @Option(help: ArgumentHelp("Most resources of all running tasks together", valueName: "amounts"))
+  var limit: String?
+  @Option(help: ArgumentHelp("Most pending tasks (default: 20000000)", valueName: "count"))
+  var maxPending: String?
+  @Option(
+    help: ArgumentHelp("Most bytes in unfinished jobs and recent uploads (default: 1GiB)", valueName: "size")
+  )
+  var maxStored: String?
+  @Option(help: ArgumentHelp("Time limit of new tasks without --time", valueName: "duration"))
+  var defaultTime: String?
+  @Option(help: ArgumentHelp("Longest time limit of a task", valueName: "duration"))
+  var maxTime: String?
+  @Option(
+    parsing: .unconditional,
+    help: ArgumentHelp("Highest priority that counts against other users (default: 0)", valueName: "number")
+  )
+  var maxPriority: String?
+  @Option(
+    help: ArgumentHelp("Comma-separated roles for frameworks, or `*` (default: default)", valueName: "names")
+  )
+  var roles: String?
+  @Flag(help: "First return all limits to their defaults") var reset = false
+  @Flag(help: "Reject new work, and start no pending tasks") var disable = false
+  @Flag(help: "Undo --disable") var enable = false
+  @OptionGroup var output: JSONOption
+  @OptionGroup var connection: ConnectionOptions
+
+  @concurrent func perform() async throws -> Int32 {
+    guard !(disable && enable) else {
+      throw UsageError("--disable and --enable exclude each other", hint: "use one of them")
+    }
+    let request = try Reeve_Api_V1_UpdateUserRequest.with {
+      ($0.user, $0.limits, $0.resetLimits) = (try choice.name(), try limits(), reset)
+      if disable || enable { $0.disabled = disable }
+    }
+    let user = try await connection.change { try await $0.cluster.updateUser(request, options: $0.options) }
+    output.report(
+      UserRow(user).fields,
+      line: choice.isDefault ? "updated the defaults" : "updated user \(user.name)"
+    )
+    return ExitStatus.done
+  }
+
+  private func limits() throws -> Reeve_Api_V1_UserLimits {
+    var limits = Reeve_Api_V1_UserLimits()
+    if let limit {
+      limits.resources = SetRole.message(of: try RoleChange.Quota(parsing: limit, field: "--limit"))
+    }
+    if let maxPending {
+      limits.maxPendingTasks = try Self.number(maxPending, in: Limits.amounts, "--max-pending") ?? -1
+    }
+    if let maxStored {
+      limits.maxStoredBytes = maxStored == "none" ? -1 : try Quantity.bytes(maxStored, field: "--max-stored")
+    }
+    if let defaultTime { limits.defaultTimeLimit = try Self.duration(defaultTime, "--default-time") }
+    if let maxTime { limits.maxTimeLimit = try Self.duration(maxTime, "--max-time") }
+    if let maxPriority {
+      limits.maxPriority =
+        try Self.number(maxPriority, in: Limits.priority, "--max-priority") ?? Limits.priority.upperBound
+    }
+    guard roles != "none" else {
+      throw UsageError("invalid role \"none\"", hint: "name roles, or use '*' for all")
+    }
+    limits.roles = roles?.split(separator: ",", omittingEmptySubsequences: false).map { String($0) } ?? []
+    return limits
+  }
+
+  private static func number<Number: FixedWidthInteger>(
+    _ text: String,
+    in range: ClosedRange<Number>,
+    _ option: String
+  ) throws -> Number? {
+    if text == "none" { return nil }
+    if let number = Number(text), range.contains(number) { return number }
+    throw UsageError(
+      "invalid number \(text.quoted) for \(option)",
+      hint: "use \(range.lowerBound) to \(range.upperBound), or `none`"
+    )
+  }
+
+  private static func duration(_ text: String, _ option: String) throws -> Google_Protobuf_Duration {
+    if text == "none" { return Google_Protobuf_Duration() }
+    let span = try Quantity.duration(text, field: option)
+    try CredentialRecord.validate(lifetime: span, field: option)
+    return Google_Protobuf_Duration(span)
+  }
+}

@@ -1,0 +1,57 @@
+import ReeveCore
+import ReeveModel
+
+/// Checks that each move is reversible, with all sums, and that snapshots restore the gaps.
+struct ArchiveCheck: Checker {
+  static let invariant = "a move to the archive loses nothing and counts nothing twice"
+  private var state = ClusterState()
+  private var storedJobs: [JobNumber: ArchivedJob] = [:]
+  private var movedJobs: [JobNumber: ArchivedJob] = [:]
+
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+    if case .left(.archive(let rows)) = event { for row in rows { storedJobs[row.job.number] = row.job } }
+    guard case .durable(let entry) = event else { return [] }
+    switch entry {
+    case .jobsArchived(let heads):
+      for head in heads {
+        movedJobs[head] = state.archiveRow(of: head).job
+        if movedJobs[head] != storedJobs[head] { return ["the archive has an outdated job \(head)"] }
+      }
+      let before = state
+      state.apply(entry)
+      var returned = state
+      for job in heads.compactMap({ movedJobs[$0] }) { returned.apply(.jobUnarchived(job)) }
+      guard Self.parts(of: returned) == Self.parts(of: before), returned.jobs.jobs == before.jobs.jobs else {
+        return ["jobs \(heads) would return changed"]
+      }
+    case .jobUnarchived(let job):
+      guard movedJobs.removeValue(forKey: job.number) == job else {
+        return ["an outdated job \(job.number) returns"]
+      }
+      state.apply(entry)
+    default:
+      state.apply(entry)
+      return []
+    }
+    return checkSnapshot()
+  }
+
+  private func checkSnapshot() -> [String] {
+    var restoration = Restoration()
+    let parts = Self.parts(of: state)
+    do throws(SnapshotFlaw) {
+      for part in parts { try restoration.restore(part) }
+      let restored = try restoration.finish().state
+      let isSame =
+        Self.parts(of: restored) == parts && restored.jobs.jobs == state.jobs.jobs
+        && restored.templates == state.templates
+      return isSame ? [] : ["a snapshot restores another state"]
+    } catch { return ["a snapshot is rejected: \(error)"] }
+  }
+
+  private static func parts(of state: ClusterState) -> [SnapshotPart] {
+    var parts: [SnapshotPart] = []
+    state.forEachPart(at: .none) { parts.append($0) }
+    return parts
+  }
+}

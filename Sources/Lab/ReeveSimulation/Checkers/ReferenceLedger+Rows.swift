@@ -1,0 +1,88 @@
+import ReeveModel
+
+extension ReferenceLedger {
+  /// All tasks with the same job ID.
+  struct LedgerJob: Sendable {
+    var parts: [LedgerPart]
+    var isOpen: Bool
+    var isStopped = false
+    /// The number of new rounds.
+    var rounds = 0
+    /// The tasks that depend on the whole job.
+    var dependents: [Int] = []
+
+    var count: Int { parts.reduce(0) { $0 + $1.layout.count } }
+    var tasks: [Int] { parts.flatMap { Array($0.tasks) } }
+  }
+
+  /// Tasks that were submitted together.
+  struct LedgerPart: Sendable {
+    var spec: JobSpec
+    var layout: TaskLayout
+    var firstTask: Int
+    var tasks: Range<Int> { firstTask..<firstTask + layout.count }
+  }
+
+  /// A dependency on some tasks or on a whole job, with the condition that all of them must meet.
+  struct LedgerDependency: Sendable {
+    var targets: [Int]
+    var wholeJob: JobID?
+    var condition: DependencyKind.Condition
+  }
+
+  struct LedgerTask: Sendable {
+    var job: JobID
+    var part: JobNumber
+    var user: String
+    var isOfFramework: Bool
+    var templateIndex: Int
+    /// Equal for tasks of equal shapes.
+    var shapeIndex: Int
+    /// The longest chain of dependent tasks that the task begins. `nil`: unknown.
+    var chain: Float?
+    /// The template, with the resources that the task requests now.
+    var template: TaskTemplate
+    /// The template of its last attempt.
+    var assignedTemplate: TaskTemplate
+    var edges: [LedgerDependency]
+    var dependents: [Int] = []
+    var priority: Int32
+    var isHeld = false
+    /// Whether all dependencies were met at some time in this round.
+    var wasReady = false
+    /// Whether the task may wait in the queue, because it was tried before or its array is limited.
+    var mayWait = false
+    var round = 0
+    var state: TaskState
+    var attempt = AttemptID.none
+    /// The number of nodes that were lost while the task ran.
+    var losses = 0
+    var preemptions = 0
+    var retries = 0
+    /// The last lost attempt. `none`: there is none, or a later attempt has ended.
+    var missing = AttemptID.none
+    var isCancelOrdered = false
+    /// Whether an attempt of the task was lost or returned.
+    var wasRequeued = false
+    var reason = FailureReason.none
+
+    var readsData: Bool { !template.inputs.isEmpty }
+    /// Whether the task needs a node for itself, because it has lost several.
+    var runsAlone: Bool { losses + 1 >= Limits.defaultNodeLosses }
+    var shape: Shape {
+      var shape = template.shape
+      if runsAlone { shape.placement.isExclusive = true }
+      return shape
+    }
+
+    mutating func requeue() { (state, wasRequeued) = (.queued, true) }
+
+    mutating func lose(_ attempt: AttemptID) {
+      if state == .running { losses += 1 }
+      // The task then waits for a node of its own, and others of its shape may overtake it.
+      if runsAlone { mayWait = true }
+      missing = attempt
+      requeue()
+    }
+  }
+}

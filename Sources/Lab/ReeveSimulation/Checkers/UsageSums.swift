@@ -1,0 +1,81 @@
+import ReeveCore
+import ReeveModel
+
+/// Compares the usage in the state of each leader with the attempts in the journal.
+struct UsageSums: Checker {
+  static let invariant = "the usage sums count each attempt once"
+
+  private var starts: [AttemptID: WallTime] = [:]
+  private var losses: [AttemptID: TaskEnd] = [:]
+  private var addedCPUMillis: [TaskNumber: Int64] = [:]
+  /// The requested and the wasted CPU seconds of each user.
+  private var expected: [String: SIMD2<Double>] = [:]
+  private var unsyncedEntries = 0
+  private var hasChanged = false
+
+  mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
+    switch event {
+    case .recorded: unsyncedEntries += 1
+    case .durable(let entry):
+      (unsyncedEntries, hasChanged) = (unsyncedEntries - 1, true)
+      apply(entry, ledger)
+    case .replayed(let state):
+      unsyncedEntries = 0
+      return violations(in: state.ledger)
+    case .decided(let core, _) where hasChanged && unsyncedEntries == 0:
+      hasChanged = false
+      return violations(in: core.state.ledger)
+    default: break
+    }
+    return []
+  }
+
+  private mutating func apply(_ entry: JournalEntry, _ ledger: ReferenceLedger) {
+    switch entry {
+    case .started(let rows), .resumed(let rows):
+      for start in rows {
+        starts[start.attempt] = start.started
+        if let end = losses.removeValue(forKey: start.attempt) { count(end, isResumed: true, ledger) }
+      }
+    case .ended(let ends), .retried(let ends): for end in ends { count(end, ledger) }
+    case .limitChanged(.growth(let task, let resources)): addedCPUMillis[task] = resources.cpuMillis
+    case .returned(let attempts): for attempt in attempts { addedCPUMillis[attempt.task] = nil }
+    case .lost(let attempts, let wall):
+      for lost in attempts {
+        addedCPUMillis[lost.task] = nil
+        let started = starts[lost.attempt] ?? WallTime.none
+        let end = TaskEnd(
+          attempt: lost.attempt,
+          task: lost.task,
+          reason: .nodeLost,
+          started: started,
+          ended: wall
+        )
+        losses[lost.attempt] = end
+        count(end, ledger)
+      }
+    default: break
+    }
+  }
+
+  private mutating func count(_ end: TaskEnd, isResumed: Bool = false, _ ledger: ReferenceLedger) {
+    let added = addedCPUMillis.removeValue(forKey: end.task) ?? 0
+    guard let task = ledger.task(end.task), end.started != .none else { return }
+    let cpuMillis = isResumed ? -task.template.resources.cpuMillis : task.assignedTemplate.resources.cpuMillis
+    let cpu = Double(cpuMillis + added) / 1_000 * max(0, end.runTime.seconds)
+    let isWasted = ![FailureReason.none, .cancelled, .jobStopped, .notNeeded].contains(end.reason)
+    expected[task.user, default: .zero] += SIMD2(cpu, isWasted ? cpu : 0)
+  }
+
+  private func violations(in ledger: UsageLedger) -> [String] {
+    var errors = expected
+    for series in ledger.series {
+      for period in series.periods {
+        errors[series.user, default: .zero] -= SIMD2(period.total.requested.cpu, period.total.wasted.cpu)
+      }
+    }
+    return errors.filter { abs($0.value.x) + abs($0.value.y) > 1e-4 }.map {
+      "the requested and wasted CPU seconds of \($0.key.quoted) are off by \($0.value)"
+    }.sorted()
+  }
+}

@@ -1,0 +1,47 @@
+import ReeveAPI
+import ReeveModel
+import SwiftProtobuf
+
+// Compares the requested and the used resources of each step.
+extension JobAnalysis {
+  private struct StepSamples {
+    var requested = Resources.zero
+    var gpuMillis: Int64 = 0
+    var cpuMicroseconds = 0.0
+    var runMicroseconds: [Int64] = []
+    var memoryPeaks: [Int64] = []
+
+    mutating func add(_ view: TaskView) {
+      guard let runTime = view.runMicroseconds else { return }
+      requested.cpuMillis = max(requested.cpuMillis, view.resources.cpuMillis)
+      requested.memory = max(requested.memory, view.resources.memory)
+      requested.disk = max(requested.disk, view.resources.disk)
+      gpuMillis = max(gpuMillis, view.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0)
+      cpuMicroseconds += Double(view.usage.cpu.microseconds)
+      runMicroseconds.append(runTime)
+      memoryPeaks.append(view.usage.memoryPeak)
+    }
+  }
+
+  func usage() async throws -> Reeve_Api_V1_JobUsage {
+    var samples = [StepSamples](repeating: StepSamples(), count: RowNames.countMax + 1)
+    let steps = try await forEachTask(in: [.succeeded, .failed, .cancelled]) { samples[$1].add($0) }
+    var response = Reeve_Api_V1_JobUsage()
+    response.total = Reeve_Api_V1_UsageSum(job.usage)
+    for (name, step) in zip(steps, samples) where !step.memoryPeaks.isEmpty {
+      let (times, peaks, count) = (
+        step.runMicroseconds.sorted(), step.memoryPeaks.sorted(), step.memoryPeaks.count
+      )
+      var message = Reeve_Api_V1_StepUsage()
+      (message.step, message.taskCount) = (name, Int32(clamping: count))
+      message.requested = Reeve_Api_V1_Resources(step.requested)
+      message.requestedGpus = Double(step.gpuMillis) / 1_000
+      message.usedCpus = step.cpuMicroseconds / max(1, times.reduce(0.0) { $0 + Double($1) })
+      (message.highMemoryBytes, message.maxMemoryBytes) = (peaks[count * 95 / 100], peaks[count - 1])
+      message.medianDuration = Google_Protobuf_Duration(TimeSpan(microseconds: times[count / 2]))
+      message.maxDuration = Google_Protobuf_Duration(TimeSpan(microseconds: times[count - 1]))
+      response.steps.append(message)
+    }
+    return response
+  }
+}

@@ -1,0 +1,132 @@
+import ReeveCore
+import ReeveGateway
+import ReeveModel
+import ReeveReplication
+import ReeveRuntime
+
+/// Reads the tasks of a job from its copy and the history. The core is asked only for running and resized tasks.
+struct JobAnalysis: Sendable {
+  private static let batchSize = 1_000
+  /// Larger jobs are read one at a time, so that any number of browsers takes only one CPU.
+  private static let smallJobMax = 10_000
+  private static let largeJobs = AsyncSemaphore(1)
+
+  let call: UserCall
+  let job: JobProgress
+  private let parts: [JobCopy]
+
+  init(_ id: String, for call: UserCall) async throws {
+    self.call = call
+    parts = try await call.parts(ofJob: id)
+    job = try await call.job(id)
+  }
+
+  /// Whether the caller may see the output of the tasks.
+  var isReadable: Bool { call.caller.may(.readJob, owner: parts.first?.user ?? "") }
+
+  /// Passes the tasks in some states to `body`, each with the index of its step. Reused tasks are left out.
+  ///
+  /// A view has only the state, the times, the node, the request, the result, and a name if `withNames` is set.
+  /// - Returns: the names of the steps.
+  func forEachTask(in states: [TaskState], withNames: Bool = false, _ body: (TaskView, Int) -> Void)
+    async throws -> [String]
+  {
+    let pass = states.reduce(0) { $0 + job.counts[$1] } > Self.smallJobMax ? await Self.largeJobs.pass() : nil
+    defer { pass?.release() }
+    var (steps, batch) = (RowNames(), Batch())
+    for part in parts {
+      var (entry, step) = (-1, 0)
+      var view = TaskView(number: part.firstTask, name: "", job: job.id, state: .blocked)
+      view.user = job.user
+      view.submitted = part.submitted
+      let reused = part.spec.files.reused
+      for i in 0..<part.layout.count where states.contains(part.states[i]) && reused[i] == nil {
+        let unstarted = part.unstartedEnds[i]
+        if unstarted?.reason == .dependencyFailed, !states.contains(.skipped) { continue }
+        if entry != part.layout.entry(at: i) {
+          entry = part.layout.entry(at: i)
+          step = steps.index(ofEntry: part.spec.taskNames[entry], isArray: part.layout.array(at: i) != nil)
+          let template = Int(part.spec.taskTemplates[entry])
+          view.resources = part.spec.templates[template].resources
+          view.placement = part.spec.templates[template].placement
+        }
+        (view.number, view.state) = (TaskNumber(part.firstTask.rawValue + UInt64(i)), part.states[i])
+        (view.reason, view.ended) = (unstarted?.reason ?? .none, unstarted?.at ?? .none)
+        if withNames { view.name = part.spec.taskName(at: i, part.layout) }
+        if view.state == .running || view.needsOutcome && part.resized[i] != nil {
+          batch.inCore.append(batch.views.count)
+        }
+        batch.views.append(view)
+        batch.steps.append(step)
+        if batch.views.count == Self.batchSize { try await flush(&batch, body) }
+      }
+    }
+    try await flush(&batch, body)
+    return steps.names
+  }
+
+  private struct Batch {
+    var views: [TaskView] = []
+    var steps: [Int] = []
+    /// The indices of the views that only the core can complete.
+    var inCore: [Int] = []
+  }
+
+  private func flush(_ batch: inout Batch, _ body: (TaskView, Int) -> Void) async throws {
+    if !batch.inCore.isEmpty {
+      let views = await call.cluster.views(of: batch.inCore.map { batch.views[$0].number })
+      for (i, view) in zip(batch.inCore, views) { batch.views[i] = view }
+    }
+    try call.runtime.history.fill(&batch.views)
+    for i in batch.views.indices { body(batch.views[i], batch.steps[i]) }
+    batch.views.removeAll(keepingCapacity: true)
+    (batch.steps, batch.inCore) = ([], [])
+    try Task.checkCancellation()
+    await Task.yield()
+  }
+}
+
+/// Numbers the rows of a summary in the order in which they occur.
+struct RowNames {
+  /// Further rows share the last one, so that a response stays small and readable.
+  static let countMax = 200
+  private(set) var names: [String] = []
+  private var indices: [String: Int] = [:]
+
+  mutating func index(of name: String) -> Int {
+    if let index = indices[name] { return index }
+    if names.count == Self.countMax { names.append("(other)") }
+    guard names.count < Self.countMax else { return Self.countMax }
+    indices[name] = names.count
+    names.append(name)
+    return names.count - 1
+  }
+
+  /// Finds the step of a task or array. A step with one entry has that entry's whole name.
+  mutating func index(ofEntry name: String, isArray: Bool) -> Int {
+    var stem = name.utf8[...]
+    while let separator = stem.lastIndex(where: ".-_".utf8.contains),
+      stem[separator...].contains(where: \.isDecimalDigit)
+    {
+      stem = stem[..<separator]
+    }
+    // Tasks without a chosen ID start with their position.
+    let isUnnamed = stem.prefix { $0 != UInt8(ascii: "-") }.allSatisfy(\.isDecimalDigit)
+    let step = isUnnamed ? "tasks" : isArray ? name : String(decoding: stem, as: UTF8.self)
+    let (knownCount, index) = (names.count, index(of: step))
+    if index < Self.countMax { names[index] = index == knownCount && !isUnnamed ? name : step }
+    return index
+  }
+}
+
+extension UInt8 {
+  var isDecimalDigit: Bool { (0x30...0x39).contains(self) }
+}
+
+extension TaskView {
+  /// The run time of an ended task. `nil`: it hasn't ended, or never started.
+  var runMicroseconds: Int64? {
+    started == .none || ended == .none
+      ? nil : max(0, ended.microseconds.saturatingSubtract(started.microseconds))
+  }
+}

@@ -1,0 +1,168 @@
+import Foundation
+import Logging
+import ReeveModel
+import ReeveReplication
+import ReeveRuntime
+import ReeveWire
+import Synchronization
+
+/// The SQLite file of the archive, with one writer and any number of readers. Readers don't wait for the writer.
+///
+/// A damaged file is renamed and replaced by an empty one. Otherwise no job could be submitted.
+final class ArchiveFile: Sendable {
+  let folder: String
+  let path: String
+  /// `nil`: the file isn't open yet, for example because the disk is full.
+  private let writer = Mutex<SQLiteDatabase?>(nil)
+  /// The generation rises whenever the writer changes.
+  private let readers = Mutex<(idle: [SQLiteDatabase], generation: Int, isOpen: Bool)>(([], 0, false))
+  private let log = Logger(label: "reeve.master")
+
+  /// Raise the first number if the tables change.
+  private static let version = 1_000 + Int64(snapshotContentVersion)
+  /// Each connection has a cache of 2 MB.
+  private static let idleReadersMax = 2
+
+  /// Times are in microseconds. `is_current` is 0 while a job is back in the core.
+  private static let schema = """
+    CREATE TABLE jobs(
+      number INTEGER PRIMARY KEY, user TEXT, id TEXT, name TEXT, state TEXT, submitted INTEGER, ended INTEGER,
+      reasons INTEGER, file_id TEXT, last_use INTEGER, is_current INTEGER, progress BLOB);
+    CREATE INDEX jobs_user ON jobs(user);
+    CREATE INDEX jobs_id ON jobs(id);
+    CREATE INDEX jobs_submitted ON jobs(submitted);
+    CREATE INDEX jobs_file_id ON jobs(file_id);
+    CREATE INDEX jobs_last_use ON jobs(last_use);
+    CREATE INDEX jobs_returned ON jobs(number) WHERE NOT is_current;
+    CREATE TABLE records(job INTEGER PRIMARY KEY REFERENCES jobs ON DELETE CASCADE, frame BLOB);
+    CREATE TABLE names(job INTEGER REFERENCES jobs ON DELETE CASCADE, name TEXT, PRIMARY KEY(job, name)) WITHOUT ROWID;
+    CREATE INDEX names_name ON names(name);
+    CREATE TABLE results(
+      next_task INTEGER PRIMARY KEY, first_task INTEGER, job INTEGER REFERENCES jobs ON DELETE CASCADE, frame BLOB);
+    CREATE INDEX results_job ON results(job);
+    CREATE TABLE status(is_complete INTEGER);
+    INSERT INTO status VALUES(0);
+    """
+
+  /// - Parameter directory: The master's directory. Nothing is opened yet.
+  init(in directory: String) {
+    folder = directory + "/archive"
+    path = folder + "/jobs.db"
+  }
+
+  var exists: Bool { FileManager.default.fileExists(atPath: path) }
+
+  /// Opens or creates the file. Most errors are left to later calls, so that the master can start.
+  /// - Throws: `JournalError` if the file is from another version.
+  func open() throws {
+    do { try writer.withLock { _ = try open(&$0) } } catch let error as JournalError
+      where [.newerFormat, .olderFormat].contains(error.code)
+    { throw error } catch {
+      log.error("archive not opened", metadata: ["reason": "\(handle(error, in: 0))"])
+    }
+  }
+
+  /// Opens a connection that never repairs or creates the file.
+  func connect() throws -> SQLiteDatabase {
+    let database = try SQLiteDatabase(path)
+    try check(version: database.integer("PRAGMA user_version"))
+    return database
+  }
+
+  func read<Value>(_ body: (SQLiteDatabase) throws -> Value) throws(Refusal) -> Value {
+    let (idle, generation, isOpen) = readers.withLock { ($0.idle.popLast(), $0.generation, $0.isOpen) }
+    do {
+      if idle == nil, !isOpen || !exists { try writer.withLock { _ = try open(&$0) } }
+      let database = try idle ?? connect()
+      let value = try body(database)
+      readers.withLock {
+        if $0.generation == generation, $0.idle.count < Self.idleReadersMax { $0.idle.append(database) }
+      }
+      return value
+    } catch { throw handle(error, in: generation) }
+  }
+
+  /// Changes are durable on return.
+  func write(_ body: (SQLiteDatabase) throws -> Void) throws(Refusal) {
+    let generation = readers.withLock { $0.generation }
+    do { try writer.withLock { try body(open(&$0)) } } catch { throw handle(error, in: generation) }
+  }
+
+  private func open(_ writer: inout SQLiteDatabase?) throws -> SQLiteDatabase {
+    if let writer, exists { return writer }
+    // The log of a deleted file must not be applied to a new one.
+    for suffix in ["-wal", "-shm", ".new"] where !exists {
+      try? FileManager.default.removeItem(atPath: path + suffix)
+    }
+    if !FileManager.default.fileExists(atPath: folder) {
+      try FileManager.default.createDirectory(
+        atPath: folder,
+        withIntermediateDirectories: false,
+        attributes: [.posixPermissions: 0o700]
+      )
+    }
+    if let deleted = writer {
+      try deleted.run("VACUUM INTO ?", [.text(path + ".new")])
+      try moveDurably(path + ".new", to: path)
+      log.warning("archive was deleted, written again", metadata: ["path": "\(path)"])
+      replace(&writer, by: nil)
+    }
+    let database = try SQLiteDatabase(path, mayCreate: true)
+    let version = try database.integer("PRAGMA user_version")
+    if version != 0 { try check(version: version) }
+    try database.run(
+      script: """
+        PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = 4194304;
+        PRAGMA foreign_keys = ON; PRAGMA secure_delete = ON
+        """
+    )
+    if version == 0 {
+      try database.transaction {
+        try database.run(script: Self.schema + "PRAGMA user_version = \(Self.version)")
+      }
+    }
+    replace(&writer, by: database)
+    return database
+  }
+
+  private func replace(_ writer: inout SQLiteDatabase?, by database: SQLiteDatabase?) {
+    readers.withLock { $0 = ([], $0.generation + 1, database != nil) }
+    writer = database
+  }
+
+  func check(version: Int64) throws {
+    guard version != Self.version else { return }
+    throw JournalError(
+      version > Self.version ? .newerFormat : .olderFormat,
+      "the archive \(path) has version \(version), but this version of Reeve reads \(Self.version)",
+      hint: "start the version that wrote it"
+    )
+  }
+
+  /// Explains an error, and renames the file if it is damaged.
+  private func handle(_ error: any Error, in generation: Int) -> Refusal {
+    if let refusal = error as? Refusal { return refusal }
+    guard (error as? SQLiteDatabase.Failure)?.isDamage == true else {
+      return Refusal(
+        .unavailable,
+        "can't use the archive \(path): \(error)",
+        hint: "check the master's disk and its free space"
+      )
+    }
+    writer.withLock { writer in
+      let target = "\(folder).damaged-\(WallTime.machine.microseconds)"
+      guard readers.withLock({ $0.generation }) == generation, (try? moveDurably(folder, to: target)) != nil
+      else { return }
+      log.error(
+        "archive damaged, starting an empty one",
+        metadata: ["kept": "\(target)", "reason": "\(error)"]
+      )
+      replace(&writer, by: nil)
+    }
+    return Refusal(
+      .unavailable,
+      "the archive \(path) is damaged, so old jobs are missing",
+      hint: "try again; an operator can import them from a backup"
+    )
+  }
+}

@@ -1,0 +1,271 @@
+import Foundation
+import ReeveAPI
+import ReeveCore
+import ReeveModel
+import ReeveReplication
+import ReeveRuntime
+import ReeveWire
+import SwiftProtobuf
+import Synchronization
+
+/// The jobs that have left the core, with the results of their tasks. All functions block.
+final class JobArchive: Sendable {
+  typealias Value = SQLiteDatabase.Value
+
+  let file: ArchiveFile
+  /// Whether the archive had no jobs when it was opened, for example because it was lost.
+  let wasEmpty: Bool
+  /// Orders the writes of a leader.
+  let queue = DispatchQueue(label: "archive")
+  /// Durable entries that the next write applies. They wait here while the disk is full.
+  private let unwritten = Mutex<[(job: JobNumber, isForgotten: Bool)]>([])
+  /// The block or gap that was read last, because lists read neighbouring tasks.
+  private let lastBlock = Mutex<(tasks: Range<UInt64>, ends: [TaskEnd])>((0..<0, []))
+
+  /// A block is decoded in less than a millisecond.
+  private static let blockTasks = 1_024
+
+  /// - Throws: `JournalError` if the file is from another version.
+  init(in directory: String) throws {
+    file = ArchiveFile(in: directory)
+    try file.open()
+    wasEmpty = (try? file.read { try $0.integer("SELECT max(number) FROM jobs") }) == 0
+    TemporaryArchive.removeAll(in: file.folder)
+  }
+
+  /// Whether this master has seen or copied all jobs and results.
+  var isComplete: Bool { (try? read { try $0.integer("SELECT is_complete FROM status") }) == 1 }
+
+  func mark(isComplete: Bool) throws(Refusal) {
+    try write { try $0.run("UPDATE status SET is_complete = ?", [.integer(isComplete ? 1 : 0)]) }
+  }
+
+  // MARK: Reading
+
+  func read<Result>(_ body: (SQLiteDatabase) throws -> Result) throws(Refusal) -> Result {
+    try file.read(body)
+  }
+
+  /// The jobs that match any key, by ascending number.
+  func jobs(matching keys: [ArchiveKey]) throws(Refusal) -> [ArchivedJob] {
+    try read { database in
+      let numbers = Set(try keys.flatMap { try Self.numbers(matching: $0, in: database) })
+      return try numbers.sorted().flatMap { number in
+        try database.rows("SELECT frame FROM records WHERE job = ?", [.integer(number)]) {
+          try decodeArchivedJob(payload(of: $0.blob(0), job: number))
+        }
+      }
+    }
+  }
+
+  private static func numbers(matching key: ArchiveKey, in database: SQLiteDatabase) throws -> [Int64] {
+    switch key {
+    case .number(let number): [Int64(number.rawValue)]
+    case .name(let name):
+      try database.rows("SELECT job FROM names WHERE name = ?", [.text(name)]) { $0.integer(0) }
+    case .task(let task):
+      try database.rows("SELECT job FROM (\(nextBlock)) WHERE first_task <= ?1", [Value(task.rawValue)]) {
+        $0.integer(0)
+      }
+    }
+  }
+
+  private static let nextBlock =
+    "SELECT first_task, next_task, job, frame FROM results WHERE next_task > ?1 ORDER BY next_task LIMIT 1"
+
+  /// The block of results around a task, by ascending task. Empty: there is none.
+  func results(around task: TaskNumber) throws -> [TaskEnd] {
+    try lastBlock.withLock { block in
+      if !block.tasks.contains(task.rawValue) { block = try readBlock(around: task.rawValue) }
+      return block.ends
+    }
+  }
+
+  private func readBlock(around task: UInt64) throws -> (Range<UInt64>, [TaskEnd]) {
+    let blocks: [(Range<UInt64>, [TaskEnd])] = try read { database in
+      try database.rows(Self.nextBlock, [Value(task)]) { row in
+        let (first, next) = (UInt64(clamping: row.integer(0)), UInt64(clamping: row.integer(1)))
+        guard first <= task else { return (task..<first, []) }
+        return (first..<max(first, next), try decodeResults(payload(of: row.blob(3), job: row.integer(2))))
+      }
+    }
+    return blocks.first ?? (task..<UInt64.max, [])
+  }
+
+  private func payload(of frame: [UInt8], job: Int64) throws -> [UInt8] {
+    guard let payload = FrameCodec(cluster: 0).decode(frame, position: UInt64(clamping: job)) else {
+      throw Refusal(
+        .conflict,
+        "a record of the job is damaged in the archive \(file.path)",
+        hint: "an operator can import it from a backup"
+      )
+    }
+    return payload
+  }
+
+  /// The users that have a job with this ID or file ID.
+  func owners(of id: JobID) throws(Refusal) -> [String] {
+    try read { database in
+      try database.rows("SELECT user FROM jobs WHERE id = ?1 OR file_id = ?1", [.text(id.text)]) {
+        $0.text(0)
+      }
+    }
+  }
+
+  /// Adds the needs of the jobs that the core doesn't know.
+  func complete(_ needs: FileNeeds) throws(Refusal) -> FileNeeds {
+    var result = needs
+    result.unknown = []
+    let oldestKept = WallTime.machine.microseconds - needs.keptFor.microseconds
+    for id in needs.unknown {
+      let lastUse = try read {
+        try $0.integer("SELECT last_use FROM jobs WHERE file_id = ?", [.text(id.text)])
+      }
+      if lastUse == 0 { result.unknown.append(id) } else if lastUse > oldestKept { result.recent.append(id) }
+    }
+    return result
+  }
+
+  // MARK: Writing
+
+  /// Adds or replaces jobs. `history` falls back to this archive, so a retried job keeps its earlier results.
+  func store(_ rows: [ArchiveRow], history: FileHistory) throws {
+    let codec = FrameCodec(cluster: 0)
+    // The results are read first, because a read can need the writer's lock.
+    var statements: [(String, [Value])] = []
+    for row in rows {
+      var job = row.progress
+      if !row.job.parts[0].job.spec.files.isDeleted { job.keptUntil = job.ended }
+      let position = UInt64(row.job.number.rawValue)
+      let number = Value(position)
+      let columns: [Value] = [
+        number, .text(job.user), .text(job.id.text), .text(job.name), .text(job.shown),
+        .integer(job.submitted.microseconds), .integer(job.ended.microseconds), Value(job.reasons.rawValue),
+        .text(row.fileID.text), .integer(row.lastUse.microseconds),
+        .blob(try Reeve_Api_V1_Job(job).serializedBytes()),
+      ]
+      statements.append(("REPLACE INTO jobs VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1, ?)", columns))
+      let record = try codec.encode(encodeArchivedJob(row.job), position: position)
+      statements.append(("INSERT INTO records VALUES(?, ?)", [number, .blob(record)]))
+      for name in row.names { statements.append(("REPLACE INTO names VALUES(?, ?)", [number, .text(name)])) }
+      for range in row.tasks {
+        for first in stride(from: range.first.rawValue, to: range.end.rawValue, by: Self.blockTasks) {
+          let next = min(first + UInt64(Self.blockTasks), range.end.rawValue)
+          let block = try codec.encode(encodeResults(history.results(of: first..<next)), position: position)
+          statements.append(
+            ("REPLACE INTO results VALUES(?, ?, ?, ?)", [Value(next), Value(first), number, .blob(block)])
+          )
+        }
+      }
+    }
+    try write { database in for (sql, values) in statements { try database.run(sql, values) } }
+  }
+
+  /// Keeps a durable entry for the next write, if it forgets a job or brings one back.
+  func enqueue(_ entry: JournalEntry) {
+    switch entry {
+    case .jobsForgotten(let numbers):
+      unwritten.withLock { $0 += numbers.map { (job: $0, isForgotten: true) } }
+    case .jobUnarchived(let job): unwritten.withLock { $0.append((job: job.number, isForgotten: false)) }
+    default: break
+    }
+  }
+
+  /// Repeats the leader's writes for an entry. `state` is the state before the entry.
+  func replay(_ entry: JournalEntry, on state: ClusterState, history: FileHistory) throws {
+    switch entry {
+    case .jobsArchived(let numbers): try store(numbers.map { state.archiveRow(of: $0) }, history: history)
+    case .termBegan: try reconcile(with: state)
+    case .jobsForgotten:
+      enqueue(entry)
+      try flush()
+    default: break
+    }
+  }
+
+  var hasUnwritten: Bool { unwritten.withLock { !$0.isEmpty } }
+
+  /// Writes all entries that are waiting. Don't call it on `queue`.
+  func flush() throws { try queue.sync { try write { _ in } } }
+
+  /// Marks the jobs that are in the core, and removes those that a restore has lost.
+  func reconcile(with state: ClusterState) throws(Refusal) {
+    try write { database in
+      try database.run("DELETE FROM jobs WHERE number >= ?", [Value(state.jobs.next.rawValue)])
+      try database.run("UPDATE jobs SET is_current = 1 WHERE NOT is_current")
+      let last = try database.integer("SELECT max(number) FROM jobs")
+      for job in state.jobs.jobs {
+        guard job.number.rawValue <= last else { break }
+        try database.run(Self.markReturned, [Value(job.number.rawValue)])
+      }
+    }
+  }
+
+  private static let markReturned = "UPDATE jobs SET is_current = 0 WHERE number = ?"
+
+  /// Removes the jobs whose last use is longer ago than `time`.
+  func expire(after time: TimeSpan) throws(Refusal) {
+    let cutoff = WallTime.machine.microseconds - time.microseconds
+    // Small transactions need little free space.
+    let oldest = "SELECT number FROM jobs WHERE last_use < ? AND is_current LIMIT 1000"
+    var count: Int64 = 0
+    repeat {
+      try write { database in
+        try database.run("DELETE FROM jobs WHERE number IN (\(oldest))", [.integer(cutoff)])
+        count = try database.integer("SELECT changes()")
+      }
+    } while count > 0
+  }
+
+  /// Adds the jobs of another archive. A job that was used later here stays as it is.
+  /// - Parameters:
+  ///   - path: The other archive.
+  ///   - isLatest: Whether it is the leader's. If that is complete, it replaces all jobs.
+  /// - Throws: If the other archive has another version, or this one can't be written.
+  func merge(_ path: String, isLatest: Bool) throws {
+    try file.check(version: SQLiteDatabase(path).integer("PRAGMA user_version"))
+    try file.write { try $0.run("ATTACH ? AS other", [.text(path)]) }
+    defer { try? file.write { try $0.run("DETACH other") } }
+    try write { database in
+      if try database.integer("SELECT is_complete FROM other.status") == 1 {
+        try database.run("UPDATE main.status SET is_complete = 1")
+        if isLatest { try database.run("DELETE FROM main.jobs") }
+      }
+      try database.run(
+        script: """
+          DELETE FROM main.jobs AS own WHERE last_use <= (SELECT last_use FROM other.jobs WHERE number = own.number);
+          INSERT OR IGNORE INTO main.jobs SELECT * FROM other.jobs;
+          INSERT OR IGNORE INTO main.records SELECT * FROM other.records;
+          INSERT OR IGNORE INTO main.names SELECT * FROM other.names;
+          INSERT OR IGNORE INTO main.results SELECT * FROM other.results
+          """
+      )
+    }
+  }
+
+  /// Runs `body` in one transaction, after the entries that are waiting.
+  func write(_ body: (SQLiteDatabase) throws -> Void) throws(Refusal) {
+    defer { lastBlock.withLock { $0 = (0..<0, []) } }
+    try file.write { database in
+      let changes = unwritten.withLock { $0 }
+      try database.transaction {
+        for (job, isForgotten) in changes {
+          try database.run(
+            isForgotten ? "DELETE FROM jobs WHERE number = ?" : Self.markReturned,
+            [Value(job.rawValue)]
+          )
+        }
+        try body(database)
+      }
+      unwritten.withLock { $0.removeFirst(changes.count) }
+    }
+  }
+}
+
+func encodeResults(_ ends: [TaskEnd]) throws -> [UInt8] {
+  try encodeGroup(ends.isEmpty ? [] : [.ended(ends)], at: .none)
+}
+
+func decodeResults(_ payload: [UInt8]) throws -> [TaskEnd] {
+  if case .ended(let ends)? = try decodeGroup(payload).entries.first { ends } else { [] }
+}

@@ -1,0 +1,66 @@
+import Dispatch
+import Logging
+import ReeveCore
+import ReeveModel
+import ReeveRuntime
+
+// Performs the core's effects on the archive.
+extension MasterRuntime {
+  /// The longest interval between two searches for expired jobs. Each also repeats failed writes.
+  private static let archiveInterval = TimeSpan.seconds(10)
+
+  /// Starts the look-ups of a turn. They don't wait for the journal, because submissions wait for them.
+  func startLookUps(in effects: [MasterEffect]) {
+    for case .lookUp(let number, let keys) in effects {
+      lookUps.async { [self] in
+        post(.lookedUp(number, Result { () throws(Refusal) in try archive.jobs(matching: keys) }))
+      }
+    }
+  }
+
+  /// Stores jobs, and tells the core whether it may remove them.
+  func store(_ rows: [ArchiveRow]) {
+    archive.queue.async { [self] in
+      post(.archived(isStored: changeArchive { try archive.store(rows, history: history) }))
+    }
+  }
+
+  /// Applies a durable entry, if it forgets a job or brings one back.
+  func applyToArchive(_ entry: JournalEntry) {
+    switch entry {
+    case .jobsForgotten, .jobUnarchived:
+      archive.queue.async { [self] in
+        archive.enqueue(entry)
+        changeArchive { try archive.write { _ in } }
+      }
+    default: break
+    }
+  }
+
+  /// Waits until the rows of forgotten jobs are deleted.
+  func awaitArchive() async throws(Refusal) {
+    let result = Promise<Result<Void, Refusal>>()
+    archive.queue.async { [archive] in
+      result.fulfill(Result { () throws(Refusal) in try archive.write { _ in } })
+    }
+    try await result.value.get()
+  }
+
+  /// Removes expired jobs until the process ends.
+  func maintainArchive(keptFor time: TimeSpan) {
+    Task.detached { [self] in
+      repeat {
+        archive.queue.async { [self] in _ = changeArchive { try archive.expire(after: time) } }
+      } while (try? await Task.sleep(for: .microseconds(min(time, Self.archiveInterval).microseconds))) != nil
+    }
+  }
+
+  /// - Returns: `false` after an error, which is logged.
+  @discardableResult func changeArchive(_ body: () throws -> Void) -> Bool {
+    do { try body() } catch {
+      log.error("archive not written, finished jobs stay in memory", metadata: ["reason": "\(error)"])
+      return false
+    }
+    return true
+  }
+}

@@ -1,0 +1,49 @@
+import Foundation
+package import ReeveModel
+import ReeveRuntime
+
+/// The places in a data directory where masters keep the journal.
+package struct StoreLayout: Sendable {
+  let data: String
+
+  package init(_ data: String) { self.data = data }
+
+  /// The directory that masters without etcd share.
+  var shared: String { data + "/master" }
+  /// The directory for copies of the journal in etcd. Its file `cluster` shows that the cluster uses etcd.
+  var copies: String { data + "/masters" }
+  /// A backup from which the next master takes old jobs and results.
+  var backupToImport: String { "\(data)/\(Self.importName)" }
+  static let importName = "import.backup"
+
+  /// The existing directories of masters with or without etcd.
+  func directories(usesEtcd: Bool) -> [String] {
+    guard usesEtcd else { return FileManager.default.fileExists(atPath: shared) ? [shared] : [] }
+    let names = (try? FileManager.default.contentsOfDirectory(atPath: copies)) ?? []
+    // Each is named after the address of its master.
+    return names.filter { $0.contains(":") }.sorted().map { "\(copies)/\($0)" }
+  }
+
+  /// The cluster that keeps its journal in files, or the one that keeps it in etcd.
+  func cluster(usesEtcd: Bool) -> ClusterID? {
+    (usesEtcd ? [copies] + directories(usesEtcd: true) : [shared]).lazy.compactMap {
+      try? ClusterID.read(in: $0)
+    }.first
+  }
+
+  /// Rejects a store other than the one that the directory's cluster uses, because it would lack the jobs.
+  package func check(usesEtcd: Bool) throws(Refusal) {
+    let isInFiles = cluster(usesEtcd: false) != nil
+    guard usesEtcd ? isInFiles : !isInFiles && cluster(usesEtcd: true) != nil else { return }
+    let (save, restore) = ("reeve store save FILE --data \(data)", "reeve store restore FILE --data \(data)")
+    throw Refusal(
+      .conflict,
+      field: "store",
+      "the cluster in \(data.quoted) keeps its journal in "
+        + (usesEtcd ? "files, but --store or REEVE_STORE is set" : "etcd, but --store is missing"),
+      hint: usesEtcd
+        ? "leave it out, or move the cluster to etcd with `REEVE_STORE= \(save)` and `\(restore) --store URL`"
+        : "add --store, or move the cluster to files with `\(save) --store URL` and `\(restore)`"
+    )
+  }
+}

@@ -1,0 +1,136 @@
+import Foundation
+import ReeveCore
+package import ReeveEtcd
+import ReeveModel
+import ReeveReplication
+import ReeveRuntime
+import ReeveWire
+
+/// Puts a backup into a data directory or into etcd. The files of nodes stay, so their tasks continue.
+package struct StoreRestore: Sendable {
+  package let backup: Backup
+  /// Whether the directory or etcd has a later state of the cluster, or one that can't be read.
+  package private(set) var losesChanges = false
+
+  private let path: String
+  private let layout: StoreLayout
+  private let store: EtcdStore?
+  private let restored: RestoredState
+  /// The leases on the directories of this machine's masters.
+  private let leases: [FileLease]
+  /// The highest term in the backup and in the state that it replaces.
+  private var highestTerm: UInt32
+
+  /// In etcd, the journal continues at its term times this number. The old copies on other machines then lack
+  /// entries, so their masters load the restored snapshot.
+  private static let positionsPerTerm: UInt64 = 100_000_000
+
+  /// Reads the backup, and checks its destination. Nothing is changed.
+  /// - Throws: `Refusal` if a master is running or the destination has another cluster, or `JournalError`.
+  package init(of path: String, into layout: StoreLayout, _ store: EtcdStore?) async throws {
+    var parts: [[UInt8]] = []
+    let summary = try BackupFile.read(.snapshotPart, in: path, content: snapshotContentVersion) {
+      parts.append($0)
+    }
+    (self.path, self.layout, self.store) = (path, layout, store)
+    backup = try JSONDecoder().decode(Backup.self, from: Data(summary))
+    restored = try RestoredState(from: parts, at: backup.position)
+    highestTerm = restored.state.term.rawValue
+    let directories = layout.directories(usesEtcd: false) + layout.directories(usesEtcd: true)
+    leases = try directories.map { directory in
+      guard let lease = try FileLease.acquire(directory) else { throw StoreReset.isInUse(directory) }
+      return lease
+    }
+    for usesEtcd in [false, true] {
+      try checkCluster(layout.cluster(usesEtcd: usesEtcd), in: layout.data.quoted)
+    }
+    // A term file can outlast the shared directory.
+    for directory in directories + [layout.shared] {
+      highestTerm = max(
+        highestTerm,
+        (try? TermFile.read(in: directory, of: backup.clusterValue))?.highest ?? 0
+      )
+    }
+    for directory in directories where (try? ClusterID.read(in: directory)) != nil {
+      compare(with: try? StoreCheck.run(in: directory, of: layout))
+    }
+    guard let store, let stored = try await store.cluster() else { return }
+    try checkCluster(ClusterID(value: stored), in: "the store")
+    try await StoreReset.awaitEnd(ofMastersIn: store)
+    highestTerm = max(highestTerm, try await store.highestTerm())
+    compare(with: try? await StoreCheck.run(on: store))
+  }
+
+  private func checkCluster(_ cluster: ClusterID?, in place: String) throws(Refusal) {
+    guard let cluster, cluster != backup.cluster else { return }
+    throw Refusal(
+      .conflict,
+      "\(place) has cluster \(cluster), but the backup is from cluster \(backup.cluster)",
+      hint: "correct --data and --store, or remove that cluster with `reeve store reset`"
+    )
+  }
+
+  private mutating func compare(with replaced: StoreCheck?) {
+    guard let replaced else { return losesChanges = true }
+    let term = replaced.restored.state.term
+    highestTerm = max(highestTerm, term.rawValue)
+    if (term, replaced.position) > (restored.state.term, backup.position) { losesChanges = true }
+  }
+
+  /// Replaces the state, and keeps the old files in `DIR/replaced`. It blocks the calling thread.
+  /// - Throws: `JournalError` or `Refusal`. The restore can then be repeated.
+  package func run() throws {
+    let staging = layout.data + "/restoring"
+    try? FileManager.default.removeItem(atPath: staging)
+    defer { try? FileManager.default.removeItem(atPath: staging) }
+    let term = highestTerm + restored.skippedTerms
+    let snapshots = try FileSnapshots(of: backup.cluster, in: staging)
+    let position = store == nil ? backup.position : max(backup.position, UInt64(term) * Self.positionsPerTerm)
+    let snapshot = try snapshots.write(position: position) { add in
+      try BackupFile.read(.snapshotPart, in: path, content: snapshotContentVersion, add)
+    }
+    try backup.cluster.adopt(in: staging)
+    if store == nil {
+      try writeFiles(in: staging, term: term)
+    } else {
+      // etcd keeps no results, and the directory of a master depends on its address.
+      try FileManager.default.copyItem(
+        atPath: URL(filePath: path).resolvingSymlinksInPath().path,
+        toPath: staging + "/backup"
+      )
+    }
+    for lease in leases {
+      lease.renew()
+      if !lease.isHeld { throw StoreReset.isInUse(lease.directory) }
+    }
+    guard let store else { return try replaceFiles(by: staging, as: layout.shared) }
+    guard try wait({ try await store.clear() }) else { throw StoreReset.isInUse("the store") }
+    let journal = EtcdLog(store, cluster: backup.clusterValue) { _ in }
+    let token = Token(text: backup.token).digest
+    try journal.restore(snapshot, of: snapshots, cluster: backup.clusterValue, token: token, term: term)
+    try replaceFiles(by: staging + "/cluster", as: layout.copies + "/cluster")
+    try moveDurably(staging + "/backup", to: layout.backupToImport)
+  }
+
+  /// Adds the other files of a master to a directory with the snapshot.
+  private func writeFiles(in directory: String, term: UInt32) throws {
+    let files = try MasterFiles(under: FileLease(taking: directory, on: nil), after: restored) { _ in }
+    try HistoryCopy(into: files).read(backup: path)
+    let terms = try TermFile(in: directory, of: backup.clusterValue)
+    try terms.accept(restored.state.term.rawValue, at: backup.position)
+    try terms.skip(term - restored.state.term.rawValue)
+  }
+
+  private func replaceFiles(by staged: String, as target: String) throws {
+    let replaced =
+      "\(layout.data)/\(StoreReset.backupDirectory)/\(backup.cluster)/restored-\(UUID().uuidString)"
+    let tokenPath = layout.data + "/token"
+    let hasToken = (try? Token.read(tokenPath).text) == backup.token
+    for name in ["master", "masters", "term", StoreLayout.importName] + (hasToken ? [] : ["token"])
+    where FileManager.default.fileExists(atPath: "\(layout.data)/\(name)") {
+      try moveDurably("\(layout.data)/\(name)", to: "\(replaced)/\(name)")
+    }
+    if !hasToken { try writeWhole(backup.token + "\n", to: tokenPath) }
+    try moveDurably(staged, to: target)
+  }
+}

@@ -1,0 +1,98 @@
+import Glibc
+
+/// The file of `reeve store save`: a line with the version, and then frames, each after its length.
+///
+/// The last byte of a payload is its `Kind`. The summary comes last, and shows that the file is complete.
+/// Only one task may add to it at a time.
+package final class BackupFile: @unchecked Sendable {
+  package enum Kind: UInt8, Sendable {
+    /// A group of journal entries with results of tasks.
+    case results
+    case snapshotPart
+    case summary
+    /// A piece of the archive's file.
+    case archive
+  }
+
+  private let path: String
+  private let file: Descriptor
+  private let codec = FrameCodec(cluster: 0)
+  private var offset: Int
+  private var count: UInt64 = 0
+
+  private static let name = "reeve-backup "
+  private static func firstLine(_ content: UInt32) -> [UInt8] { Array("\(name)1.\(content)\n".utf8) }
+
+  /// Starts a backup that only its owner can read. An older file at `path` remains until `finish`.
+  package init(creating path: String, content: UInt32) throws {
+    var status = stat()
+    guard lstat(path, &status) != 0 || status.st_mode & S_IFMT == S_IFREG else {
+      throw JournalError(
+        .unwritable,
+        "\(path) isn't a regular file",
+        hint: "name a file, such as reeve.backup"
+      )
+    }
+    let line = Self.firstLine(content)
+    let file = try Descriptor(opening: "\(path).\(getpid()).new", flags: O_WRONLY | O_CREAT | O_EXCL)
+    self.path = path
+    self.file = file
+    offset = line.count
+    try self.file.write(line[...], at: 0)
+  }
+
+  deinit { unlink(file.path) }
+
+  package func add(_ kind: Kind, _ payload: [UInt8]) throws {
+    count += 1
+    let frame = try codec.encode(payload + [kind.rawValue], position: count)
+    let bytes = withUnsafeBytes(of: UInt32(frame.count).bigEndian) { [UInt8]($0) } + frame
+    try file.write(bytes[...], at: offset)
+    offset += bytes.count
+  }
+
+  /// Completes the backup. It is durable on return.
+  package func finish(summary: [UInt8]) throws {
+    try add(.summary, summary)
+    try file.sync()
+    try moveDurably(file.path, to: path)
+  }
+
+  /// Passes the payloads of one kind to `body`, and verifies all others.
+  /// - Returns: The summary.
+  /// - Throws: `JournalError` if the file is damaged or has another version, or the error of `body`.
+  @discardableResult
+  package static func read(_ kind: Kind, in path: String, content: UInt32, _ body: ([UInt8]) throws -> Void)
+    throws -> [UInt8]
+  {
+    let file = try Descriptor(opening: path, flags: O_RDONLY)
+    var (offset, count) = (firstLine(content).count, UInt64(1))
+    let (line, size, codec) = (try file.read(offset, at: 0), try file.size(), FrameCodec(cluster: 0))
+    guard line.starts(with: name.utf8) else {
+      throw JournalError(.damaged, "\(path) isn't a backup", hint: "name a file from `reeve store save`")
+    }
+    guard line == firstLine(content) else {
+      throw JournalError(
+        .olderFormat,
+        "\(path) is from another version of Reeve",
+        hint: "restore it with that version"
+      )
+    }
+    while true {
+      let length = try file.read(4, at: offset).reduce(0) { $0 << 8 | Int($1) }
+      let frame = try file.read(min(length, size), at: offset + 4)
+      guard frame.count == length, var payload = codec.decode(frame, position: count),
+        let tag = payload.popLast()
+      else {
+        throw JournalError(
+          .damaged,
+          "the backup \(path) is damaged or incomplete at byte \(offset)",
+          hint: "use another copy"
+        )
+      }
+      if tag == Kind.summary.rawValue { return payload }
+      if tag == kind.rawValue { try body(payload) }
+      (offset, count) = (offset + 4 + length, count + 1)
+    }
+  }
+}

@@ -1,0 +1,121 @@
+import ReeveModel
+
+/// An amount of finished jobs in the master's memory.
+package struct FinishedJobs: Equatable, Sendable {
+  package var jobs: Int
+  package var tasks: Int
+  /// The size of their definitions.
+  package var bytes: Int
+
+  package init(jobs: Int, tasks: Int, bytes: Int) {
+    (self.jobs, self.tasks, self.bytes) = (jobs, tasks, bytes)
+  }
+
+  /// For a master without an archive.
+  package static let unlimited = FinishedJobs(jobs: .max, tasks: .max, bytes: .max)
+
+  func covers(_ other: FinishedJobs) -> Bool {
+    jobs >= other.jobs && tasks >= other.tasks && bytes >= other.bytes
+  }
+
+  mutating func subtract(_ other: FinishedJobs) {
+    self = FinishedJobs(jobs: jobs - other.jobs, tasks: tasks - other.tasks, bytes: bytes - other.bytes)
+  }
+}
+
+/// The leader's moves to the archive, and the events that wait for a look-up there.
+struct ArchiveTracker: Sendable {
+  struct Lookup: Sendable {
+    var event: MasterEvent
+    /// Later events of the same session, which must keep their order.
+    var laterEvents: [MasterEvent] = []
+    var keys: Set<ArchiveKey> = []
+    var matches: [JobNumber: ArchivedJob] = [:]
+    /// Whether jobs have moved since the look-up began. Its result may lack them.
+    var isOutdated = false
+    var isRepeated = false
+  }
+
+  /// The jobs that the runtime is writing.
+  var batch: [ArchivedJob] = []
+  /// Whether jobs may have to move, and the earliest time to search for them.
+  var needsReview = false
+  var reviewAt = Instant(microseconds: .min)
+  var lookups: [UInt64: Lookup] = [:]
+  var lastLookup: UInt64 = 0
+  /// The result of the last look-up for a query, because the next pages need it again.
+  var cache: (keys: Set<ArchiveKey>, state: ClusterState, until: Instant)?
+  /// When users have forgotten jobs. The runtime deletes their rows a little later.
+  var forgottenAt: [JobNumber: Instant] = [:]
+  /// Forgotten data sets that are named like a shared directory, with the first job that can't have read them.
+  /// Only the jobs before a cluster's first removal have such names.
+  var forgottenSets: [JobID: JobNumber] = [:]
+  /// The size of all definitions in the state, in bytes.
+  var definitionBytes = 0
+  /// Sizes of finished jobs, because each takes microseconds to compute.
+  private var bytesByJob: [JobNumber: Int] = [:]
+
+  /// A batch ends at this size, so that its turn stays short.
+  private static let batchMax = FinishedJobs(jobs: 2_000, tasks: 1_000_000, bytes: 32 << 20)
+  /// A batch has at least this fraction of the finished jobs. Each removal visits all jobs, also in a replay.
+  private static let batchDivisor = 16
+
+  var nextDeadline: Instant? { needsReview && batch.isEmpty ? reviewAt : cache?.until }
+
+  mutating func recordEntry(_ entry: JournalEntry) {
+    needsReview = true
+    if case .jobSubmitted(let job) = entry { definitionBytes += job.spec.wireBytesMax }
+  }
+
+  /// Call this before the jobs leave the state.
+  mutating func recordRemoval(of heads: [JobNumber], in jobs: JobTable) {
+    for head in heads {
+      definitionBytes = max(0, definitionBytes - size(of: head, in: jobs).bytes)
+      bytesByJob[head] = nil
+    }
+    for number in lookups.keys { lookups[number]?.isOutdated = true }
+    cache = nil
+  }
+
+  private mutating func size(of head: JobNumber, in jobs: JobTable) -> FinishedJobs {
+    let bytes = bytesByJob[head] ?? jobs.parts(of: head).reduce(0) { $0 + jobs[$1].spec.wireBytesMax }
+    bytesByJob[head] = bytes
+    return FinishedJobs(jobs: 1, tasks: jobs.counts(of: head).total, bytes: bytes)
+  }
+
+  /// Fills the limit with the jobs that ended last, and chooses a batch of the others.
+  ///
+  /// A job that exceeds the limit by itself therefore displaces no smaller ones.
+  /// - Returns: The jobs to move, and whether more are left.
+  mutating func chooseJobs(in jobs: JobTable, limit: FinishedJobs, keeping needed: Set<JobNumber>) -> (
+    heads: [JobNumber], hasMore: Bool
+  ) {
+    var finished: [(ended: WallTime, head: JobNumber)] = []
+    for i in jobs.jobs.indices where jobs.jobs[i].ended != .none {
+      let head = jobs.jobs[i].head
+      if head == jobs.jobs[i].number, jobs.isOver(head) { finished.append((jobs.ended(head), head)) }
+    }
+    var (room, kept, surplus) = (limit, [JobNumber](), [JobNumber]())
+    for (_, head) in finished.sorted(by: { $0 > $1 }) {
+      let size = size(of: head, in: jobs)
+      if room.covers(size) {
+        room.subtract(size)
+        kept.append(head)
+      } else {
+        surplus.append(head)
+      }
+    }
+    var (seenJobs, heads) = (Set<JobNumber>(), [JobNumber]())
+    room = Self.batchMax
+    for (i, head) in (kept + surplus).reversed().enumerated() where !seenJobs.contains(head) {
+      if i >= surplus.count, heads.isEmpty || heads.count >= finished.count / Self.batchDivisor { break }
+      guard min(room.jobs, room.tasks, room.bytes) > 0 else { return (heads, true) }
+      let family = jobs.family(of: head)
+      seenJobs.formUnion(family)
+      guard family.allSatisfy({ jobs.isOver($0) && !needed.contains($0) }) else { continue }
+      heads += family
+      for member in family { room.subtract(size(of: member, in: jobs)) }
+    }
+    return (heads, false)
+  }
+}

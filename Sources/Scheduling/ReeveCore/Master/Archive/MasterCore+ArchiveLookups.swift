@@ -1,0 +1,190 @@
+import ReeveModel
+
+// An event that names a missing job waits while the runtime searches the archive, as in a page fault.
+//
+// A query is then answered from a separate state. Any other event first brings the job back by a journal entry.
+extension MasterCore {
+  private static let cacheTime = TimeSpan.seconds(10)
+  /// A larger job doesn't fit into one entry of the journal. Only open jobs can grow that large.
+  private static let returnBytesMax = 200 << 20
+
+  mutating func handleAfterLookup(_ event: MasterEvent, at now: Now, into effects: inout [MasterEffect]) {
+    if let session = event.frameworkSession,
+      let number = cluster.archive.lookups.first(where: { $0.value.event.frameworkSession == session })?.key
+    {
+      cluster.archive.lookups[number]?.laterEvents.append(event)
+      return
+    }
+    let keys = missingKeys(of: event)
+    guard !keys.isEmpty else { return dispatch(event, at: now, into: &effects) }
+    if event.isQuery, let cache = cluster.archive.cache,
+      cache.keys == Set(keys) || keys.allSatisfy(cache.state.has)
+    {
+      return answer(event, from: cache.state, at: now, into: &effects)
+    }
+    _ = lookUp(keys, for: ArchiveTracker.Lookup(event: event), into: &effects)
+  }
+
+  /// - Returns: `false` if the look-up has already tried all these keys.
+  private mutating func lookUp(
+    _ keys: [ArchiveKey],
+    for lookup: ArchiveTracker.Lookup,
+    into effects: inout [MasterEffect]
+  ) -> Bool {
+    var lookup = lookup
+    let newKeys = keys.filter { lookup.keys.insert($0).inserted }
+    guard !newKeys.isEmpty else { return false }
+    let number = cluster.archive.lastLookup + 1
+    cluster.archive.lastLookup = number
+    cluster.archive.lookups[number] = lookup
+    effects.append(.lookUp(number, newKeys))
+    return true
+  }
+
+  mutating func continueLookup(
+    _ number: UInt64,
+    with result: Result<[ArchivedJob], Refusal>,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    guard var lookup = cluster.archive.lookups.removeValue(forKey: number) else { return }
+    let event = lookup.event
+    do throws(Refusal) {
+      for job in try result.get() { lookup.matches[job.number] = job }
+      if lookup.isOutdated {
+        lookup = ArchiveTracker.Lookup(event: event, laterEvents: lookup.laterEvents, isRepeated: true)
+      }
+      // A job that has returned keeps its outdated row.
+      let jobs = lookup.matches.values.sorted { $0.number < $1.number }.filter {
+        cluster.state.canInsert($0) && cluster.archive.forgottenAt[$0.number] == nil
+      }
+      let relatives = jobs.flatMap { $0.relatives }.filter { lookup.matches[$0] == nil }
+      if lookUp(relatives.map { .number($0) }, for: lookup, into: &effects) { return }
+      if !event.isQuery { try unarchive(jobs, at: now.boot, into: &effects) }
+      let keys = missingKeys(of: event)
+      if lookUp(keys, for: lookup, into: &effects) { return }
+      if event.isQuery, !jobs.isEmpty, !keys.isEmpty {
+        var state = ClusterState()
+        for job in jobs { state.insert(job) }
+        cluster.archive.cache = (Set(keys), state, now.boot + Self.cacheTime)
+        answer(event, from: state, at: now, into: &effects)
+      } else {
+        dispatch(event, at: now, into: &effects)
+      }
+    } catch { effects += event.effects(refusedWith: error) }
+    for later in lookup.laterEvents { handleAfterLookup(later, at: now, into: &effects) }
+  }
+
+  private mutating func unarchive(_ jobs: [ArchivedJob], at now: Instant, into effects: inout [MasterEffect])
+    throws(Refusal)
+  {
+    guard !jobs.isEmpty else { return }
+    guard !leadership.isDiskLow else { throw Self.diskLow }
+    if let job = jobs.first(where: { $0.parts.count > 1 && $0.wireBytesMax > Self.returnBytesMax }) {
+      throw Refusal(
+        .tooLarge,
+        field: "job",
+        "job \"\(job.parts[0].job.spec.id)\" is archived, and too large to change or to depend on",
+        hint: "submit a new job with another ID"
+      )
+    }
+    for job in jobs where cluster.state.canInsert(job) {
+      commit(.jobUnarchived(job), into: &effects)
+      cluster.archive.definitionBytes += job.wireBytesMax
+    }
+    cluster.archive.cache = nil
+    frameworks.match(cluster.state.frameworks, disconnectedSince: now)
+  }
+
+  private func missingKeys(of event: MasterEvent) -> [ArchiveKey] {
+    var missing = MissingJobs(in: cluster.state.jobs)
+    switch event.unrestricted {
+    case .submitted(_, let spec, _): missing.add(spec)
+    case .ordered(_, let command, let selectors, _):
+      for selector in selectors { missing.add(selector) }
+      guard case .retry = command else { break }
+      var names = EntryFinder()
+      let tasks: [TaskRange] = selectors.flatMap { (try? select($0, &names).get()) ?? [] }
+      missing.addSources(of: tasks, marked: cluster.state.writes.marked)
+    case .frameworkSubscribed(_, let info, nil): missing.add(info.id, of: info.user)
+    case .frameworkSaid(let session, _, let request):
+      guard let framework = frameworks.framework(of: session) else { break }
+      missing.add(inputs: request.inputs, of: cluster.state.frameworks[framework].info.user)
+    case .asked(_, .jobs(let filter)): missing.add(filter.job)
+    case .asked(_, .tasks(let filter)): missing.add(filter.selector)
+    case .asked(_, .explain(let selector)), .followOpened(_, let selector): missing.add(selector)
+    case .asked(_, .explainTask(let task)): missing.add(task)
+    case .asked(_, .waitingJobs(let id, _, _)): missing.add(id)
+    case .copiesWanted(_, .job(let id, _, _)): missing.add(id)
+    case .copiesWanted(_, .key(let key)): missing.add(key: key)
+    case .copiesWanted(_, .number(let job)): missing.add(job)
+    case .viewsWanted(_, let tasks): for task in tasks { missing.add(task) }
+    case .watchOpened(_, let ids): for id in ids { missing.add(id) }
+    default: break
+    }
+    return missing.keys
+  }
+
+  private mutating func answer(
+    _ event: MasterEvent,
+    from archived: ClusterState,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    var copy = self
+    copy.cluster.replaceJobs(by: archived)
+    switch event {
+    case .asked(let request, .waitingJobs): effects.append(.answered(request, .waitingJobs([], omitted: 0)))
+    case .asked(let request, let query): effects.append(.answered(request, copy.answer(query, at: now)))
+    case .viewsWanted(let request, let tasks):
+      let allViews: [TaskView] = tasks.flatMap { views(of: [$0]) + copy.views(of: [$0]) }
+      effects.append(.answered(request, .tasks(allViews, next: 0)))
+    case .watchOpened(let request, let ids):
+      for job in Set(ids.compactMap { archived.jobs[$0] }).sorted() {
+        effects.append(.progress(request, copy.progress(of: job)))
+      }
+      openWatch(ids.filter { archived.jobs[$0] == nil }, for: request, into: &effects)
+    default: copy.dispatch(event, at: now, into: &effects)
+    }
+  }
+}
+
+extension ClusterState {
+  fileprivate func has(_ key: ArchiveKey) -> Bool {
+    if case .task(let task) = key { jobs.number(of: task) != nil } else { false }
+  }
+}
+
+extension MasterEvent {
+  fileprivate var unrestricted: MasterEvent { if case .restricted(let event) = self { event } else { self } }
+
+  fileprivate var isQuery: Bool {
+    switch self {
+    case .asked, .copiesWanted, .viewsWanted, .watchOpened, .followOpened: true
+    default: false
+    }
+  }
+
+  fileprivate var frameworkSession: SessionNumber? {
+    switch unrestricted {
+    case .frameworkSubscribed(let session, _, _), .frameworkSaid(let session, _, _),
+      .frameworkDisconnected(let session):
+      session
+    default: nil
+    }
+  }
+
+  fileprivate func effects(refusedWith refusal: Refusal) -> [MasterEffect] {
+    switch unrestricted {
+    case .submitted(let request, _, _): [.submitted(request, .failure(refusal))]
+    case .ordered(let request, _, _, _): [.obeyed(request, .failure(refusal))]
+    case .frameworkSubscribed(let session, _, _): [.refuseFramework(session, refusal)]
+    case .frameworkSaid(_, let request, _): [.replied(request, .failure(refusal))]
+    case .asked(let request, _), .viewsWanted(let request, _): [.answered(request, .refused(refusal))]
+    case .copiesWanted(let request, _): [.copied(request, [])]
+    case .watchOpened(let request, _): [.watchEnded(request, refusal)]
+    case .followOpened(let request, _): [.followRefused(request, refusal)]
+    default: []
+    }
+  }
+}

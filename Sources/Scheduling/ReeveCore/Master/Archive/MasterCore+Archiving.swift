@@ -1,0 +1,149 @@
+import ReeveModel
+
+// Moves finished jobs to the archive. The runtime stores them first, so that a failure there loses nothing.
+extension MasterCore {
+  /// A nearly full store keeps only this fraction of the finished jobs.
+  private static let fullStoreDivisor = 16
+  private static let archiveRetryDelay = TimeSpan.seconds(10)
+  /// The runtime has deleted the row of a forgotten job long before this time.
+  private static let forgottenKept = TimeSpan.seconds(3_600)
+
+  mutating func archiveSurplusJobs(at now: Instant, into effects: inout [MasterEffect]) {
+    if let until = cluster.archive.cache?.until, until <= now { cluster.archive.cache = nil }
+    guard cluster.archive.needsReview, cluster.archive.batch.isEmpty else { return }
+    let (full, divisor) = (settings.finishedMax, leadership.isDiskLow ? Self.fullStoreDivisor : 1)
+    let limit = FinishedJobs(
+      jobs: full.jobs / divisor,
+      tasks: full.tasks / divisor,
+      bytes: full.bytes / divisor
+    )
+    let upperBound = FinishedJobs(
+      jobs: cluster.state.jobs.jobs.count - cluster.state.jobs.unfinishedCount,
+      tasks: cluster.state.jobs.counts.ended,
+      bytes: cluster.archive.definitionBytes
+    )
+    guard !limit.covers(upperBound) else { return cluster.archive.needsReview = false }
+    // Further moves could outdate a slow look-up forever.
+    guard cluster.archive.reviewAt <= now, !cluster.archive.lookups.values.contains(where: { $0.isRepeated })
+    else { return }
+    let (heads, hasMore) = cluster.archive.chooseJobs(
+      in: cluster.state.jobs,
+      limit: limit,
+      keeping: neededJobs()
+    )
+    // The pause grows with the table, so that the searches take about 1 % of the time.
+    let pause = TimeSpan.microseconds(200_000 + 20 * Int64(cluster.state.jobs.jobs.count))
+    cluster.archive.reviewAt = hasMore ? now : now + pause
+    cluster.archive.needsReview = !heads.isEmpty
+    guard !heads.isEmpty else { return }
+    let rows = heads.sorted().map { cluster.state.archiveRow(of: $0) }
+    cluster.archive.batch = rows.map { $0.job }
+    effects.append(.archive(rows))
+  }
+
+  /// Finished jobs that must stay: others wait for them or read their data, or nodes hold their files in doubt.
+  private func neededJobs() -> Set<JobNumber> {
+    let jobs = cluster.state.jobs
+    var heads = jobs.awaitedJobs.union(cluster.state.pools.files.jobs)
+    heads.formUnion((inputSets() ?? []).compactMap { jobs[files: JobID($0)] })
+    for row in cluster.state.writes.unsynced.values.joined() {
+      heads.formUnion(jobs.taskIndices(of: row.tasks).map { jobs[$0.job].head })
+    }
+    return heads
+  }
+
+  /// Removes the stored jobs, unless they have changed or are needed by now.
+  mutating func finishMove(isStored: Bool, at now: Now, into effects: inout [MasterEffect]) {
+    let batch = cluster.archive.batch
+    cluster.archive.batch = []
+    guard isStored else { return cluster.archive.reviewAt = now.boot + Self.archiveRetryDelay }
+    let needed = neededJobs()
+    var heads = Set(batch.map { $0.number }.filter { cluster.state.jobs.has($0) })
+    for job in batch where heads.contains(job.number) {
+      if needed.contains(job.number) || cluster.state.archivedJob(job.number) != job {
+        heads.subtract(cluster.state.jobs.family(of: job.number))
+      }
+    }
+    if !heads.isEmpty { removeJobs(heads.sorted(), by: { .jobsArchived($0) }, at: now, into: &effects) }
+  }
+
+  /// Removes the records of jobs.
+  /// - Returns: The number of their tasks.
+  mutating func forgetJobs(_ selectors: [TaskSelector], at now: Now, into effects: inout [MasterEffect])
+    throws(Refusal) -> Int
+  {
+    let count = try checkDeletion(of: selectors)
+    let heads = Set(selectors.compactMap { cluster.state.jobs[JobID($0.job)] }).sorted()
+    let awaited = cluster.state.jobs.awaitedJobs
+    for head in heads {
+      let problem = "job \"\(cluster.state.jobs[head].spec.id)\" can't be forgotten, because"
+      guard !awaited.contains(head) else {
+        throw Refusal(
+          .conflict,
+          field: "job",
+          "\(problem) unfinished jobs depend on it",
+          hint: "wait for them, or cancel them first"
+        )
+      }
+      guard let reuser = cluster.state.jobs.reusers(of: head).last(where: { !heads.contains($0) }) else {
+        continue
+      }
+      let id = cluster.state.jobs[reuser].spec.id
+      throw Refusal(
+        .conflict,
+        field: "job",
+        "\(problem) job \"\(id)\" reuses its results",
+        hint: "delete job \(id) first"
+      )
+    }
+    cluster.archive.forgottenAt = cluster.archive.forgottenAt.filter {
+      $0.value + Self.forgottenKept > now.boot
+    }
+    for head in heads {
+      cluster.archive.forgottenAt[head] = now.boot
+      let (fileID, next) = (cluster.state.jobs[head].spec.fileID, cluster.state.jobs.next)
+      if !fileID.isNumber, !fileID.isFileID { cluster.archive.forgottenSets[fileID] = next }
+    }
+    removeJobs(heads, by: { .jobsForgotten($0) }, at: now, into: &effects)
+    return count
+  }
+
+  private mutating func removeJobs(
+    _ heads: [JobNumber],
+    by entry: ([JobNumber]) -> JournalEntry,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    // Subscribers from this turn still need their result.
+    notifySubscribers(at: now, into: &effects)
+    let tasks = cluster.state.jobs.tasks(of: heads)
+    dequeue(tasks)
+    queue.pending = queue.pending.subtracting(tasks)
+    queue.powerCuts.forget(tasks)
+    subscriptions.forget(heads, tasks)
+    cluster.archive.recordRemoval(of: heads, in: cluster.state.jobs)
+    commit(entry(heads), into: &effects)
+    queue.throttle.keep(only: cluster.state.jobs)
+    frameworks.match(cluster.state.frameworks, disconnectedSince: now.boot)
+    let abandoned = allocator.plan.nodesByRequest.filter {
+      !cluster.state.frameworks.rows.has($0.key.name.framework.index)
+    }
+    for node in abandoned.values.joined().sorted() { allocator.plan.release(node) }
+  }
+
+  /// Rejects a new round in jobs whose dependencies have no record any more.
+  func checkTargets(of tasks: [TaskRange]) throws(Refusal) {
+    let jobs = cluster.state.jobs
+    let heads = Set(jobs.taskIndices(of: tasks).map { jobs[$0.job].head })
+    for part in heads.sorted().flatMap({ jobs.parts(of: $0) }) {
+      guard let i = jobs[part].externalTargets.firstIndex(where: { !jobs.has($0.job) }) else { continue }
+      let (id, target) = (jobs[part].spec.id, jobs[part].spec.externalDependencies[i].job)
+      throw Refusal(
+        .conflict,
+        field: "job",
+        "job \"\(id)\" can't be retried, because it depends on job \"\(target)\", which was forgotten or has expired",
+        hint: "submit it again without that dependency"
+      )
+    }
+  }
+}

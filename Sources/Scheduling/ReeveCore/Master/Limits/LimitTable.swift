@@ -1,0 +1,149 @@
+import ReeveModel
+
+/// The journaled limits of users, and the holds of operators.
+struct LimitTable: Equatable, Sendable {
+  /// The resources that a user's attempts hold beyond their requests.
+  struct Surcharge: Equatable, Sendable {
+    /// The number of exclusive attempts. Each counts as a whole node.
+    var nodeCount = 0
+    /// The growth of resized attempts, minus the requests of exclusive ones.
+    var resources = Resources.zero
+  }
+
+  private(set) var records: [String: UserRecord] = [:]
+  /// Distinct ranges of held tasks. Tasks that end stay in them, so that a retry holds them again.
+  private(set) var operatorHolds: [TaskRange] = []
+  private(set) var growth: [TaskNumber: Resources] = [:]
+  private(set) var surcharges: [String: Surcharge] = [:]
+  /// Whether any user is disabled or has a limit for resources. If not, the allocator skips its look-ups.
+  private(set) var hasQuotas = false
+  /// Priorities up to this one count in full for all users.
+  private(set) var commonPriorityMax = Int32.max
+
+  subscript(user: String) -> UserRecord { records[user] ?? UserRecord(name: user) }
+
+  /// The limits that apply to a user. For operators, only their own settings limit priorities and roles.
+  func limits(of record: UserRecord) -> UserLimits {
+    var defaults = self[UserRecord.defaultName].limits
+    if record.isOrdinary { return record.limits.completed(by: defaults).completed(by: .builtIn) }
+    (defaults.priority, defaults.roles) = (nil, nil)
+    return record.limits.completed(by: defaults)
+  }
+
+  /// The limit for a user's resources. `nil`: none.
+  func quota(of user: String) -> ResourceQuota? {
+    guard hasQuotas else { return nil }
+    let quota = records[user]?.limits.resources ?? records[UserRecord.defaultName]?.limits.resources
+    return quota == .unlimited ? nil : quota
+  }
+
+  /// The time limit for a user's tasks that have none. `nil`: none.
+  func defaultTime(of user: String) -> TimeSpan? {
+    let own = limits(of: self[user])
+    let micros: Int64 = min(own.defaultMicros ?? .max, own.longestMicros ?? .max)
+    return micros == .max ? nil : TimeSpan(microseconds: micros)
+  }
+
+  /// Whether exclusive nodes and growth count towards a user's share and limit.
+  func hasSurcharges(_ user: String) -> Bool { self[user].isOrdinary || quota(of: user) != nil }
+
+  mutating func apply(_ change: LimitChange, in jobs: JobTable) {
+    switch change {
+    case .user(let record):
+      records[record.name] = record == UserRecord(name: record.name) ? nil : record
+      hasQuotas = records.values.contains { $0.isDisabled || $0.limits.resources != nil }
+      commonPriorityMax = records.values.reduce(Int32.max) { min($0, $1.limits.priority ?? 0) }
+    case .operatorHold(let runs): operatorHolds = (operatorHolds + runs).distinct
+    case .growth(let task, let resources):
+      guard let job = jobs.number(of: task) else { return }
+      surcharge(jobs[job].spec.user, nodeCount: 0, resources - (growth[task] ?? .zero))
+      growth[task] = resources == .zero ? nil : resources
+    }
+  }
+
+  /// Counts exclusive attempts. A negative number subtracts.
+  mutating func addExclusive(_ count: Int, requesting resources: Resources, of user: String) {
+    surcharge(user, nodeCount: count, resources * -count)
+  }
+
+  private mutating func surcharge(_ user: String, nodeCount: Int, _ resources: Resources) {
+    var sum = surcharges[user] ?? Surcharge()
+    sum.nodeCount += nodeCount
+    sum.resources += resources
+    surcharges[user] = sum == Surcharge() ? nil : sum
+  }
+
+  func heldTasks(among runs: [TaskRange]) -> [TaskRange] {
+    operatorHolds.isEmpty ? [] : runs.subtracting(runs.subtracting(operatorHolds))
+  }
+
+  mutating func endHolds(of runs: [TaskRange]) {
+    if !operatorHolds.isEmpty { operatorHolds = operatorHolds.subtracting(runs.distinct) }
+  }
+
+  /// The changes that restore the table, except its exclusive attempts.
+  var snapshot: [LimitChange] {
+    var changes = records.sorted { $0.key < $1.key }.map { LimitChange.user($0.value) }
+    if !operatorHolds.isEmpty { changes.append(.operatorHold(operatorHolds)) }
+    return changes + growth.sorted { $0.key < $1.key }.map { LimitChange.growth($0.key, $0.value) }
+  }
+}
+
+extension ClusterState {
+  mutating func restoreLimits(_ changes: [LimitChange]) {
+    for change in changes { limits.apply(change, in: jobs) }
+    for attempt in active.values { countExclusive(1, of: attempt.template, in: attempt.job) }
+  }
+
+  @inline(__always) mutating func countExclusive(_ count: Int, of template: TemplateNumber, in job: JobNumber)
+  {
+    guard holdings[template.index].isExclusive else { return }
+    limits.addExclusive(
+      count,
+      requesting: holdings[template.index].resources.standard,
+      of: jobs[job].spec.user
+    )
+  }
+
+  /// The priority with which a task of a job competes against other users.
+  func cappedPriority(_ priority: Int32, in job: JobNumber) -> Int32 {
+    guard priority > limits.commonPriorityMax else { return priority }
+    let cap = limits.limits(of: limits[jobs[job].spec.user]).priority ?? .max
+    return min(priority, max(cap, Limits.priority.lowerBound))
+  }
+
+  /// The owner of a job, if that is disabled or has a limit for resources.
+  func limitedUser(of job: JobNumber) -> UserNumber? {
+    guard limits.hasQuotas else { return nil }
+    let name = jobs[job].spec.user
+    return limits[name].isDisabled || limits.quota(of: name) != nil ? jobs.user(of: job) : nil
+  }
+}
+
+extension Cluster {
+  /// The most of each resource on any node.
+  var largestNodeSize: Resources { nodes.sizes.reduce(Resources.zero) { $0.maximum($1) } }
+
+  /// The resources that count towards a user's share and limit, without offers.
+  func chargedAccount(of user: UserNumber) -> UserAccount {
+    var account = state.account(of: user)
+    account.past = pastUsage[user]
+    guard !state.limits.surcharges.isEmpty else { return account }
+    let name = state.jobs.users[user].name
+    guard let surcharge = state.limits.surcharges[name], state.limits.hasSurcharges(name) else {
+      return account
+    }
+    account.used.standard += surcharge.resources
+    if surcharge.nodeCount > 0 { account.used.standard += largestNodeSize * surcharge.nodeCount }
+    return account
+  }
+
+  /// The resources that a task of this template adds to its owner's account.
+  func chargedAmounts(of template: TemplateNumber, in job: JobNumber) -> ResourceSet {
+    var amounts = state.holdings[template.index].resources
+    if state.holdings[template.index].isExclusive, state.limits.hasSurcharges(state.jobs[job].spec.user) {
+      amounts.standard = amounts.standard.maximum(largestNodeSize)
+    }
+    return amounts
+  }
+}

@@ -1,0 +1,266 @@
+import ReeveModel
+
+/// The work that a request adds for one user.
+struct AddedWork {
+  /// The settings of new or changed tasks.
+  var templates: [TaskTemplate] = []
+  var pendingTasks = 0
+  var storedBytes = 0
+  /// The resources that running tasks get in addition.
+  var growth = Resources.zero
+  /// The role of a framework.
+  var role: String?
+}
+
+// The one check of requests against the limits of their user.
+extension MasterCore {
+  /// Each live framework slows every allocation.
+  private static let frameworksPerUserMax = 256
+  /// A task can run during its grace period, so the part above this counts towards the longest time.
+  private static let freeGrace = TimeSpan.seconds(30)
+
+  func admit(_ request: AddedWork, of user: String, at now: WallTime = .none) throws(Refusal) {
+    guard !cluster.state.limits.records.isEmpty else { return }
+    let record = cluster.state.limits[user]
+    guard !record.isDisabled else {
+      let hint = "ask an operator to run `reeve users set \(user.shellWord) --enable`"
+      throw Refusal(.denied, field: "user", "user \(user.quoted) is disabled", hint: hint)
+    }
+    let (limits, number) = (cluster.state.limits.limits(of: record), cluster.state.jobs.users[name: user])
+    let pending = number.map { cluster.state.jobs.users[$0].pendingCount } ?? 0
+    if request.pendingTasks > 0, let limit = limits.pendingTasks, pending + request.pendingTasks > limit {
+      throw Refusal(
+        limit: "max-pending",
+        of: user,
+        field: "tasks",
+        "is limited to \(Amounts.count(Int(limit), "pending task")), has \(Amounts.count(pending)), "
+          + "and requests \(Amounts.count(request.pendingTasks)) more",
+        advice: request.pendingTasks > limit ? "request fewer tasks at a time" : "wait for tasks to start"
+      )
+    }
+    let stored = storedBytes(of: user, at: now)
+    if request.storedBytes > 0, let limit = limits.storedBytes, stored + request.storedBytes > limit {
+      throw Refusal(
+        limit: "max-stored",
+        of: user,
+        field: "",
+        "is limited to \(Amounts.size(limit)) of unfinished jobs and recent uploads, "
+          + "has \(Amounts.size(Int64(stored))), and requests \(Amounts.size(Int64(request.storedBytes))) more",
+        advice: "wait for jobs to end"
+      )
+    }
+    if let role = request.role, let roles = limits.roles { try check(role: role, among: roles, of: user) }
+    for i in request.templates.indices { try check(request.templates[i], against: limits, of: user) }
+    if request.growth != .zero, let number, let quota = limits.resources {
+      let used = account(of: number).used
+      guard quota.count(of: ResourceSet(request.growth), usage: used) == 0 else { return }
+      throw Refusal(
+        limit: "limit",
+        of: user,
+        field: "",
+        "is limited to \(quota.words), uses \(quota.words(of: used)), "
+          + "and requests \(quota.words(of: ResourceSet(request.growth))) more",
+        advice: "wait for tasks to end"
+      )
+    }
+  }
+
+  private func check(role: String, among roles: [String], of user: String) throws(Refusal) {
+    let exists = role == Role.defaultName || cluster.state.frameworks.roles[role] != nil
+    if roles.contains(role) || exists && roles.contains(UserLimits.anyRole) { return }
+    let allowed = roles.map { $0 == UserLimits.anyRole ? "a role from `reeve roles`" : $0.quoted }
+    throw Refusal(
+      limit: "roles",
+      of: user,
+      field: "role",
+      "can't \(exists ? "use" : "create") the role \(role.quoted)",
+      advice: "use \(allowed.joined(separator: " or "))"
+    )
+  }
+
+  private func check(_ template: TaskTemplate, against limits: UserLimits, of user: String) throws(Refusal) {
+    if let longest = limits.longestMicros, template.timeLimit?.microseconds ?? .max > longest {
+      let time = template.timeLimit.map { Quantity.text($0) } ?? "unlimited time"
+      throw Refusal(
+        limit: "max-time",
+        of: user,
+        field: "time",
+        "is limited to \(Quantity.text(TimeSpan(microseconds: longest))) per task, but a task requests \(time)",
+        advice: "set a shorter --time"
+      )
+    }
+    if let longest = limits.longestMicros, let time = template.timeLimit,
+      template.grace.microseconds - Self.freeGrace.microseconds > longest - time.microseconds
+    {
+      throw Refusal(
+        limit: "max-time",
+        of: user,
+        field: "grace",
+        "is limited to \(Quantity.text(TimeSpan(microseconds: longest))) per task, "
+          + "but a task requests \(Quantity.text(time)) and a grace period of \(Quantity.text(template.grace))",
+        advice: "set a shorter --time or --grace \(Quantity.text(Self.freeGrace))"
+      )
+    }
+    guard let quota = limits.resources else { return }
+    var amounts = template.shape.amounts
+    amounts.standard.memory = template.memoryMax ?? amounts.standard.memory
+    if template.placement.isExclusive { amounts.standard = amounts.standard.maximum(cluster.largestNodeSize) }
+    guard quota.count(of: amounts, usage: .zero) == 0 else { return }
+    let subject = template.placement.isExclusive ? "an exclusive task counts as" : "one task requests"
+    throw Refusal(
+      limit: "limit",
+      of: user,
+      field: "tasks",
+      "is limited to \(quota.words), but \(subject) \(quota.words(of: amounts))",
+      advice: "request less"
+    )
+  }
+
+  /// Admits a job, an addition, or with `role` the tasks of an accept. These start at once.
+  func admit(_ spec: JobSpec, role: String? = nil, at now: WallTime) throws(Refusal) {
+    guard !cluster.state.limits.records.isEmpty else { return }
+    var request = AddedWork(templates: spec.templates, storedBytes: spec.storedBytes, role: role)
+    if role == nil { request.pendingTasks = spec.files.reused.runs.reduce(spec.count) { $0 - Int($1.count) } }
+    try admit(request, of: spec.user, at: now)
+  }
+
+  /// Admits a new framework, or another role of a known one.
+  func admit(_ info: FrameworkInfo, replacing known: FrameworkNumber?) throws(Refusal) {
+    let table = cluster.state.frameworks
+    guard known.map({ table[$0].info.role }) != info.role else { return }
+    try admit(AddedWork(role: info.role), of: info.user)
+    guard known == nil, cluster.state.limits[info.user].isOrdinary,
+      table.live.count(where: { table[$0].info.user == info.user }) >= Self.frameworksPerUserMax
+    else { return }
+    throw Refusal(
+      .denied,
+      field: "framework",
+      "user \(info.user.quoted) has reached the limit of \(Self.frameworksPerUserMax) frameworks",
+      hint: "end some with `reeve frameworks remove`"
+    )
+  }
+
+  /// Admits a retry or a resize for each owner.
+  /// - Parameters:
+  ///   - resized: the tasks that get the change.
+  ///   - change: the new resources.
+  ///   - reopened: the ended tasks that become pending.
+  ///   - now: current time.
+  /// - Throws: the first limit that is exceeded.
+  func admit(
+    _ resized: [TaskRange],
+    by change: ResourceChange,
+    reopening reopened: [TaskRange] = [],
+    at now: WallTime = .none
+  ) throws(Refusal) {
+    guard !cluster.state.limits.records.isEmpty else { return }
+    let jobs = cluster.state.jobs
+    var requests: [String: AddedWork] = [:]
+    for (tasks, change) in [(resized, change), (reopened.subtracting(resized), ResourceChange())] {
+      var seen: Set<TemplateNumber> = []
+      for (job, _, number) in cluster.state.pieces(of: tasks) where seen.insert(number).inserted {
+        var template = cluster.state.templates[number.index].resized(by: change)
+        if !reopened.isEmpty, template.timeLimit == nil {
+          template.timeLimit = cluster.state.limits.defaultTime(of: jobs[job].spec.user)
+        }
+        requests[jobs[job].spec.user, default: AddedWork()].templates.append(template)
+      }
+    }
+    for (job, ranges) in jobs.taskIndices(of: reopened.distinct) {
+      let spec = jobs[job].spec
+      requests[spec.user]?.pendingTasks += ranges.reduce(0) { $0 + $1.count }
+      if jobs[job].counts.unfinished == 0 { requests[spec.user]?.storedBytes += spec.storedBytes }
+    }
+    for (user, request) in requests.sorted(by: { $0.key < $1.key }) { try admit(request, of: user, at: now) }
+  }
+
+  /// Checks the command of a user for the user's own tasks. Operators may exceed these limits of others.
+  func admit(_ command: OperatorCommand, of selected: [TaskRange], by user: String) throws(Refusal) {
+    let owned = selected.filter { owner(of: $0) == user }
+    guard !owned.isEmpty else { return }
+    try admit(AddedWork(), of: user)
+    if case .resize(let change) = command, change.time != nil {
+      try admit(runs(owned) { state, _ in state.hasAttempt }, by: ResourceChange(time: change.time))
+    }
+    // Nodes resize running tasks one by one, so the limit could stop the command halfway.
+    if case .resize(let change) = command, owned.taskCount > 1 {
+      try admit(AddedWork(growth: addedResources(of: owned, by: change)), of: user)
+    }
+    guard command == .release, cluster.state.limits[user].isOrdinary,
+      let held = cluster.state.limits.heldTasks(among: runs(owned, where: { _, isHeld in isHeld })).first
+    else { return }
+    throw Refusal(
+      .denied,
+      field: "job",
+      "an operator holds task \(cluster.state.fullName(of: held.first))",
+      hint: "ask an operator to release it"
+    )
+  }
+
+  /// The resources that a change adds to running tasks.
+  private func addedResources(of selected: [TaskRange], by change: ResourceChange) -> Resources {
+    let largest = cluster.largestNodeSize
+    let running = runs(selected) { state, _ in state == .running }
+    var sum = Resources.zero
+    for task in running.tasks {
+      guard let active = cluster.state.active[task],
+        !cluster.state.holdings[active.template.index].isExclusive
+      else { continue }
+      var current = cluster.state.templates[active.template.index].resources
+      current += cluster.state.limits.growth[task] ?? Resources.zero
+      sum += (change.applied(to: current).minimum(largest) - current).orZero
+    }
+    return sum
+  }
+
+  func owner(of run: TaskRange) -> String {
+    cluster.state.jobs[cluster.state.jobs.job(of: run.first)].spec.user
+  }
+
+  /// Gives the default time limit of their user to tasks without one.
+  func applyDefaultTime(to spec: inout JobSpec) {
+    guard !cluster.state.limits.records.isEmpty, let time = cluster.state.limits.defaultTime(of: spec.user)
+    else { return }
+    // A repeated submission must equal the first one, which may have had another default.
+    var earlier: [TaskTemplate] = []
+    if !spec.hasFiles, let head = cluster.state.jobs[spec.id, of: spec.user] {
+      let part: JobNumber? =
+        spec.addition.isEmpty ? head : cluster.state.jobs.open(head)?.part(named: spec.addition)
+      if let part { earlier = cluster.state.jobs[part].spec.templates }
+    }
+    for i in spec.templates.indices where spec.templates[i].timeLimit == nil {
+      spec.templates[i].timeLimit = i < earlier.count ? earlier[i].timeLimit : time
+    }
+  }
+
+  mutating func applyDefaultTime(toRetried tasks: [TaskRange], into effects: inout [MasterEffect]) {
+    guard !cluster.state.limits.records.isEmpty else { return }
+    var tasksByTime: [Int64: [TaskRange]] = [:]
+    for (job, taskIndices, number) in cluster.state.pieces(of: tasks.distinct)
+    where cluster.state.templates[number.index].timeLimit == nil {
+      guard let time = cluster.state.limits.defaultTime(of: cluster.state.jobs[job].spec.user) else {
+        continue
+      }
+      tasksByTime[time.microseconds, default: []].append(cluster.state.jobs[job].run(taskIndices))
+    }
+    for (micros, ranges) in tasksByTime.sorted(by: { $0.key < $1.key }) {
+      resize(ranges, by: ResourceChange(time: .to(micros)), into: &effects)
+    }
+  }
+
+  func storedBytes(of user: String, at now: WallTime) -> Int {
+    let inJobs = cluster.state.jobs.users[name: user].map { cluster.state.jobs.users[$0].storedBytes } ?? 0
+    return inJobs + usage.uploads.bytes(of: user, at: now)
+  }
+}
+
+extension Refusal {
+  fileprivate init(limit option: String, of user: String, field: String, _ problem: String, advice: String) {
+    self.init(
+      .denied,
+      field: field,
+      "user \(user.quoted) \(problem)",
+      hint: "\(advice), or ask an operator to run `reeve users set \(user.shellWord) --\(option)`"
+    )
+  }
+}

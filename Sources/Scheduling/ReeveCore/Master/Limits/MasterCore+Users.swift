@@ -1,0 +1,166 @@
+import ReeveModel
+
+// Changes of users' settings, and the requests that runtimes have admitted here.
+extension MasterCore {
+  mutating func set(_ change: UserChange, at now: Now, into effects: inout [MasterEffect]) throws(Refusal)
+    -> Int
+  {
+    let record = change.applied(to: cluster.state.limits[change.name])
+    if let time = change.limits.defaultMicros, time != .max,
+      let longest = cluster.state.limits.limits(of: record).longestMicros, time > longest
+    {
+      throw Refusal(
+        .invalid,
+        field: "limits.default_time_limit",
+        "the default time is above the longest time of \(Quantity.text(TimeSpan(microseconds: longest)))",
+        hint: "lower the default time, or raise the longest time"
+      )
+    }
+    update(record, at: now, into: &effects)
+    return 0
+  }
+
+  /// Commits a record, and applies it to the offers and tasks that exist.
+  private mutating func update(_ record: UserRecord, at now: Now, into effects: inout [MasterEffect]) {
+    guard record != cluster.state.limits[record.name] else { return }
+    commit(.limitChanged(.user(record)), into: &effects)
+    let isDefault = record.name == UserRecord.defaultName
+    for number in cluster.state.frameworks.live where number != .batch {
+      guard countWithinLimit(of: .zero, in: cluster.state.frameworks[number].job) == 0 else { continue }
+      rescind(allocator.offers.all { $0.framework == number }, for: .beyondLimit, into: &effects)
+      dropReservations { $0.framework == number }
+    }
+    guard isDefault || hasUnfinishedTasks(record.name) else { return }
+    rebuildQueue(at: now)
+    recallAll()
+    let attempts = cluster.state.active.filter {
+      isDefault || cluster.state.jobs[$0.value.job].spec.user == record.name
+    }
+    for (task, active) in attempts.sorted(by: { $0.key < $1.key }) {
+      sendKnownAttempts(task, active, to: active.rack)
+    }
+  }
+
+  private func hasUnfinishedTasks(_ user: String) -> Bool {
+    cluster.state.jobs.users[name: user].map { cluster.state.jobs.users[$0].unfinishedCount > 0 } ?? false
+  }
+
+  /// Notes the access level with which a user submits work.
+  ///
+  /// The tasks of an operator log in at the level `user`. Therefore, a user with unfinished tasks stays an operator.
+  mutating func noteLevel(of caller: Caller, at now: Now, into effects: inout [MasterEffect]) {
+    let (user, isOperator) = (caller.user, caller.access == .operator)
+    guard !isOperator || !cluster.state.limits.records.isEmpty else { return }
+    var record = cluster.state.limits[user]
+    if isOperator {
+      (record.isOrdinary, record.revoked) = (false, .none)
+    } else if !record.isOrdinary, !hasUnfinishedTasks(user) {
+      record.isOrdinary = true
+    }
+    update(record, at: now, into: &effects)
+  }
+
+  /// Notes that an operator has created or revoked the token of another user.
+  mutating func noteToken(
+    _ token: CredentialRecord,
+    by actor: String,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    guard case .user(let caller) = token.purpose, caller.user != actor else { return }
+    var levels: [AccessLevel] = []
+    for other in cluster.state.credentials.records.values where !other.hasExpired(at: now.wall) {
+      if case .user(let owner) = other.purpose, owner.user == caller.user { levels.append(owner.access) }
+    }
+    var record = cluster.state.limits[caller.user]
+    if levels.contains(where: { $0 >= .user }) { record.revoked = .none }
+    if cluster.state.credentials.records[token.id] == nil, hasUnfinishedTasks(caller.user) {
+      if caller.access == .operator, !levels.contains(.operator) { record.isOrdinary = true }
+      if caller.access >= .user, !levels.contains(where: { $0 >= .user }) { record.revoked = now.wall }
+    }
+    update(record, at: now, into: &effects)
+  }
+
+  /// Denies a login to the jobs of a revoked user, including those that an earlier login could still submit.
+  func admitLogin(of task: TaskNumber) throws(Refusal) {
+    guard let job = cluster.state.jobs.number(of: task) else { return }
+    let user = cluster.state.jobs[job].spec.user
+    try admit(AddedWork(), of: user)
+    let revoked = cluster.state.limits[user].revoked
+    guard revoked != .none,
+      cluster.state.jobs[job].submitted.microseconds <= revoked.microseconds
+        + UserRecord.taskLoginLifetime.microseconds
+    else { return }
+    throw Refusal(
+      .denied,
+      "the last token of user \(user.quoted) was revoked, so this task gets no login",
+      hint: "ask an operator for a new token, or to run `reeve users set \(user.shellWord) --enable`"
+    )
+  }
+
+  mutating func admit(_ archive: UploadedArchive, of user: String, at now: WallTime) throws(Refusal) {
+    let bytes = usage.uploads.addedBytes(of: archive, by: user, at: now)
+    try admit(AddedWork(storedBytes: bytes), of: user, at: now)
+    usage.uploads.add(archive, by: user, at: now)
+  }
+
+  /// Counts the resources that an attempt has from now on. It never counts less than at its start.
+  mutating func admitResize(
+    of task: TaskNumber,
+    _ active: ActiveTask,
+    to resources: Resources,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) {
+    let user = cluster.state.jobs[active.job].spec.user
+    let growth = (resources - cluster.state.templates[active.template.index].resources).orZero
+    let counted = cluster.state.limits.growth[task] ?? .zero
+    guard growth != counted, cluster.state.limits.hasSurcharges(user),
+      !cluster.state.holdings[active.template.index].isExclusive
+    else { return }
+    if !growth.fits(in: counted) { try admit(AddedWork(growth: (growth - counted).orZero), of: user) }
+    commit(.limitChanged(.growth(task, growth)), into: &effects)
+  }
+
+  /// Journals the rest of the node as the growth of exclusive attempts that end. The ledger knows no node sizes.
+  mutating func chargeExclusiveNodes(of ends: [TaskEnd], into effects: inout [MasterEffect]) {
+    for end in ends {
+      guard let active = cluster.state.active[end.task],
+        cluster.state.holdings[active.template.index].isExclusive,
+        cluster.state.limits.hasSurcharges(cluster.state.jobs[active.job].spec.user)
+      else { continue }
+      let node = cluster.nodes.index(of: active.hasStarted ? active.node : end.node, in: active.rack)
+      let size: Resources =
+        if let node { cluster.nodes.rows[node].total.standard } else { cluster.largestNodeSize }
+      let growth = (size - cluster.state.templates[active.template.index].resources).orZero
+      if growth != .zero { commit(.limitChanged(.growth(end.task, growth)), into: &effects) }
+    }
+  }
+
+  /// Keeps the owners from releasing the tasks that another user holds. Only an operator can be that user.
+  mutating func protectHolds(of selected: [TaskRange], by user: String, into effects: inout [MasterEffect]) {
+    guard !user.isEmpty else { return }
+    let held = runs(selected.filter { owner(of: $0) != user }) { _, isHeld in isHeld }
+    let added = held.subtracting(cluster.state.limits.operatorHolds)
+    if !added.isEmpty { commit(.limitChanged(.operatorHold(added)), into: &effects) }
+  }
+
+  /// The views of one user. `nil`: of the users with attempts, ready tasks or own settings.
+  func userViews(named name: String?, at now: Now) -> [UserView] {
+    let table = cluster.state.limits
+    let active = competingUsers()
+    let configured = table.records.values.filter { $0.isDisabled || $0.limits != UserLimits() }.map(\.name)
+    let listed = Set(active.keys).union(configured).subtracting([UserRecord.defaultName]).sorted()
+    return (name.map { [$0] } ?? listed).map { name in
+      var (view, record) = (active[name] ?? UserView(name: name, used: .zero, now: SharePair()), table[name])
+      if let user = cluster.state.jobs.users[name: name] {
+        view.pendingTasks = cluster.state.jobs.users[user].pendingCount
+        view.history = usage.history(ofUser: name, at: now.boot)
+      } else {
+        record.isOrdinary = true
+      }
+      (view.limits, view.isDisabled) = (table.limits(of: record), record.isDisabled)
+      view.storedBytes = storedBytes(of: name, at: now.wall)
+      return view
+    }
+  }
+}

@@ -1,0 +1,94 @@
+import ReeveModel
+
+// Finds the jobs with pending tasks. Each is explained by a further query, because that takes milliseconds.
+extension MasterCore {
+  /// The ranges of one lane in which stuck jobs are searched.
+  private static let stuckRangesMax = 1_000
+
+  func waitingJobs(_ id: JobID?, limit: Int, onlyStuck: Bool, at now: Now) -> Answer {
+    let stuck = stuckTasks(at: now)
+    var heads = stuck.keys.sorted()
+    if let id {
+      guard let head = cluster.state.jobs[id] else { return .refused(noJob(id.text)) }
+      heads = onlyStuck && stuck[head] == nil ? [] : [head]
+    } else if !onlyStuck {
+      heads += pendingJobs().filter { stuck[$0] == nil }
+    }
+    let jobs = heads.prefix(limit).compactMap { head in
+      (stuck[head] ?? firstPendingTask(of: head)).map {
+        WaitingJob(progress(of: head), task: $0, isStuck: stuck[head] != nil)
+      }
+    }
+    return .waitingJobs(jobs, omitted: max(0, heads.count - limit))
+  }
+
+  /// The oldest job of each user, followed by the others.
+  private func pendingJobs() -> [JobNumber] {
+    let table = cluster.state.jobs
+    var (heads, remaining, i) = ([JobNumber](), table.counts.pending, table.jobs.count)
+    // The search ends at the oldest job that waits.
+    while remaining > 0, i > 0 {
+      i -= 1
+      let pending = table.jobs[i].counts.pending
+      if pending > 0 { heads.append(table.jobs[i].head) }
+      remaining -= pending
+    }
+    var (users, first, others) = (Set<UserNumber>(), [JobNumber](), [JobNumber]())
+    for head in heads.sorted() where head != first.last && head != others.last {
+      if users.insert(table.user(of: head)).inserted { first.append(head) } else { others.append(head) }
+    }
+    return first + others
+  }
+
+  /// Prefers queued tasks that aren't held, because the others mostly wait for them.
+  private func firstPendingTask(of head: JobNumber) -> TaskNumber? {
+    let table = cluster.state.jobs
+    guard
+      let state = [TaskState.queued, .assigned, .blocked].first(where: { table.counts(of: head)[$0] > 0 }),
+      let part = table.parts(of: head).first(where: { table[$0].counts[state] > 0 })
+    else { return nil }
+    let job = table[part]
+    var (index, firstHeld) = (0, TaskNumber?.none)
+    while index < job.count {
+      let run = job.states.run(in: index..<job.count)
+      if run.state == state, !run.isHeld { return job.task(index) }
+      if run.state == state, firstHeld == nil { firstHeld = job.task(index) }
+      index = run.indices.upperBound
+    }
+    return firstHeld
+  }
+
+  /// One queued task of each job that can't start even in an idle cluster.
+  private func stuckTasks(at now: Now) -> [JobNumber: TaskNumber] {
+    // A new leader doesn't know the nodes until their racks have connected.
+    let isNewLeader =
+      now.wall.microseconds - leadership.since.microseconds < settings.takeOverGrace.microseconds
+    if isNewLeader, cluster.state.registry.rackList.contains(where: { !cluster.racks[$0].isSynchronized }) {
+      return [:]
+    }
+    let shapes = Set(queue.ready.readyShapes.filter { !canStart(cluster.shapes[$0], at: now) })
+    var tasks: [JobNumber: TaskNumber] = [:]
+    for lane in queue.ready.runs where shapes.contains(lane.shape) || isStuckAtLimit(lane.front.first) {
+      let readiness = queue.readiness(as: lane.shape, in: cluster)
+      for range in queue.ready.tasks(at: lane.laneIndex).someRanges(Self.stuckRangesMax) {
+        let head = cluster.state.jobs[range.job].head
+        if tasks[head] == nil, readiness.isReady(range.first, range) { tasks[head] = range.first }
+      }
+    }
+    return tasks
+  }
+
+  private func canStart(_ shape: Shape, at now: Now) -> Bool {
+    guard cluster.state.frameworks.role(of: .batch).allows(.zero, and: shape.amounts) else { return false }
+    let registry = cluster.state.registry
+    for rack in registry.rackList where cluster.racks[rack].isSynchronized {
+      for node in cluster.racks[rack].nodes.values
+      where node.state == .up && node.isLargeEnough(for: shape) && node.health.isHealthy
+        && registry.drains[node.number] == nil
+      {
+        if shape.constraints.areMet(by: node.attributes(in: registry[rack].name)) { return true }
+      }
+    }
+    return !membership.scaler.sentences(for: shape, at: now).isEmpty
+  }
+}

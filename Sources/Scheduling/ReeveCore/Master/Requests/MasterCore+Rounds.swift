@@ -1,0 +1,132 @@
+import ReeveModel
+
+// New rounds of ended tasks.
+extension MasterCore {
+  /// Runs ended tasks again, and the tasks of their jobs that never ran because of them.
+  ///
+  /// Tasks that a power cut has hit run again, too, if they are selected or if a retried task depends on them.
+  /// - Returns: The number of these tasks, without those that still depend on another failed task.
+  mutating func retry(
+    _ selected: [TaskRange],
+    areWholeJobs: Bool,
+    isWanted: (TaskState) -> Bool,
+    change: ResourceChange,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) -> Int {
+    let marked = cluster.state.writes.markedTasks(among: selected, in: cluster.state.jobs)
+    let wanted = runs(selected) { state, _ in isWanted(state) }
+    let named = (wanted + runs(marked) { state, _ in state == .succeeded }).distinct
+    guard !named.isEmpty else { return 0 }
+    let unrun = areWholeJobs ? [] : UnrunDependents(of: named, in: cluster.state).ranges(in: cluster.state)
+    let retried = (named + runs(unrun) { state, _ in state == .failed }).distinct
+    let affected = (retried + cluster.state.markedSources(of: retried)).distinct
+    try checkTargets(of: affected + runs(selected) { state, _ in state == .skipped })
+    try checkValues(for: affected)
+    try checkInputs(of: affected)
+    // Later steps have requests of their own, which weren't the problem.
+    let resized = change.isEmpty ? [] : named.subtracting(dependencyFailures(inJobsOf: named))
+    try check(change, of: resized)
+    // Skipped tasks may be needed in the new round.
+    let reopened = affected + runs(selected + unrun) { state, _ in state == .skipped }
+    try admit(resized, by: change, reopening: reopened, at: now.wall)
+    withdrawOutputs(of: runs(wanted) { state, _ in state == .succeeded })
+    resize(resized, by: change, into: &effects)
+    applyDefaultTime(toRetried: reopened, into: &effects)
+    beginRound(of: reopened, at: now.wall, into: &effects)
+    return runs(affected) { state, _ in !state.isTerminal }.taskCount
+  }
+
+  /// Reopens ended tasks. Queued dependents of completed ones wait for the new results.
+  mutating func beginRound(of tasks: [TaskRange], at wall: WallTime, into effects: inout [MasterEffect]) {
+    var reopened: [TaskRange] = []
+    for run in tasks.distinct {
+      let isFirstOfJob = cluster.state.jobs[cluster.state.jobs.job(of: run.first)].firstTask == run.first
+      reopened.append(run, joining: !isFirstOfJob)
+    }
+    let jobs = cluster.state.jobsWaiting(for: cluster.state.jobs.taskIndices(of: reopened).map(\.job))
+    let queued = jobs.flatMap { job in
+      cluster.state.jobs[job].runs(in: 0..<cluster.state.jobs[job].count) { state, _ in state == .queued }
+    }
+    commit(.roundBegan(reopened), into: &effects)
+    let blocked = runs(queued) { state, _ in state == .blocked }
+    if !blocked.isEmpty {
+      dequeue(blocked)
+      queue.releaseEnded(blocked, in: &cluster)
+    }
+    let held = cluster.state.limits.heldTasks(among: reopened)
+    _ = hold(held, into: &effects)
+    markChanged(reopened + blocked)
+    // Tasks end again if they depend on a task that isn't retried.
+    for (job, indexRanges) in cluster.state.jobs.taskIndices(of: (reopened + blocked).distinct) {
+      endUnmeetable(in: job, indexRanges, at: wall, into: &effects)
+    }
+  }
+
+  private func dependencyFailures(inJobsOf tasks: [TaskRange]) -> [TaskRange] {
+    cluster.state.jobs.taskIndices(of: tasks).flatMap { job, _ in
+      cluster.state.jobs[job].unstartedEnds.runs.filter { $0.value.reason == .dependencyFailed }
+        .map { cluster.state.jobs[job].run($0.indices) }
+    }
+  }
+
+  private func checkValues(for round: [TaskRange]) throws(Refusal) {
+    guard let source = cluster.state.sourceWithoutValues(for: round) else { return }
+    let job = cluster.state.jobs[cluster.state.jobs.job(of: source)].spec.id
+    throw Refusal(
+      .conflict,
+      field: "task",
+      "a selected task needs values of \(cluster.state.fullName(of: source)), which were deleted when the job completed",
+      hint: "select that task, too, or run `reeve retry --completed \(job)`"
+    )
+  }
+
+  /// Rejects a round that reads deleted data of another job, unless that job is part of the round.
+  private func checkInputs(of round: [TaskRange]) throws(Refusal) {
+    let jobs = cluster.state.jobs
+    let heads = Set(jobs.taskIndices(of: round).map { jobs[$0.job].head })
+    var seen: Set<TemplateNumber> = []
+    for (job, _, template) in cluster.state.pieces(of: round) where seen.insert(template).inserted {
+      for input in cluster.state.templates[template.index].inputs where !DataName.isObject(input) {
+        let fileID = JobID(DataName.set(of: input, in: jobs[jobs[job].head].spec.fileID))
+        let problem: String
+        let hint: String
+        if let source = jobs[files: fileID] {
+          guard jobs[source].spec.files.isDeleted, !heads.contains(source), jobs.reusers(of: source).isEmpty
+          else { continue }
+          problem = "it reads files of job \"\(jobs[source].spec.id)\", which were deleted"
+          hint = "make them again with `reeve retry --completed \(jobs[source].spec.id)`"
+        } else {
+          let isForgotten = cluster.archive.forgottenSets[fileID].map { job < $0 } ?? false
+          guard isForgotten || fileID.isNumber || fileID.isFileID else { continue }
+          problem = "the job of its input \(input.quoted) was forgotten or has expired"
+          hint = "submit both jobs again"
+        }
+        let message = "job \"\(jobs[job].spec.id)\" can't be retried, because \(problem)"
+        throw Refusal(.conflict, field: "job", message, hint: hint)
+      }
+    }
+  }
+
+  /// Deletes the outputs of completed tasks. `OutputVersions` excludes the copies that this misses.
+  private mutating func withdrawOutputs(of tasks: [TaskRange]) {
+    var names: [DataName] = []
+    var finder = ProducerFinder()
+    for (job, taskIndices, template) in cluster.state.pieces(of: tasks)
+    where !cluster.state.templates[template.index].outputs.isEmpty {
+      let head = cluster.state.jobs[job].head
+      // A pattern may also match outputs of tasks that keep their results.
+      let keepsOthers = cluster.state.jobs.counts(of: head)[.succeeded] > tasks.taskCount
+      for taskIndex in taskIndices {
+        let (paths, patterns) = finder.outputs(of: taskIndex, in: job, cluster.state)
+        names += (keepsOthers ? paths : paths + patterns).compactMap {
+          try? DataName(set: cluster.state.jobs[head].spec.fileID.text, path: $0)
+        }
+      }
+    }
+    guard !names.isEmpty else { return }
+    for rack in cluster.state.registry.rackList where cluster.racks[rack].isSynchronized {
+      cluster.racks.withdraw(names, on: rack)
+    }
+  }
+}

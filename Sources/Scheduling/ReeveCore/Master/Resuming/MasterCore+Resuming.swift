@@ -1,0 +1,152 @@
+import ReeveModel
+
+// Jobs that reuse results of other jobs. `ResumePlan` has chosen the tasks on another thread.
+extension MasterCore {
+  /// Checks that the plan is still valid, and notes the jobs in which the reused tasks ran.
+  func prepareResumption(_ spec: inout JobSpec) throws(Refusal) {
+    let (jobs, files) = (cluster.state.jobs, spec.files)
+    let expired = Refusal(
+      .conflict,
+      field: "resume",
+      "a job with results to reuse was forgotten or has expired",
+      hint: "submit the job without --resume"
+    )
+    guard jobs.has(files.source) else { throw expired }
+    let source = jobs[files.source]
+    guard source.ended == files.sourceEnded, !source.spec.files.isDeleted, jobs[files: spec.fileID] == nil,
+      jobs[spec.id, of: spec.user].map({
+        jobs.isOver($0) && !jobs[$0].isOfOpenJob && jobs[$0].spec.id == spec.id
+      }) ?? true
+    else {
+      throw Refusal(
+        .conflict,
+        field: "resume",
+        "job \"\(source.spec.id)\" was retried, resumed or deleted meanwhile",
+        hint: "check it with `reeve ps --all`, and try again"
+      )
+    }
+    var keptIDs = Set(files.keptIDs)
+    for run in files.reused.runs {
+      var task = TaskNumber(UInt64(run.indices.lowerBound + run.value))
+      while task.index < run.indices.upperBound + run.value {
+        guard let origin = jobs.number(of: task).map({ jobs[$0] }) else { throw expired }
+        keptIDs.insert(origin.spec.fileID)
+        task = origin.task(origin.count)
+      }
+    }
+    spec.files.keptIDs = keptIDs.sorted()
+  }
+
+  /// Binds inputs to the jobs that have their IDs now, because an ID can pass to another job.
+  func resolveInputSets(of spec: inout JobSpec) throws(Refusal) {
+    let inputs = spec.templates.flatMap(\.inputs)
+    guard !inputs.isEmpty else { return }
+    if let refusal = foreignInput(among: inputs, of: spec.id, spec.user, readsAllJobs: true) { throw refusal }
+    let (id, user, fileID) = (spec.id, spec.user, cluster.state.jobs.fileID(ofNew: spec))
+    for i in spec.templates.indices {
+      spec.templates[i].inputs = spec.templates[i].inputs.map { input in
+        guard let fileID, input.hasPrefix("\(id):") else { return withFileID(input, of: user) }
+        return fileID.text + input.dropFirst(id.text.count)
+      }
+    }
+  }
+
+  /// Replaces the job's ID in `JOB:PATH` by the name of its data set.
+  func withFileID(_ input: String, of user: String) -> String {
+    let set = DataName.set(of: input, in: JobID(""))
+    guard let job = cluster.state.jobs[JobID(set), of: user] else { return input }
+    return cluster.state.jobs[job].spec.fileID.text + input.dropFirst(set.count)
+  }
+
+  /// Whether another job reuses results of the job of these tasks.
+  func isReused(_ run: TaskRange) -> Bool {
+    !cluster.state.jobs.reusers(of: cluster.state.jobs.job(of: run.first)).isEmpty
+  }
+
+  /// Rejects a retry that could replace results of another job.
+  func checkNotReused(_ runs: [TaskRange]) throws(Refusal) {
+    for (job, _) in cluster.state.jobs.taskIndices(of: runs) {
+      guard let reuser = cluster.state.jobs.reusers(of: job).last else { continue }
+      let (id, newID) = (cluster.state.jobs[job].spec.id, cluster.state.jobs[reuser].spec.id)
+      throw Refusal(
+        .conflict,
+        field: "job",
+        "job \"\(id)\" can't be retried, because job \"\(newID)\" reuses its results",
+        hint: "retry job \(newID), or submit the job again with --resume \(id)"
+      )
+    }
+  }
+
+  /// Says where the result and the files of a task are.
+  func fillOrigin(of view: inout TaskView, _ taskIndex: Int, in spec: JobSpec) {
+    view.origin = spec.files.origin(of: taskIndex)
+    guard let origin = view.origin, let number = cluster.state.jobs.number(of: origin) else {
+      return view.keptAs = "\(spec.fileID)/\(view.name)"
+    }
+    let job = cluster.state.jobs[number]
+    let name = job.name(at: job.taskIndex(origin))
+    (view.keptAs, view.originName) = ("\(job.spec.fileID)/\(name)", "\(job.spec.id)/\(name)")
+    view.submitted = job.submitted
+  }
+}
+
+extension ClusterState {
+  /// Completes the reused tasks of a new job, and makes their values available.
+  mutating func completeReusedTasks(of job: JobNumber) {
+    jobs[job].completeReusedTasks()
+    for (taskIndex, values) in jobs[job].spec.files.values { outputs[jobs[job].task(taskIndex)] = values }
+    jobs[job].spec.files.values = [:]
+    dropOutputs(ofJobWith: job)
+  }
+}
+
+extension Job {
+  /// Changes the ID. The files keep their name.
+  mutating func rename(to id: JobID) {
+    let (oldID, fileID) = (spec.id, spec.fileID)
+    for i in spec.externalDependencies.indices where spec.externalDependencies[i].job == oldID {
+      spec.externalDependencies[i].job = id
+    }
+    (spec.id, spec.files.id) = (id, fileID)
+  }
+}
+
+extension JobTable {
+  /// The name for the files of a submission. `nil`: its ID.
+  ///
+  /// The ID serves only while the cluster has one user and all of its jobs. Otherwise nodes could have files of an
+  /// earlier job with this ID, or an input of another user could name it.
+  func fileID(ofNew spec: JobSpec) -> JobID? {
+    if spec.hasFiles { return spec.files.id }
+    guard !spec.id.isNumber, hasGaps || ids.hasUsers(besides: spec.user) else { return nil }
+    if let head = self[spec.id, of: spec.user] { return self[head].spec.files.id }
+    // The sum grows with each job, and a restore raises it past the lost jobs.
+    return spec.id.fileID(serial: UInt64(next.rawValue) + ids.last)
+  }
+
+  func namingFiles(of job: SubmittedJob) -> SubmittedJob {
+    guard let id = fileID(ofNew: job.spec) else { return job }
+    var job = job
+    job.spec.files.id = id
+    return job
+  }
+
+  /// The latest end of a job and of those that reuse its results. `.none`: one of them hasn't ended.
+  func lastUse(of job: JobNumber) -> WallTime {
+    reusers(of: job).map(ended).reduce(ended(job)) {
+      $0 == .none || $1 == .none ? WallTime.none : max($0, $1)
+    }
+  }
+
+  /// Whether a job, or one that reuses its results, has one of these data sets. `nil`: all sets.
+  func isInput(_ job: JobNumber, among sets: Set<String>?) -> Bool {
+    ([job] + reusers(of: job)).contains { sets?.contains(self[$0].spec.fileID.text) ?? true }
+  }
+
+  /// A deleted job and the deleted jobs that it kept, unless other jobs still reuse their results.
+  func deletable(with job: JobNumber) -> [JobNumber] {
+    guard self[job].spec.files.isDeleted else { return [] }
+    let keptJobs = self[job].spec.files.keptIDs.compactMap { self[files: $0] }
+    return ([job] + keptJobs).filter { self[$0].spec.files.isDeleted && reusers(of: $0).isEmpty }
+  }
+}

@@ -1,0 +1,176 @@
+package import ReeveModel
+
+// Checks the tasks that are unchanged against the files and images that exist now.
+extension ResumePlan {
+  /// Facts from nodes, the object storage, the history and other jobs.
+  package struct Evidence: Sendable {
+    /// The latest attempt that has published each existing file of the old job, by `key` of its path.
+    package var published: [String: AttemptID] = [:]
+    /// The object storage knows only checksums of paths.
+    package var key: @Sendable (String) -> String = { $0 }
+    /// `DataName.digest` of those `foreignInputs` that exist.
+    package var digests: [DataName: UInt64] = [:]
+    package var images: [NodeImage] = []
+    /// The parts of the other jobs that the new job depends on.
+    package var jobs: [JobID: [JobCopy]] = [:]
+    /// Reads the result of a task from the history.
+    package var result: @Sendable (TaskNumber) -> TaskEnd? = { _ in nil }
+
+    package init() {}
+  }
+
+  /// The inputs of unchanged tasks that come from outside the job.
+  package var foreignInputs: Set<DataName> {
+    let hasInputs = spec.templates.map { $0.inputs.contains { !DataName.isUpload($0) } }
+    var names: Set<DataName> = []
+    for entry in 0..<spec.entryCount where hasInputs[Int(spec.taskTemplates[entry])] {
+      let inputs = spec.templates[Int(spec.taskTemplates[entry])].inputs.filter { !DataName.isUpload($0) }
+      for i in layout.indices(ofEntry: entry) where reasons[i] == nil {
+        names.formUnion(self.names(inputs, of: i).filter { $0.isForeign(to: ownSet) })
+      }
+    }
+    return names
+  }
+
+  /// A job without an ID gets its number later. No job has the number 0.
+  private var ownSet: JobID { spec.id.text.isEmpty ? JobID("0") : spec.id }
+
+  /// Expands inputs or outputs. Names with placeholders that only the launch knew are left out.
+  private func names(_ texts: [String], of taskIndex: Int) -> [DataName] {
+    guard !texts.isEmpty else { return [] }
+    let placeholders = Placeholders(
+      job: ownSet,
+      task: spec.taskName(at: taskIndex, layout),
+      attempt: .none,
+      index: spec.arrayIndex(at: taskIndex, layout),
+      value: layout.array(at: taskIndex).flatMap {
+        spec.arrays[$0].values.isEmpty ? nil : spec.arrays[$0].values[taskIndex - layout.arrays[$0].start]
+      }
+    )
+    return placeholders.expand(all: texts).filter { !Self.mentions(["%{"], in: [$0]) }
+      .compactMap { try? DataName(parsing: $0, of: ownSet) }
+  }
+
+  /// Completes the plan.
+  package mutating func check(_ evidence: Evidence) {
+    let references = (spec.hasDependencies ? try? OutputReferences(of: spec) : nil) ?? OutputReferences()
+    let inputs = spec.templates.map { $0.inputs.filter { !DataName.isUpload($0) } }
+    // Most large jobs need no results from the history.
+    let usesFiles = zip(spec.templates, inputs).contains { $0.hasImage || !$0.outputs.isEmpty || !$1.isEmpty }
+    guard
+      usesFiles || !evidence.published.isEmpty || !references.entries.isEmpty
+        || !spec.externalDependencies.isEmpty
+        || old.hasRetriedEndedTasks && spec.hasDependencies
+    else { return propagate() }
+    let fileCounts = evidence.published.values.reduce(into: [AttemptID: Int]()) { $0[$1, default: 0] += 1 }
+    var taskAttempts = Array(repeating: AttemptID.none, count: layout.count)
+    var producers: [AttemptID: Int] = [:]
+    var ownInputs: [(task: Int, path: String)] = []
+    for i in reasons.indices where reasons[i] == nil {
+      guard let end = evidence.result(origin(of: i)), end.reason == .none else {
+        run(i..<i + 1, because: "result not found")
+        continue
+      }
+      let entry = layout.entry(at: i)
+      let template = Int(spec.taskTemplates[entry])
+      let names = names(inputs[template], of: i)
+      let problem =
+        missingOutput(
+          of: i,
+          spec.templates[template].outputs,
+          end,
+          fileCount: fileCounts[end.attempt] ?? 0,
+          evidence
+        )
+        ?? changedInput(among: names, end, evidence) ?? changedSurroundings(of: entry, end, evidence)
+      if let problem { run(i..<i + 1, because: problem) }
+      (taskAttempts[i], producers[end.attempt]) = (end.attempt, i)
+      // Patterns match only outputs of dependencies.
+      for name in names where name.set == ownSet.text && !PathPattern.hasWildcard(name.path) {
+        ownInputs.append((i, name.path))
+      }
+      if let kept = end.detail?.outputs.only(references.keys(of: entry)), !kept.isEmpty { values[i] = kept }
+    }
+    propagate()
+    // A task may read a file without depending on its producer.
+    for (i, path) in ownInputs where reasons[i] == nil {
+      if let producer = evidence.published[evidence.key(path)].flatMap({ producers[$0] }) {
+        readers[producer, default: []].append(i..<i + 1)
+      } else {
+        run(i..<i + 1, because: "input \(path) isn't reused")
+      }
+    }
+    if old.hasRetriedEndedTasks { checkOrder(of: taskAttempts) }
+    propagate()
+    attempts = Set(producers.filter { reasons[$0.value] == nil }.keys)
+  }
+
+  private func missingOutput(
+    of taskIndex: Int,
+    _ outputs: [String],
+    _ end: TaskEnd,
+    fileCount: Int,
+    _ evidence: Evidence
+  ) -> String? {
+    let listed = end.detail?.outputs.files ?? []
+    let paths = listed.isEmpty ? names(outputs, of: taskIndex).map(\.path) : listed
+    if let path = paths.first(where: { evidence.published[evidence.key($0)] != end.attempt }) {
+      return "output \(path) is lost"
+    }
+    return listed.isEmpty && fileCount < outputs.count ? "an output is lost" : nil
+  }
+
+  private func changedInput(among names: [DataName], _ end: TaskEnd, _ evidence: Evidence) -> String? {
+    let foreign = names.filter { $0.isForeign(to: ownSet) }
+    var sum: UInt64 = 0
+    for name in foreign {
+      guard let digest = evidence.digests[name] else { return "input \(name) changed or wasn't found" }
+      sum &+= digest
+    }
+    guard sum != end.detail?.inputDigest ?? 0 else { return nil }
+    return foreign.count == 1 ? "input \(foreign[0]) changed" : "an input changed"
+  }
+
+  /// Checks the image, and the other jobs that an entry depends on.
+  private func changedSurroundings(of entry: Int, _ end: TaskEnd, _ evidence: Evidence) -> String? {
+    let template = Int(spec.taskTemplates[entry])
+    if spec.templates[template].hasMutableImage, let container = spec.templates[template].container {
+      if container.pull == .always { return "image is always pulled" }
+      let used = end.detail?.image
+      let latest = evidence.images.filter { $0.name == container.image && $0.driver == used?.driver }
+        .max { $0.lastUsed < $1.lastUsed }
+      if let latest, latest.digest != used?.digest { return "image changed" }
+    }
+    for (i, j) in zip(spec.outerRange(entry), old.spec.outerRange(oldEntries[entry]))
+    where !spec.isOwn(spec.externalDependencies[i]) {
+      let id = spec.externalDependencies[i].job
+      let parts = evidence.jobs[id] ?? []
+      guard parts.contains(where: { $0.number == old.externalTargets[j].job }),
+        !parts.contains(where: { $0.hasRetriedEndedTasks && ($0.ended == .none || $0.ended > end.started) })
+      else { return "job \(id) ran again" }
+    }
+    return nil
+  }
+
+  /// Finds tasks that kept their result when a dependency was repeated.
+  private mutating func checkOrder(of attempts: [AttemptID]) {
+    func check(_ indices: Range<Int>, after attempt: AttemptID) {
+      for i in indices where attempts[i] < attempt {
+        run(i..<i + 1, because: "a dependency ran again after it")
+      }
+    }
+    let latest = oldEntries.indices.map { attempts[layout.indices(ofEntry: $0)].max() ?? AttemptID.none }
+    for entry in oldEntries.indices {
+      let indices = layout.indices(ofEntry: entry)
+      for edge in spec.dependencyRange(entry) {
+        let target = Int(spec.dependencies[edge])
+        if spec.dependencyKind(edge).isEach {
+          for (i, j) in zip(indices, layout.indices(ofEntry: target)) { check(i..<i + 1, after: attempts[j]) }
+        } else {
+          check(indices, after: latest[target])
+        }
+      }
+    }
+    for (producer, ranges) in readers { for indices in ranges { check(indices, after: attempts[producer]) } }
+  }
+}

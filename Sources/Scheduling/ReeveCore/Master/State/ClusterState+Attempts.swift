@@ -1,0 +1,229 @@
+import ReeveModel
+
+// Entries about attempts. Only `apply` calls these methods.
+extension ClusterState {
+  mutating func assign(_ numbers: [TaskNumber], to rack: RackNumber, from first: AttemptID) {
+    var attempt = first
+    var job = JobNumber(0)
+    // Consecutive tasks mostly share a template, so their resources are added up first.
+    var (template, count) = (TemplateNumber(0), 0)
+    for task in numbers {
+      job = jobs.job(of: task, guess: job)
+      let taskIndex = jobs[job].taskIndex(task)
+      jobs.move(taskIndex, of: job, to: .assigned)
+      let jobTemplate = jobs.template(at: taskIndex, of: job)
+      active[task] = ActiveTask(attempt: attempt, job: job, template: jobTemplate, rack: rack)
+      attempt = attempt.advanced(by: 1)
+      if jobTemplate != template, count > 0 {
+        hold(count, of: template, on: rack)
+        count = 0
+      }
+      (template, count) = (jobTemplate, count + 1)
+    }
+    if count > 0 { hold(count, of: template, on: rack) }
+    precondition(first.term == term && first.number >= nextAttempt, "attempt \(first) is not of term \(term)")
+    nextAttempt = attempt.number
+  }
+
+  /// Adds the resources of new attempts of one template to the totals.
+  private mutating func hold(_ count: Int, of template: TemplateNumber, on rack: RackNumber) {
+    let job = jobs.job(of: template)
+    registry[rack].hold(holdings[template.index], count)
+    let resources = holdings[template.index].resources
+    frameworks.hold(resources, times: count, jobs[job].framework)
+    jobs.hold(resources, times: count, of: job)
+    countExclusive(count, of: template, in: job)
+  }
+
+  mutating func begin(_ start: TaskStart) {
+    guard let activeIndex = active.index(forKey: start.task) else {
+      preconditionFailure("task \(start.task) starts without an attempt")
+    }
+    active.values[activeIndex].start(start)
+    let (job, rack) = (active.values[activeIndex].job, active.values[activeIndex].rack)
+    jobs.move(jobs[job].taskIndex(start.task), of: job, to: .running)
+    if !awaited.isEmpty { awaited[start.task] = nil }
+    registry[rack].noteStart()
+    moveResources(of: start.task, from: rack, to: registry[start.node].rack)
+  }
+
+  /// Gives a queued task its missing attempt back, which still runs on its node.
+  mutating func resume(_ start: TaskStart) {
+    guard let missingAttempt = retryStates[start.task]?.missing, missingAttempt.attempt == start.attempt
+    else {
+      preconditionFailure("task \(start.task) misses no attempt \(start.attempt)")
+    }
+    let job = jobs.job(of: start.task)
+    let (taskIndex, rack) = (jobs[job].taskIndex(start.task), registry[start.node].rack)
+    let lostAt = retryStates[start.task]?.lostAt ?? .none
+    retryStates[start.task]?.resume()
+    if retryStates[start.task] == RetryState() { retryStates[start.task] = nil }
+    jobs[job].setHeld(false, taskIndex..<taskIndex + 1)  // The task may have been held while it was queued.
+    limits.endHolds(of: [TaskRange(first: start.task, count: 1)])
+    jobs.move(taskIndex, of: job, to: .assigned)
+    let template = jobs.template(at: taskIndex, of: job)
+    active[start.task] = ActiveTask(attempt: start.attempt, job: job, template: template, rack: rack)
+    hold(1, of: template, on: rack)
+    // The attempt wasn't wasted after all, and its end will count its whole run time.
+    countLoss(of: start.task, from: missingAttempt.started, to: lostAt, times: -1)
+    begin(start)
+  }
+
+  /// Assigns a node to a rack. Attempts on the node move with it.
+  mutating func place(_ node: RegisteredNode, in rack: RackNumber) {
+    let isMoved = node.number < registry.nextNode && registry[node.number].rack != rack
+    registry.place(node, in: rack)
+    lastGeneration = max(lastGeneration, node.lowestGeneration)
+    guard isMoved else { return }
+    registry.noteMove(of: node.number, before: firstFreeAttempt)
+    for (task, attempt) in active where attempt.node == node.number {
+      moveResources(of: task, from: attempt.rack, to: rack)
+    }
+  }
+
+  /// Moves the resources of a started attempt from one rack to another.
+  private mutating func moveResources(of task: TaskNumber, from oldRack: RackNumber, to rack: RackNumber) {
+    guard oldRack != rack, let attempt = active[task] else { return }
+    registry[oldRack].release(holdings[attempt.template.index], hasStarted: true)
+    registry[rack].hold(holdings[attempt.template.index], hasStarted: true)
+    active[task]?.rack = rack
+  }
+
+  mutating func lose(_ task: TaskNumber, at wall: WallTime, queued: inout [TaskRange]) {
+    countLoss(of: task, from: active[task]?.started ?? .none, to: wall, times: 1)
+    putBack(task, lost: true, queued: &queued)
+    retryStates[task]?.lostAt = wall
+  }
+
+  mutating func putBack(_ task: TaskNumber, lost: Bool, queued: inout [TaskRange]) {
+    let attempt = release(task)
+    jobs[attempt.job].move(jobs[attempt.job].taskIndex(task), to: .queued)
+    // Attempts that were returned before their start don't count as lost.
+    if lost || attempt.hasStarted { retryStates[task, default: .init()].lose(PastAttempt(lost: attempt)) }
+    queued.append(task)
+  }
+
+  mutating func retry(_ end: TaskEnd, queued: inout [TaskRange]) -> ActiveTask {
+    let attempt = release(end.task)
+    jobs[attempt.job].move(jobs[attempt.job].taskIndex(end.task), to: .queued)
+    var retryState = retryStates[end.task] ?? RetryState()
+    retryState.attempts &+= 1
+    if end.memoryStep > 0 {
+      // The task needs more memory, so this doesn't count as a retry.
+      let change = templates[attempt.template.index].change(forMemoryStep: end.memoryStep)
+      resize([TaskRange(first: end.task, count: 1)], by: change)
+    } else if end.reason.isEviction {
+      // An eviction doesn't use a retry. Only preemptions by another task count towards the limit, not those
+      // by a drain or a role.
+      if end.preemptor != TaskNumber(0), retryState.preemptions < .max { retryState.preemptions += 1 }
+      retryState.preemptor = end.preemptor
+    } else if end.reason.isNodeLoss, templates[attempt.template.index].onNodeLoss != .fail {
+      // An orderly shutdown of the node doesn't count as a loss.
+      if end.reason == .exitUnknown {
+        if retryState.losses < .max { retryState.losses += 1 }
+        retryState.retriedAt = end.ended
+      }
+    } else if !end.awaitsInputs {
+      retryState.retries &+= 1
+      retryState.retriedAt = end.ended
+    }
+    retryState.reason = end.reason
+    retryState.status = end.status
+    retryState.recordAttempt(PastAttempt(end, on: attempt.rack))
+    retryStates[end.task] = retryState
+    jobs.addLocality(of: end, to: attempt.job)
+    queued.append(end.task)
+    return attempt
+  }
+
+  mutating func finish(_ end: TaskEnd, queued: inout [TaskRange]) -> ActiveTask {
+    let attempt = release(end.task)
+    let job = attempt.job
+    let taskIndex = jobs[job].taskIndex(end.task)
+    if jobs[job].framework != .batch {
+      let unacknowledged = UnacknowledgedEnd(
+        reason: end.reason,
+        status: end.status,
+        // The start of a short attempt may never have been reported.
+        node: attempt.hasStarted ? attempt.node : end.node,
+        attempt: attempt.attempt
+      )
+      frameworks.noteEnd(end.task, unacknowledged, of: jobs[job].framework)
+    }
+    if end.reason == .none, end.started != .none {
+      runTimes.recordRunTime(end.runTime, of: kind(of: attempt.template))
+    }
+    if !retryStates.isEmpty { retryStates[end.task] = nil }
+    if jobs[job].hasRetriedEndedTasks { replaceResult(with: end) }
+    if let detail = end.detail, !detail.outputs.isEmpty {
+      let keptOutputs = referencedOutputs(detail.outputs, of: taskIndex, in: job)
+      if !keptOutputs.isEmpty { outputs[end.task] = keptOutputs }
+    }
+    if !pools.table.isEmpty { noteFiles(after: end, of: attempt) }
+    if end.epoch != .none { writes.add(end, at: taskIndex, of: job, in: jobs) }
+    if end.reason != .none { jobs.unsuccessful[end.reason, default: 0] += 1 }
+    jobs.move(taskIndex, of: job, to: end.reason.outcome)
+    jobs.noteLastEnd(LastEnd(reason: end.reason, status: end.status), of: job)
+    jobs.addLocality(of: end, to: job)
+    noteEnd(of: job, at: end.ended)
+    release(after: taskIndex, of: job, queued: &queued)
+    releaseOutside(after: taskIndex..<taskIndex + 1, of: job, queued: &queued)
+    return attempt
+  }
+
+  /// Deletes unacknowledged results of tasks that run again.
+  mutating func forgetEnds(of runs: [TaskRange]) {
+    for run in runs {
+      for number in run.first.rawValue..<run.end.rawValue { frameworks.acknowledge(TaskNumber(number)) }
+    }
+  }
+
+  mutating func endUnstarted(
+    _ ranges: [Range<Int>],
+    of job: JobNumber,
+    _ end: UnstartedEnd,
+    queued: inout [TaskRange]
+  ) {
+    jobs.noteUnstartedEnds(ranges, end, of: job)
+    jobs[job].lastEnd = LastEnd(reason: end.reason)
+    for taskIndices in ranges {
+      for taskIndex in taskIndices {
+        jobs[job].move(taskIndex, to: end.reason.outcome)
+        if jobs[job].hasRetriedEndedTasks { outdateOutputs(of: jobs[job].task(taskIndex)) }
+        if !retryStates.isEmpty { retryStates[jobs[job].task(taskIndex)] = nil }
+        if jobs[job].framework != .batch {
+          let unacknowledged = UnacknowledgedEnd(reason: end.reason)
+          frameworks.noteEnd(jobs[job].task(taskIndex), unacknowledged, of: jobs[job].framework)
+        }
+        // Tasks end one by one. Otherwise an edge to the array would be met before its last task ends.
+        release(after: taskIndex, of: job, queued: &queued)
+      }
+      jobs[job].setHeld(false, taskIndices)
+      noteEnd(of: job, at: end.at)
+      releaseOutside(after: taskIndices, of: job, queued: &queued)
+    }
+  }
+
+  /// Removes the attempt of a task and frees its resources.
+  private mutating func release(_ task: TaskNumber) -> ActiveTask {
+    guard let attempt = active.removeValue(forKey: task) else {
+      preconditionFailure("task \(task) has no attempt that could be over")
+    }
+    if !awaited.isEmpty { awaited[task] = nil }
+    let holding = holdings[attempt.template.index]
+    registry[attempt.rack].release(holding, hasStarted: attempt.hasStarted)
+    frameworks.release(holding.resources, jobs[attempt.job].framework)
+    jobs.release(holding.resources, of: attempt.job)
+    if holding.isExclusive { countExclusive(-1, of: attempt.template, in: attempt.job) }
+    if !limits.growth.isEmpty, limits.growth[task] != nil { limits.apply(.growth(task, .zero), in: jobs) }
+    return attempt
+  }
+
+  private mutating func noteEnd(of job: JobNumber, at wall: WallTime) {
+    guard jobs[job].counts.unfinished == 0 else { return }
+    jobs[job].ended = wall
+    jobs[job].compact()
+    jobs.noteEnd(of: job)
+    dropOutputs(ofJobWith: job)
+  }
+}

@@ -1,0 +1,81 @@
+import ReeveModel
+
+/// The templates of resized tasks. Tasks with the same template and the same change share one.
+struct ResizedTemplates: Equatable, Sendable {
+  /// In the order of their numbers.
+  private(set) var rows: [ResizedTemplate] = []
+  private(set) var numbers: [ResourceChange: [TemplateNumber: TemplateNumber]] = [:]
+
+  mutating func add(_ template: ResizedTemplate) {
+    rows.append(template)
+    numbers[template.change, default: [:]][template.base] = template.number
+  }
+
+  /// Adds templates with earlier numbers.
+  mutating func insert(_ templates: [ResizedTemplate]) {
+    for template in templates { add(template) }
+    rows.sort { $0.number < $1.number }
+  }
+}
+
+// Templates never change, because racks and nodes keep copies. A resized task gets another one.
+extension ClusterState {
+  func kind(of template: TemplateNumber) -> TaskKind { kinds[template.index] }
+
+  /// The template for the next attempt of a task.
+  func template(of task: TaskNumber) -> TemplateNumber {
+    let job = jobs.job(of: task)
+    return jobs.template(at: jobs[job].taskIndex(task), of: job)
+  }
+
+  /// Extends the tables that have a row for each template.
+  mutating func noteNewTemplates() { noteTemplates(kinds.end..<templates.end) }
+
+  mutating func noteTemplates(_ numbers: some Sequence<Int>) {
+    for number in numbers {
+      kinds.skip(to: number)
+      holdings.skip(to: number)
+      kinds.append(computedKind(ofTemplate: number))
+      holdings.append(computedHolding(ofTemplate: number))
+    }
+    kinds.skip(to: templates.end)
+    holdings.skip(to: templates.end)
+  }
+
+  func computedKind(ofTemplate number: Int) -> TaskKind {
+    TaskKind(of: templates[number], in: jobs[jobs.job(of: TemplateNumber(UInt32(number)))].spec)
+  }
+
+  func computedHolding(ofTemplate number: Int) -> NodeRegistry.Holding {
+    NodeRegistry.Holding(of: templates[number])
+  }
+
+  /// Splits tasks into ranges that share a template.
+  func pieces(of runs: [TaskRange]) -> [(job: JobNumber, taskIndices: Range<Int>, template: TemplateNumber)] {
+    var pieces: [(job: JobNumber, taskIndices: Range<Int>, template: TemplateNumber)] = []
+    for (job, ranges) in jobs.taskIndices(of: runs) {
+      for var remaining in ranges {
+        while let first = remaining.first {
+          let end = jobs[job].end(ofTasksLike: first, before: remaining.upperBound)
+          pieces.append((job, first..<end, jobs.template(at: first, of: job)))
+          remaining = end..<remaining.upperBound
+        }
+      }
+    }
+    return pieces
+  }
+
+  mutating func resize(_ runs: [TaskRange], by change: ResourceChange) {
+    for (job, taskIndices, base) in pieces(of: runs) {
+      let number = resizedTemplates.numbers[change]?[base] ?? nextTemplate
+      if number == nextTemplate {
+        let row = ResizedTemplate(number: number, base: base, change: change)
+        templates.append(templates[base.index].resized(by: change))
+        resizedTemplates.add(row)
+        jobs.add(row)
+      }
+      jobs[job].resized.set([taskIndices], to: number)
+    }
+    noteNewTemplates()
+  }
+}

@@ -1,0 +1,115 @@
+import ReeveModel
+
+// Adds ended attempts to the ledger, and to the sum of their job.
+extension ClusterState {
+  /// Consecutive attempts of one template on one day. They are added together, because the ledger compares names.
+  private struct UsageRun {
+    var job = JobNumber(0)
+    var template = TemplateNumber(0)
+    var day: Int64 = 0
+    var growth = Resources.zero
+    var seconds = 0.0
+    var wastedSeconds = 0.0
+    var usedCPU = 0.0
+    var usedMemory = 0.0
+  }
+
+  /// A node's clock may be this far off. A time beyond that shows that the clock was set during the attempt.
+  fileprivate static var skewMicroseconds: Int64 { 7 * UsagePeriod.dayMicroseconds }
+
+  /// Counts attempts. `body` ends one, and returns it.
+  @inline(__always) mutating func endAttempts(
+    _ ends: [TaskEnd],
+    _ body: (inout ClusterState, TaskEnd) -> ActiveTask
+  ) {
+    var run = UsageRun()
+    // The span avoids a copy of each element.
+    let ends = ends.span
+    for i in ends.indices {
+      let growth: Resources? = limits.growth.isEmpty ? nil : limits.growth[ends[i].task]
+      let attempt = body(&self, ends[i])
+      if let growth {
+        var grown = UsageRun(growth: growth)
+        addUsage(of: ends[i], attempt, times: 1, to: &grown)
+        record(grown)
+      } else {
+        addUsage(of: ends[i], attempt, times: 1, to: &run)
+      }
+    }
+    record(run)
+  }
+
+  /// Counts the current attempt of a task as lost. The factor -1 takes this back.
+  ///
+  /// Growth is left out, because it is unknown when the attempt returns.
+  mutating func countLoss(
+    of task: TaskNumber,
+    from started: WallTime,
+    to lost: WallTime,
+    times factor: Double
+  ) {
+    guard let attempt = active[task] else { return }
+    let end = TaskEnd(attempt: attempt.attempt, task: task, reason: .nodeLost, started: started, ended: lost)
+    var run = UsageRun()
+    addUsage(of: end, attempt, times: factor, to: &run)
+    record(run)
+  }
+
+  /// Divides an attempt among its days.
+  private mutating func addUsage(
+    of end: TaskEnd,
+    _ attempt: ActiveTask,
+    times factor: Double,
+    to run: inout UsageRun
+  ) {
+    guard end.started > .none, end.ended > end.started else { return }
+    let (submitted, dayLength) = (jobs[attempt.job].submitted.microseconds, UsagePeriod.dayMicroseconds)
+    var last = max(end.ended.microseconds, submitted)
+    let longest = min(last - max(0, submitted - Self.skewMicroseconds), Limits.timeLimit.microseconds)
+    let length = min(end.ended.microseconds - end.started.microseconds, longest)
+    let first = last - length
+    while last > first {
+      let day = (last - 1) / dayLength
+      if run.job != attempt.job || run.template != attempt.template || run.day != day {
+        record(run)
+        run = UsageRun(job: attempt.job, template: attempt.template, day: day, growth: run.growth)
+      }
+      let seconds = factor * Double(last - max(first, day * dayLength)) / 1e6
+      run.seconds += seconds
+      if end.reason != .none, end.reason.outcome == .failed { run.wastedSeconds += seconds }
+      run.usedCPU += seconds * Double(end.usage.cpu.microseconds) / Double(length)
+      run.usedMemory += seconds * Double(end.usage.memoryPeak)
+      last = day * dayLength
+    }
+  }
+
+  private mutating func record(_ run: UsageRun) {
+    guard run.seconds != 0 else { return }
+    var resources = holdings[run.template.index].resources
+    resources.standard += run.growth
+    let (head, rate) = (jobs[run.job].head, UsageSum.ResourceTime(resources))
+    var sum = UsageSum()
+    (sum.seconds, sum.usedCPU, sum.usedMemory) = (run.seconds, run.usedCPU, run.usedMemory)
+    sum.requested.add(rate, times: run.seconds)
+    sum.wasted.add(rate, times: run.wastedSeconds)
+    jobs[head].usage.add(sum)
+    let taskLabels = templates[run.template.index].labels
+    let jobLabels = jobs[head].spec.labels.filter { label in !taskLabels.contains { $0.name == label.name } }
+    ledger.add(
+      sum,
+      on: Int(run.day),
+      user: jobs[head].spec.user,
+      role: role(ofJob: head),
+      labels: taskLabels + jobLabels
+    )
+  }
+}
+
+extension TaskEnd {
+  /// Replaces an end that is missing or far in the future. Otherwise a node's clock could bill years.
+  mutating func correctTimes(at now: WallTime) {
+    if ended == .none { ended = now }
+    guard ended.microseconds > now.microseconds + ClusterState.skewMicroseconds else { return }
+    (started, ended) = (min(started, now), now)
+  }
+}

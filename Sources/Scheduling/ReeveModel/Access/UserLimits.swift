@@ -1,0 +1,87 @@
+/// The limits of a user. `nil`: the default applies. `Int64.max` means no limit.
+package struct UserLimits: Hashable, Sendable {
+  /// The most that the user's attempts and offers may hold together.
+  package var resources: ResourceQuota?
+  package var pendingTasks: Int64?
+  /// The size of the definitions of unfinished jobs, and of recent uploads.
+  package var storedBytes: Int64?
+  /// The time limit of tasks that have none, in microseconds.
+  package var defaultMicros: Int64?
+  /// The longest time limit, in microseconds.
+  package var longestMicros: Int64?
+  /// The highest priority that counts against other users.
+  package var priority: Int32?
+  /// The roles that the user's frameworks may have. `anyRole` stands for all that an operator has set.
+  package var roles: [String]?
+
+  package static let anyRole = "*"
+
+  package init() {}
+
+  /// The limits of ordinary users in a new cluster. They allow the largest job next to others.
+  package static let builtIn: UserLimits = {
+    var limits = UserLimits()
+    (limits.pendingTasks, limits.storedBytes) = (2 * Int64(Limits.tasks), 1 << 30)
+    (limits.priority, limits.roles) = (0, [Role.defaultName])
+    return limits
+  }()
+
+  /// Takes the missing limits from `defaults`.
+  package func completed(by defaults: UserLimits) -> UserLimits {
+    var limits = self
+    limits.resources = resources ?? defaults.resources
+    limits.pendingTasks = pendingTasks ?? defaults.pendingTasks
+    limits.storedBytes = storedBytes ?? defaults.storedBytes
+    limits.defaultMicros = defaultMicros ?? defaults.defaultMicros
+    limits.longestMicros = longestMicros ?? defaults.longestMicros
+    limits.priority = priority ?? defaults.priority
+    limits.roles = roles ?? defaults.roles
+    return limits
+  }
+}
+
+/// The journaled settings of a user, or the defaults of all users.
+package struct UserRecord: Hashable, Sendable {
+  package var name: String
+  package var limits = UserLimits()
+  package var isDisabled = false
+  /// Whether the user submits below the level `operator`.
+  package var isOrdinary = false
+  /// When the user's last token was revoked. `.none`: it wasn't.
+  package var revoked = WallTime.none
+
+  /// The name of the record with the defaults.
+  package static let defaultName = "*"
+  /// A node can act as the owner of a task for this long after the task's end. Clients renew their token.
+  package static let taskLoginLifetime = TimeSpan.seconds(900)
+
+  package init(name: String) { self.name = name }
+}
+
+/// An operator's change of a `UserRecord`. `nil`: unchanged.
+package struct UserChange: Hashable, Sendable {
+  package var name: String
+  package var limits = UserLimits()
+  package var isDisabled: Bool?
+  /// Whether the earlier limits are removed first.
+  package var resets = false
+
+  package init(name: String) { self.name = name }
+
+  package func applied(to record: UserRecord) -> UserRecord {
+    var record = record
+    record.limits = resets ? limits : limits.completed(by: record.limits)
+    record.isDisabled = isDisabled ?? record.isDisabled
+    if isDisabled == false { record.revoked = .none }
+    return record
+  }
+}
+
+/// A journaled change of the limits, or of the amounts that count towards them.
+package enum LimitChange: Hashable, Sendable {
+  case user(UserRecord)
+  /// Only operators may release these held tasks.
+  case operatorHold([TaskRange])
+  /// The attempt of a task holds this much more than at its start.
+  case growth(TaskNumber, Resources)
+}

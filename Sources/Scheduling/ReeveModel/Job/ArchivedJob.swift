@@ -1,0 +1,64 @@
+/// A finished job with everything that the master's state had about it. It keeps its numbers.
+package struct ArchivedJob: Hashable, Sendable {
+  /// In the order of their numbers. Never empty.
+  package var parts: [SnapshotJob]
+  /// `nil`: the job belongs to the queue.
+  package var framework: SnapshotFramework?
+  /// The other jobs whose results this one reuses, or that reuse its results.
+  package var relatives: [JobNumber] = []
+  package var resizedTemplates: [ResizedTemplate] = []
+  package var outputs: [NumberedTask<TaskOutputs>] = []
+  package var lostOutputs: [NumberedTask<LostOutput>] = []
+  package var cancellations: [CommandRecord] = []
+  /// The tasks that a power cut has hit. Only `node` and `marked` are set.
+  package var writes: [SnapshotWrites] = []
+
+  package init(parts: [SnapshotJob]) { self.parts = parts }
+
+  package var number: JobNumber { parts[0].job.number }
+
+  /// The size of the definitions in bytes.
+  package var wireBytesMax: Int { parts.reduce(0) { $0 + $1.job.spec.wireBytesMax } }
+}
+
+/// Finds jobs in the archive.
+package enum ArchiveKey: Hashable, Sendable {
+  /// The number of a job's first part.
+  case number(JobNumber)
+  case task(TaskNumber)
+  /// One of `ArchiveRow.names`. Several jobs can share it.
+  case name(String)
+}
+
+/// A job for the archive, with the values that find and list it.
+package struct ArchiveRow: Hashable, Sendable {
+  package var job: ArchivedJob
+  /// It lacks `keptUntil`, which depends on the master's settings.
+  package var progress: JobProgress
+  /// Distinct texts that only the core interprets.
+  package var names: [String]
+  /// The latest end of the job and of those that reuse its results.
+  package var lastUse: WallTime
+
+  package init(job: ArchivedJob, progress: JobProgress, names: [String], lastUse: WallTime) {
+    (self.job, self.progress, self.names, self.lastUse) = (job, progress, names, lastUse)
+  }
+
+  package var fileID: JobID { job.parts[0].job.spec.fileID }
+
+  /// One range for each part that has tasks.
+  package var tasks: [TaskRange] {
+    job.parts.map { TaskRange(first: $0.job.firstTask, count: UInt32($0.states.count)) }.filter {
+      $0.count > 0
+    }
+  }
+}
+
+/// Sums of the jobs that have left the master's state, so that the totals of the cluster don't fall.
+package struct RemovedJobs: Hashable, Sendable {
+  package var jobs = 0
+  package var tasks = TaskCounts()
+  package var dependencyFailures = 0
+
+  package init() {}
+}

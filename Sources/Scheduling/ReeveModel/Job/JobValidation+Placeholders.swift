@@ -1,0 +1,83 @@
+extension JobSpec {
+  private static let commonPlaceholders = ["job", "task", "attempt", "node"]
+
+  /// Rejects placeholders that would reach a task unreplaced. The job's columns must match.
+  ///
+  /// This isn't part of `validate`, because scripts for other schedulers must run unchanged.
+  package func validatePlaceholders() throws(Refusal) {
+    let shared = templates.map(\.placeholderUses)
+    let hasOwn = arguments.strings.bytes.hasPercent
+    guard hasOwn || shared.contains(where: { !$0.isEmpty }) else { return }
+    var references: OutputReferences?
+    for entry in 0..<entryCount {
+      var uses = shared[Int(taskTemplates[entry])]
+      for word in arguments.range(entry) where hasOwn {
+        let text = arguments.strings.bytes[arguments.strings.range(word)]
+        for found in Placeholders.find(in: text) { uses.append(("command", found.name)) }
+      }
+      var values: Set<String>?
+      for (key, name) in uses {
+        if name.utf8.contains(UInt8(ascii: ".")) {
+          if references == nil {
+            // References can be resolved only in a valid job.
+            try validateContents()
+            references = try OutputReferences(of: self)
+          }
+          if values == nil { values = Set(references?[entry].map(\.name) ?? []) }
+          if values?.contains(name) == true { continue }
+        }
+        guard let (message, hint) = problem(with: name, under: key, of: entry) else { continue }
+        throw Refusal(.invalid, field: "tasks[\(entry)].\(key)", message, hint: hint)
+      }
+    }
+  }
+
+  /// A message and a hint. `nil`: the entry has a value for the placeholder.
+  private func problem(with name: String, under key: String, of entry: Int) -> (String, String)? {
+    switch name {
+    case "index":
+      if array(ofEntry: entry) != nil { return nil }
+      return (
+        "%{index} has no value, because the task isn't an array", "add indices with --array or \"array\""
+      )
+    case "value":
+      if array(ofEntry: entry)?.values.isEmpty == false { return nil }
+      return ("%{value} has no value, because the task has no list", "add one with --each-line or \"values\"")
+    case "node" where key == "inputs" || key == "outputs":
+      return ("%{node} has no value in \(key)", "use %{task} or %{index}")
+    case _ where Self.commonPlaceholders.contains(name): return nil
+    default:
+      var known = Self.commonPlaceholders + ["index", "value"]
+      if let dot = name.lastIndex(of: ".") {
+        let tasks = dependencies[dependencyRange(entry)].map { taskNames[Int($0)] }
+        known = (tasks + ["params"]).map { "\($0)\(name[dot...])" }.filter { $0 != name }
+      }
+      let escape = "to pass this text to your program, write %%{\(name)}"
+      return (
+        "unknown placeholder %{\(name)}",
+        nearest(to: name, among: known).map { "use %{\($0)}; \(escape)" } ?? escape
+      )
+    }
+  }
+}
+
+extension TaskTemplate {
+  /// The names of the placeholders under each key of a job file, without repeats.
+  fileprivate var placeholderUses: [(key: String, name: String)] {
+    var uses: [(key: String, name: String)] = []
+    func add(_ key: String, _ texts: some Sequence<String>) {
+      var names: Set<String> = []
+      for text in texts where text.utf8.contains(UInt8(ascii: "%")) {
+        for found in Placeholders.find(in: ArraySlice(text.utf8)) where names.insert(found.name).inserted {
+          uses.append((key, found.name))
+        }
+      }
+    }
+    add("command", command)
+    add("env", environment.lazy.map(\.value))
+    add("directory", CollectionOfOne(directory ?? ""))
+    add("inputs", inputs)
+    add("outputs", outputs)
+    return uses
+  }
+}

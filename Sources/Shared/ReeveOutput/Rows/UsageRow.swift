@@ -1,0 +1,137 @@
+package import ReeveAPI
+package import ReeveModel
+
+/// A user, role or label in `reeve usage`.
+package struct UsageRow: Row {
+  private let group: Reeve_Api_V1_GroupUsage
+  private let since: WallTime
+  private let until: WallTime
+
+  package init(_ group: Reeve_Api_V1_GroupUsage, in report: Reeve_Api_V1_UsageReport) {
+    (self.group, since, until) = (group, report.startTime.wall, report.endTime.wall)
+  }
+
+  package var selector: String {
+    Cell.word([group.user, group.role, group.label].filter { !$0.isEmpty }.joined(separator: ","))
+  }
+  package var state: String { "" }
+  package static var stateColumn: Int { 1 }
+
+  /// In the order of the columns.
+  private var hours: [(name: String, amount: Double)] {
+    let (sum, gib) = (group.sum, Double(1 << 30))
+    let seconds: [(String, Double)] = [
+      ("cpuHours", sum.requestedCpuSeconds), ("usedCpuHours", sum.usedCpuSeconds),
+      ("wastedCpuHours", sum.wastedCpuSeconds),
+      ("gibHours", sum.requestedMemoryByteSeconds / gib), ("usedGibHours", sum.usedMemoryByteSeconds / gib),
+      ("gpuHours", sum.requestedGpuSeconds), ("wastedGibHours", sum.wastedMemoryByteSeconds / gib),
+      ("wastedGpuHours", sum.wastedGpuSeconds), ("runHours", sum.runSeconds),
+    ]
+    return seconds.map { (name: $0.0, amount: $0.1 / 3_600) }
+  }
+
+  package var fields: [Field] {
+    let names: [Field] = [
+      Field("user", .word(group.user)), Field("role", .word(group.role)), Field("label", .word(group.label)),
+      Field("since", .time(since)), Field("until", .time(until)),
+    ]
+    return names + hours.map { Field($0.name, .millionths(rounding: $0.amount)) }
+  }
+
+  package static var columns: [Table.Column] {
+    [Table.Column("GROUP")]
+      + ["CPU HOURS", "CPU USED", "CPU WASTED", "GIB HOURS", "GIB USED", "GPU HOURS"].map {
+        Table.Column($0, isNumber: true)
+      }
+  }
+
+  package static var wideColumns: [Table.Column] {
+    ["GIB WASTED", "GPU WASTED", "RUN HOURS"].map { Table.Column($0, isNumber: true) }
+  }
+
+  package func cells(at now: WallTime) -> [String] { [selector] + hours.dropLast(3).map { $0.amount.figure } }
+  package func wideCells(at now: WallTime) -> [String] { hours.suffix(3).map { $0.amount.figure } }
+}
+
+/// A step in `reeve usage JOB`.
+package struct StepUsageRow: Row {
+  private let step: Reeve_Api_V1_StepUsage
+
+  package init(_ step: Reeve_Api_V1_StepUsage) { self.step = step }
+
+  package var selector: String { step.step }
+  package var state: String { "" }
+  package static var stateColumn: Int { 1 }
+
+  package var fields: [Field] {
+    [
+      Field("step", .text(step.step)), Field("tasks", .integer(step.taskCount)),
+      Field("cpus", .thousandths(step.requested.cpuMillis)),
+      Field("usedCpus", .millionths(rounding: step.usedCpus)),
+      Field("memory", .integer(step.requested.memoryBytes)),
+      Field("memoryPeak", .integer(step.maxMemoryBytes)),
+      Field("gpus", .thousandths(step.requestedGpus.millis)),
+      Field("medianTime", .thousandths(step.medianDuration.span.milliseconds)),
+      Field("longestTime", .thousandths(step.maxDuration.span.milliseconds)),
+    ]
+  }
+
+  package static var columns: [Table.Column] {
+    [Table.Column("STEP")]
+      + ["TASKS", "CPUS", "CPUS USED", "MEMORY", "MEMORY PEAK", "LONGEST TIME"].map {
+        Table.Column($0, isNumber: true)
+      }
+  }
+
+  package static var wideColumns: [Table.Column] {
+    ["MEDIAN TIME", "GPUS"].map { Table.Column($0, isNumber: true) }
+  }
+
+  package func cells(at now: WallTime) -> [String] {
+    [
+      step.step, "\(step.taskCount)", Amounts.cpus(step.requested.cpuMillis), step.usedCpus.figure,
+      Amounts.size(step.requested.memoryBytes), Amounts.size(step.maxMemoryBytes),
+      Amounts.span(step.maxDuration.span),
+    ]
+  }
+
+  package func wideCells(at now: WallTime) -> [String] {
+    [Amounts.span(step.medianDuration.span), step.requestedGpus.figure]
+  }
+}
+
+extension Reeve_Api_V1_UsageReport {
+  /// The first and the last day.
+  package var summary: String {
+    let last = WallTime(microseconds: endTime.wall.microseconds - 1_000_000)
+    return
+      "Usage from \(Timestamp.text(startTime.wall).prefix(10)) to \(Timestamp.text(last).prefix(10)) (UTC)"
+  }
+}
+
+extension Reeve_Api_V1_UsageSum {
+  /// Compares the requests of a job with its use.
+  package var summary: String {
+    guard runSeconds > 0 else { return "No attempt has ended yet." }
+    func hours(_ seconds: Double) -> String { (seconds / 3_600).figure }
+    func mean(_ byteSeconds: Double) -> String {
+      Amounts.size(Int64(min(1e18, byteSeconds / runSeconds).rounded()))
+    }
+    var lines = [
+      "Mean memory  requested \(mean(requestedMemoryByteSeconds)), used \(mean(usedMemoryByteSeconds))",
+      "CPU hours    requested \(hours(requestedCpuSeconds)), used \(hours(usedCpuSeconds)), wasted \(hours(wastedCpuSeconds))",
+    ]
+    if requestedGpuSeconds > 0 {
+      lines.append("GPU hours    requested \(hours(requestedGpuSeconds)), wasted \(hours(wastedGpuSeconds))")
+    }
+    return lines.joined(separator: "\n")
+  }
+}
+
+extension Double {
+  /// Small amounts get three decimals, and others one.
+  fileprivate var figure: String {
+    if self > 1e-9, self < 0.0005 { return "<0.001" }
+    return self < 1 ? JSON.decimal(thousandths: millis) : Amounts.decimal(Swift.min(self, 1e15), whole: false)
+  }
+}

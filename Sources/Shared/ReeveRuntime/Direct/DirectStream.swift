@@ -1,0 +1,111 @@
+package import GRPCCore
+import NIOCore
+import NIOHTTP2
+import NIOPosix
+package import SwiftProtobuf
+
+/// Reads and writes the messages of an open call on the event loop of its connection.
+///
+/// gRPC passes each message through generic asynchronous layers and another thread, which doubles its cost. Here it
+/// only opens, authenticates and ends the call. The bytes on the network are the same.
+///
+/// As an executor, it runs tasks on that event loop. They must not block.
+package final class DirectStream: TaskExecutor {
+  /// `nil`: the stream has ended already.
+  private let tap: NIOLoopBound<StreamTap>?
+  private let loop: any EventLoop
+  /// Closes when the last write that has found the stream's buffer full has left.
+  private let blockedWrite = LatestValue<Outbox<Void>>()
+
+  /// Finds the stream on which these headers have arrived.
+  package init(_ metadata: Metadata) {
+    tap = StreamTap.find(in: metadata)
+    loop = tap?.eventLoop ?? MultiThreadedEventLoopGroup.singleton.any()
+  }
+
+  package func enqueue(_ job: consuming ExecutorJob) {
+    let job = UnownedJob(job)
+    loop.execute { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
+  }
+
+  /// Writes messages as one batch, after the call's headers. It waits while the peer is too slow.
+  ///
+  /// If the stream has ended, they are dropped, and its reader gets the reason.
+  /// - Throws: The error of `wire`, after the messages before the failed one were written.
+  package func write<Item>(_ items: [Item], as wire: (Item) throws -> any Message) async throws {
+    _ = await blockedWrite.value?.next()
+    try Task.checkCancellation()
+    var frame = ByteBuffer()
+    defer { if frame.readableBytes > 0 { send(frame) } }
+    for item in items {
+      let bytes: [UInt8] = try wire(item).serializedBytes()
+      frame.writeMultipleIntegers(UInt8(0), UInt32(bytes.count))
+      frame.writeBytes(bytes)
+      StageTrace.shared?.add(.messages)
+    }
+  }
+
+  private func send(_ frame: ByteBuffer) {
+    guard loop.inEventLoop else { return loop.execute { self.send(frame) } }
+    guard let context = tap?.value.context else { return }
+    let promise = context.channel.isWritable ? nil : loop.makePromise(of: Void.self)
+    blockedWrite.value = promise.map { promise in
+      let done = Outbox<Void>()
+      promise.futureResult.whenComplete { _ in done.close() }
+      return done
+    }
+    let payload = HTTP2Frame.FramePayload.data(.init(data: .byteBuffer(frame)))
+    context.writeAndFlush(NIOAny(payload), promise: promise)
+  }
+
+  /// Handles all messages in their order, until the stream ends or `handle` throws.
+  /// - Parameters:
+  ///   - inbound: The unread messages of the call. Early and large ones still arrive here.
+  ///   - handle: Usually runs on the event loop, and never after this function has returned.
+  /// - Throws: The error of the call or of `handle`.
+  @concurrent package func read<Element: Message>(
+    _ inbound: RPCAsyncSequence<Element, any Error>,
+    handle: @escaping @Sendable (Element) throws -> Void
+  ) async throws {
+    let (failure, failed) = (LatestValue<any Error>(), Outbox<Void>())
+    loop.execute { [tap] in
+      tap?.value.reader = { bytes in
+        do { try handle(Element(serializedBytes: bytes)) } catch {
+          tap?.value.reader = nil
+          failure.value = error
+          failed.close()
+        }
+      }
+    }
+    let result = await withThrowingTaskGroup(of: Void.self) { [tap, loop] group in
+      group.addTask { _ = await failed.next() }
+      group.addTask {
+        for try await message in inbound where failure.value == nil {
+          try handle(message)
+          loop.execute { tap?.value.handledCount += 1 }
+        }
+      }
+      defer { group.cancelAll() }
+      return await group.nextResult()
+    }
+    try await loop.submit { [tap] in tap?.value.reader = nil }.get()
+    if let error = failure.value { throw error }
+    try result?.get()
+    try Task.checkCancellation()
+  }
+}
+
+extension RPCWriter where Element: Message {
+  /// Writes a client's messages until the outbox is closed. Once the server has answered, they take `stream`.
+  @concurrent package func write<Item>(
+    _ outbox: Outbox<Item>,
+    on stream: LatestValue<DirectStream>,
+    as wire: @escaping @Sendable (Item) -> Element
+  ) async throws {
+    while stream.value == nil, let items = await outbox.next() { try await write(items, as: wire) }
+    guard let stream = stream.value else { return }
+    try await withTaskExecutorPreference(stream) {
+      try await pump(outbox) { try await stream.write($0, as: wire) }
+    }
+  }
+}

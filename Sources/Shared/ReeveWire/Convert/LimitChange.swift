@@ -1,0 +1,42 @@
+import ReeveModel
+
+extension Reeve_V1_LimitChange {
+  init(_ change: LimitChange) {
+    self.init()
+    switch change {
+    case .operatorHold(let runs): operatorHold = Reeve_V1_TaskRuns(runs)
+    case .growth(let number, let resources): (task, growth) = (number.rawValue, Reeve_V1_Resources(resources))
+    case .user(let record):
+      (user.name, user.disabled, user.ordinary) = (record.name, record.isDisabled, record.isOrdinary)
+      (user.revokedMicros, user.roles) = (record.revoked.microseconds, record.limits.roles ?? [])
+      if let quota = record.limits.resources { user.resources = Reeve_V1_ResourceSet(quota: quota) }
+      if let count = record.limits.pendingTasks { user.pendingTasks = count }
+      if let bytes = record.limits.storedBytes { user.storedBytes = bytes }
+      if let micros = record.limits.defaultMicros { user.defaultMicros = micros }
+      if let micros = record.limits.longestMicros { user.longestMicros = micros }
+      if let priority = record.limits.priority { user.priority = priority }
+    }
+  }
+}
+
+extension LimitChange {
+  init(wire: Reeve_V1_LimitChange) throws(WireError) {
+    switch wire.change {
+    case .operatorHold(let runs): self = .operatorHold(try [TaskRange]("operator_hold", wire: runs))
+    case .growth(let resources): self = .growth(TaskNumber(wire.task), try Resources(wire: resources))
+    case .user(let user):
+      var record = UserRecord(name: user.name)
+      (record.isDisabled, record.isOrdinary) = (user.disabled, user.ordinary)
+      record.revoked = try WallTime("revoked_micros", wire: user.revokedMicros)
+      if user.hasResources { record.limits.resources = try ResourceQuota("resources", quota: user.resources) }
+      if user.hasPendingTasks { record.limits.pendingTasks = user.pendingTasks }
+      if user.hasStoredBytes { record.limits.storedBytes = user.storedBytes }
+      if user.hasDefaultMicros { record.limits.defaultMicros = user.defaultMicros }
+      if user.hasLongestMicros { record.limits.longestMicros = user.longestMicros }
+      if user.hasPriority { record.limits.priority = user.priority }
+      if !user.roles.isEmpty { record.limits.roles = user.roles }
+      self = .user(record)
+    case nil: throw WireError("limit_changed", "missing, or unknown to this version")
+    }
+  }
+}

@@ -1,0 +1,103 @@
+// One live picture of the cluster: frameworks or users, masters, rack schedulers, racks and nodes.
+
+import { count, decimal, percent, sum } from './amounts.js';
+import { path } from './api.js';
+import { draw, h, link, named, tabs, time } from './dom.js';
+import { Hierarchy } from './hierarchy.js';
+
+// The style sheet has this many colours. Smaller owners are grey.
+const colourCount = 8;
+
+export default async function show(page) {
+  page.title('Cluster');
+  page.same('reeve masters; reeve racks; reeve nodes', 'ListNodes', { loads: true });
+  const [head, top, hierarchy] = [h('div.title'), h('div'), new Hierarchy()];
+  const note = h('p.quiet', "Racks and nodes show their reserved CPUs. Point at a node to see its tasks' owners.");
+  page.element.append(head, h('div.hierarchy', top, hierarchy.element), note);
+  page.watch();
+  // The name of the owner of each colour.
+  let coloured = [];
+  const colourOf = (name) => (coloured.includes(name) ? `var(--owner-${coloured.indexOf(name)})` : 'var(--pending)');
+  const paint = (cluster, { masters }, frameworks, racks, nodes) => {
+    const kind = new URLSearchParams(location.search).get('by') === 'user' ? 'user' : 'framework';
+    const nameOf = (load) => (kind === 'user' ? load.user : load.frameworkId);
+    const owners = ownersOf(nodes, nameOf, kind === 'user' ? [] : frameworks);
+    coloured = assignColours(coloured, owners);
+    const cards = coloured.filter(Boolean).map((name) => ownerCard(owners.get(name), kind, colourOf(name)));
+    const rest = owners.size - cards.length;
+    drawHead(head, cluster, kind);
+    draw(
+      top,
+      h('ul.level.owners', cards, rest > 0 && h('li.card', link(count(rest, `more ${kind}`), 'shares'))),
+      h('p.edge', { hidden: !owners.size }, h('span', 'The leader decides the shares')),
+      h('ul.level.masters', masters.map((master) => masterCard(master, cluster)), masters.length < 2 && vacancy(masters)),
+      h('p.edge', h('span', nodes.length ? 'Each rack scheduler decides the node' : 'No node has joined yet')),
+    );
+    return hierarchy.set(racks, nodes, { nameOf, colourOf });
+  };
+  await page.every(2, async () => {
+    const answers = await Promise.all([
+      page.call('GetOverview'),
+      page.call('ListMasters'),
+      page.list('ListFrameworks'),
+      page.list('ListRacks'),
+      page.list('ListNodes', { loads: true }),
+    ]);
+    page.requery = () => paint(...answers);
+    await page.requery();
+  });
+}
+
+function drawHead(holder, { nodeCount, upNodeCount, rackCount }, kind) {
+  draw(
+    holder,
+    h('h1', 'Cluster'),
+    h('span.quiet', `${count(upNodeCount)} of ${count(nodeCount, 'node')} up in ${count(rackCount, 'rack')}`),
+    h('div.last', tabs('Colours', ['framework', 'user'].map((by) => [`By ${by}`, path('cluster', { by }), by === kind]))),
+  );
+}
+
+// The owners of running tasks and all `frameworks`, by name.
+function ownersOf(nodes, nameOf, frameworks) {
+  const owners = new Map(frameworks.map((framework) => [framework.frameworkId, { framework }]));
+  const loads = Map.groupBy(nodes.flatMap((node) => node.loads), nameOf);
+  for (const name of new Set([...owners.keys(), ...loads.keys()])) {
+    const total = (field) => sum(loads.get(name) ?? [], (load) => load[field]);
+    owners.set(name, { ...owners.get(name), name, tasks: total('taskCount'), cpus: total('cpus') });
+  }
+  return owners;
+}
+
+// The largest owners get a colour, and keep the one that they had.
+function assignColours(before, owners) {
+  const largest = [...owners.values()].sort((a, b) => b.cpus - a.cpus).slice(0, colourCount).map(({ name }) => name);
+  const added = largest.filter((name) => !before.includes(name)).sort();
+  return Array.from({ length: colourCount }, (_, i) => (largest.includes(before[i]) ? before[i] : added.shift()));
+}
+
+function ownerCard({ name, tasks, cpus, framework }, kind, colour) {
+  const { actual, fair } = framework?.share ?? {};
+  const share = framework?.connected ? `share ${percent(actual, 1)}, fair ${percent(fair, 1)}` : 'disconnected';
+  return h(
+    'li.card',
+    { key: name, style: { '--owner': colour } },
+    h('div', h('b', link(name, 'shares', { [kind]: name })), ' ', h('small', framework && !framework.jobId ? 'job queue' : kind)),
+    h('div', `${count(tasks, 'task')} · ${decimal(cpus)} ${cpus === 1 ? 'CPU' : 'CPUs'}`),
+    framework && h('small', share),
+  );
+}
+
+function masterCard({ address, leader, lag }, { term, leaderStartTime }) {
+  return h(
+    `li.card${leader ? '.leader' : ''}`,
+    h('div', h('b', leader ? 'Leader' : 'Standby'), ' ', h('small', named(address))),
+    h('div', leader ? [`term ${term} · since `, time(leaderStartTime)] : `lag ${count(lag, 'write')}`),
+  );
+}
+
+function vacancy(masters) {
+  const [title, text] = masters.length
+    ? ['No standby', ['Start one with ', h('code', 'reeve master')]]
+    : ['Masters unknown', "Their store doesn't answer"];
+  return h('li.card.vacant', h('b', title), h('div', text));
+}

@@ -1,0 +1,59 @@
+// Compares the resources that each step of a job requested and used.
+
+import { count, decimal, percent, size, span } from './amounts.js';
+import { draw, h, named, sortsBy, table } from './dom.js';
+import { meter } from './figure.js';
+
+// Tasks without a request reserve this much, and have no limit. They get no advice.
+const defaultMemoryBytes = 64 << 20;
+
+export function efficiencyOf(page, jobId) {
+  const element = h('section.card.efficiency', h('p.quiet', 'Loading …'));
+  const refresh = async () => {
+    const { steps } = await page.call('GetJobUsage', { jobId });
+    if (!steps.length) return draw(element, h('p.quiet', 'The usage appears when a task has run and ended.'));
+    const heads = ['Step', 'CPUs', 'Memory, 95th percentile', '#Peak memory', '#Tasks', '#Median', '#Longest'];
+    draw(element, h('h2', 'Used and requested per task'), table(heads, steps.map(row)), advice(steps));
+  };
+  return { element, refresh };
+}
+
+function row(step) {
+  const { cpus, memoryBytes } = step.requested;
+  const gpus = step.requestedGpus > 0 && ` and ${count(step.requestedGpus, 'GPU')}`;
+  const share = (part, ...text) => sortsBy(part, meter(part), text);
+  const high = step.highMemoryBytes;
+  return [
+    h('b', named(step.step)),
+    share(step.usedCpus / cpus, `${percent(step.usedCpus, cpus)} of ${decimal(cpus)}`, gpus),
+    share(memoryBytes && high / memoryBytes, size(high), memoryBytes > 0 && ` of ${size(memoryBytes)}`),
+    sortsBy(step.maxMemoryBytes, size(step.maxMemoryBytes)),
+    count(step.taskCount),
+    sortsBy(step.medianDuration, span(step.medianDuration)),
+    sortsBy(step.maxDuration, span(step.maxDuration)),
+  ];
+}
+
+function advice(steps) {
+  const about = (applies, text) => {
+    const names = steps.filter(applies).map(({ step }) => step);
+    const more = names.length > 5 && ` and ${count(names.length - 5)} more`;
+    return names.length > 0 && h('p.advice', h('b', named(names.slice(0, 5).join(', '))), more, text);
+  };
+  const fewer = 'If you request less, more tasks can run at once.';
+  return [
+    about(
+      ({ requested, maxMemoryBytes }) => requested.memoryBytes > 0 && maxMemoryBytes > 0.9 * requested.memoryBytes,
+      ' used over 90% of the requested memory. Request more to be safe.',
+    ),
+    about(
+      ({ requested, maxMemoryBytes: peak }) =>
+        peak > 0 && requested.memoryBytes > Math.max(defaultMemoryBytes, 4 * peak),
+      ` used less than a quarter of the requested memory. ${fewer}`,
+    ),
+    about(
+      ({ requested, usedCpus }) => requested.cpus > Math.max(1, 4 * usedCpus),
+      ` used less than a quarter of the requested CPUs. ${fewer}`,
+    ),
+  ];
+}
