@@ -210,6 +210,7 @@ extension ClusterTests.ParallelTests {
         try await cluster.expectToy(
           #"""
           await '! grep "^State:.[^Z]" /proc/$(cat orphan)/status'
+          await 'grep 9.9-stray ../data/log/node-0.log'
           rm $TOY/hang-fetch $TOY/fail-clean; result waits
           await '[ $(ls $TOY | grep -c container) = 1 ]'
           await 'grep "remove old" $TOY/calls'

@@ -158,9 +158,11 @@ final class DriverAttempts: Sendable {
   }
 
   /// Cleans up the attempts that only the driver knows, for example after a power failure.
-  func cleanUnknown(of program: DriverProgram) {
+  /// - Returns: Whether none is left, or the driver can't list them.
+  func cleanUnknown(of program: DriverProgram) -> Bool {
     let listReply = caller.call(program, "list", for: nil)
-    guard listReply.hasSucceeded else { return }
+    guard listReply.hasSucceeded else { return listReply.isUnsupported }
+    var isClean = true
     // An attempt is noted before its start. So each one that was listed and still runs is known by now.
     let knownNames = Set(rows.withLock { $0.keys }.map(caller.name))
     for name in listReply.output.split(whereSeparator: \.isNewline).map(String.init)
@@ -170,13 +172,15 @@ final class DriverAttempts: Sendable {
       }
       let reply = caller.call(program, "clean", name, for: nil)
       guard !reply.hasSucceeded else { continue }
+      isClean = false
       let problem = reply.problem(limit: caller.timeout)
       log.warning(
         "driver did not clean up",
         metadata: ["driver": "\(program.name)", "attempt": "\(name)", "reason": "\(problem)"]
       )
-      if reply.ending == .late { return }
+      if reply.ending == .late { break }
     }
+    return isClean
   }
 
   /// Changes a row, and deletes it if nothing is left to do.

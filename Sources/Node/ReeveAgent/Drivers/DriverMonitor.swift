@@ -102,6 +102,8 @@ final class DriverMonitor: Sendable {
     // `nil`: no check has ended.
     var wasHealthy: Bool?
     var hasWorked = false
+    // The successful checks since the driver came back. `nil`: it has no unknown attempts.
+    var checksWithRemains: Int?
     var backoff = Self.absentInterval
     while !isStopped, let alarm = alarms[program.name] {
       let reply = caller.call(program, "check", for: nil)
@@ -114,7 +116,11 @@ final class DriverMonitor: Sendable {
       }
       if reply.hasSucceeded {
         attempts.cleanEnded(of: program)
-        if wasHealthy != true { attempts.cleanUnknown(of: program) }
+        checksWithRemains = wasHealthy == true ? checksWithRemains.map { $0 + 1 } : 1
+        // The pause doubles, so that a container that can't be removed doesn't fill the log.
+        if checksWithRemains?.nonzeroBitCount == 1, attempts.cleanUnknown(of: program) {
+          checksWithRemains = nil
+        }
       }
       wasHealthy = reply.hasSucceeded
       let factor = reply.hasSucceeded && !program.needsCleaning ? Self.statelessFactor : 1
