@@ -1,5 +1,7 @@
 """Searches and forgets jobs, of which some are archived and some are in the master's memory."""
 
+import os
+import signal
 import sqlite3
 
 import pytest
@@ -15,6 +17,9 @@ def test_a_retry_notices_the_first_forgotten_job(api_cluster):
     api_cluster.reeve("run", "--id", "source", "--output", "v", "--", "touch", "v")
     api_cluster.reeve("run", "--id", "reader", "--input", "source:v", "--", "true")
     api_cluster.reeve("delete", "--forget", "source")
+    for pid in api_cluster.masters():
+        os.kill(pid, signal.SIGKILL)
+    wait_for("the next master", lambda: api_cluster.try_reeve("ps").returncode == 0)
     assert "was forgotten" in api_cluster.try_reeve("retry", "--completed", "reader").stderr
     api_cluster.reeve("delete", "--forget", "reader")
 

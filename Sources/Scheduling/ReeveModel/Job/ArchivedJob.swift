@@ -59,6 +59,9 @@ package struct RemovedJobs: Hashable, Sendable {
   package var jobs = 0
   package var tasks = TaskCounts()
   package var dependencyFailures = 0
+  /// Forgotten data sets that are named like a shared directory, with the first job that can't have read them.
+  /// Only the jobs before a cluster's first removal have such names.
+  package var forgottenSets: [JobID: JobNumber] = [:]
 
   package init() {}
 }

@@ -101,6 +101,7 @@ extension Reeve_V1_SnapshotHead {
     for (reason, count) in head.unsuccessful { unsuccessful[Int(reason.rawValue)] = UInt64(count) }
     (nextJob, nextTask) = (head.nextJob.rawValue, head.nextTask.rawValue)
     (nextTemplate, nextFramework) = (head.nextTemplate.rawValue, head.nextFramework.rawValue)
+    for (id, job) in head.removed.forgottenSets { forgottenSets[id.text] = job.rawValue }
     let taskCounts: [Int] = finalStates.map { head.removed.tasks[$0] }
     removed = ([head.removed.jobs, head.removed.dependencyFailures] + taskCounts).map { UInt64(clamping: $0) }
   }
@@ -141,6 +142,7 @@ extension SnapshotHead {
     nextTask = TaskNumber(try check("next_task", number: wire.nextTask))
     (nextJob, nextTemplate) = (JobNumber(wire.nextJob), TemplateNumber(wire.nextTemplate))
     nextFramework = FrameworkNumber(wire.nextFramework)
+    for (id, job) in wire.forgottenSets { removed.forgottenSets[JobID(id)] = JobNumber(job) }
     try check("removed", length: wire.removed.count, is: 2 + finalStates.count)
     try check("removed", wire.removed, bits: 60)
     (removed.jobs, removed.dependencyFailures) = (Int(wire.removed[0]), Int(wire.removed[1]))

@@ -310,6 +310,12 @@ package nonisolated struct Reeve_V1_SnapshotHead: @unchecked Sendable {
     set {_uniqueStorage()._removed = newValue}
   }
 
+  /// with the first job that can't have read them
+  package var forgottenSets: Dictionary<String,UInt32> {
+    get {_storage._forgottenSets}
+    set {_uniqueStorage()._forgottenSets = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1216,7 +1222,7 @@ nonisolated extension Reeve_V1_SnapshotCancellations: SwiftProtobuf.Message, Swi
 
 nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotHead"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{2}\u{b}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{2}\u{9}ledger\0\u{2}\u{1f}limits\0\u{4}\u{13}last_job_id\0\u{2}\u{a}credentials\0\u{3}blocked_names\0\u{4}\u{13}next_job\0\u{3}next_task\0\u{3}next_template\0\u{3}next_framework\0\u{1}removed\0\u{4}\u{1a}resized_templates\0\u{3}lost_outputs\0\u{1}unsuccessful\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{2}\u{b}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{2}\u{9}ledger\0\u{2}\u{1f}limits\0\u{4}\u{13}last_job_id\0\u{2}\u{a}credentials\0\u{3}blocked_names\0\u{4}\u{13}next_job\0\u{3}next_task\0\u{3}next_template\0\u{3}next_framework\0\u{1}removed\0\u{3}forgotten_sets\0\u{4}\u{19}resized_templates\0\u{3}lost_outputs\0\u{1}unsuccessful\0")
 
   fileprivate class _StorageClass {
     var _term: UInt32 = 0
@@ -1245,6 +1251,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
     var _nextTemplate: UInt32 = 0
     var _nextFramework: UInt32 = 0
     var _removed: [UInt64] = []
+    var _forgottenSets: Dictionary<String,UInt32> = [:]
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1281,6 +1288,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       _nextTemplate = source._nextTemplate
       _nextFramework = source._nextFramework
       _removed = source._removed
+      _forgottenSets = source._forgottenSets
     }
   }
 
@@ -1322,6 +1330,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         case 122: try { try decoder.decodeSingularUInt32Field(value: &_storage._nextTemplate) }()
         case 123: try { try decoder.decodeSingularUInt32Field(value: &_storage._nextFramework) }()
         case 124: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._removed) }()
+        case 125: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufUInt32>.self, value: &_storage._forgottenSets) }()
         case 150: try { try decoder.decodeRepeatedMessageField(value: &_storage._resizedTemplates) }()
         case 151: try { try decoder.decodeSingularMessageField(value: &_storage._lostOutputs) }()
         case 152: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._unsuccessful) }()
@@ -1406,6 +1415,9 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._removed.isEmpty {
         try visitor.visitPackedUInt64Field(value: _storage._removed, fieldNumber: 124)
       }
+      if !_storage._forgottenSets.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufUInt32>.self, value: _storage._forgottenSets, fieldNumber: 125)
+      }
       if !_storage._resizedTemplates.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._resizedTemplates, fieldNumber: 150)
       }
@@ -1450,6 +1462,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         if _storage._nextTemplate != rhs_storage._nextTemplate {return false}
         if _storage._nextFramework != rhs_storage._nextFramework {return false}
         if _storage._removed != rhs_storage._removed {return false}
+        if _storage._forgottenSets != rhs_storage._forgottenSets {return false}
         return true
       }
       if !storagesAreEqual {return false}

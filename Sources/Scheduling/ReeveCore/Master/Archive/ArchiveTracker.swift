@@ -47,9 +47,6 @@ struct ArchiveTracker: Sendable {
   var cache: (keys: Set<ArchiveKey>, state: ClusterState, until: Instant)?
   /// When users have forgotten jobs. The runtime deletes their rows a little later.
   var forgottenAt: [JobNumber: Instant] = [:]
-  /// Forgotten data sets that are named like a shared directory, with the first job that can't have read them.
-  /// Only the jobs before a cluster's first removal have such names.
-  var forgottenSets: [JobID: JobNumber] = [:]
   /// The size of all definitions in the state, in bytes.
   var definitionBytes = 0
   /// Sizes of finished jobs, because each takes microseconds to compute.

@@ -44,6 +44,15 @@ extension ClusterState {
     return numbers.compactMap { task in table[task].map { NumberedTask(task: task, value: $0) } }
   }
 
+  /// Removes jobs for good.
+  mutating func forgetJobs(_ heads: [JobNumber]) {
+    let next = jobs.next
+    for fileID in heads.map({ jobs[$0].spec.fileID }) where !fileID.isNumber && !fileID.isFileID {
+      jobs.removed.forgottenSets[fileID] = next
+    }
+    remove(heads)
+  }
+
   mutating func remove(_ heads: [JobNumber]) {
     let (parts, tasks) = (Set(heads.flatMap { jobs.parts(of: $0) }), jobs.tasks(of: heads))
     for row in Self.rows(of: tasks, in: outputs) { outputs[row.task] = nil }

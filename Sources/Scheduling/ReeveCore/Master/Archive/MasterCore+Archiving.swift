@@ -99,11 +99,7 @@ extension MasterCore {
     cluster.archive.forgottenAt = cluster.archive.forgottenAt.filter {
       $0.value + Self.forgottenKept > now.boot
     }
-    for head in heads {
-      cluster.archive.forgottenAt[head] = now.boot
-      let (fileID, next) = (cluster.state.jobs[head].spec.fileID, cluster.state.jobs.next)
-      if !fileID.isNumber, !fileID.isFileID { cluster.archive.forgottenSets[fileID] = next }
-    }
+    for head in heads { cluster.archive.forgottenAt[head] = now.boot }
     removeJobs(heads, by: { .jobsForgotten($0) }, at: now, into: &effects)
     return count
   }

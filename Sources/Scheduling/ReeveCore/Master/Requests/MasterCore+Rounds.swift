@@ -97,7 +97,7 @@ extension MasterCore {
           problem = "it reads files of job \"\(jobs[source].spec.id)\", which were deleted"
           hint = "make them again with `reeve retry --completed \(jobs[source].spec.id)`"
         } else {
-          let isForgotten = cluster.archive.forgottenSets[fileID].map { job < $0 } ?? false
+          let isForgotten = jobs.removed.forgottenSets[fileID].map { job < $0 } ?? false
           guard isForgotten || fileID.isNumber || fileID.isFileID else { continue }
           problem = "the job of its input \(input.quoted) was forgotten or has expired"
           hint = "submit both jobs again"

@@ -129,7 +129,8 @@ package struct ClusterState: Equatable, Sendable {
       dropOutputs(ofJobWith: job)
       releaseWaitingForAll(of: job, queued: &queued)
     case .filesDeleted(let job): jobs[job].spec.files.isDeleted = true
-    case .jobsArchived(let heads), .jobsForgotten(let heads): remove(heads)
+    case .jobsArchived(let heads): remove(heads)
+    case .jobsForgotten(let heads): forgetJobs(heads)
     case .jobUnarchived(let job): insert(job)
     case .rackGranted(let grant):
       registry.grant(grant)
