@@ -168,11 +168,10 @@ def select_lanes(mode, pattern, suites):
         os.environ.setdefault("REEVE_SIMULATION_SEEDS", "90")
     if pattern:
         return [swift("filter", pattern=pattern)]
+    if mode == "default":
+        os.environ.setdefault("REEVE_SIMULATION_SEEDS", "300")
     # The simulator only computes. It belongs to no stage, and gets the CPU time that the other tests leave.
     lanes = [swift("simulator", *WHEN_IDLE, width=None)]
-    if mode == "default":
-        # These tests of the checkers need about as many seeds as the tests of the scheduler.
-        lanes[0].command += ["--skip", "a planted bug is found"]
     for stage, tracks in enumerate(stages(mode)):
         for track, members in enumerate(tracks):
             for lane in members:

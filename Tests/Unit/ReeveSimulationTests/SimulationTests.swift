@@ -9,8 +9,10 @@ import Testing
     let text = ProcessInfo.processInfo.environment["REEVE_SIMULATION_SEEDS"]
     return text.flatMap { Int($0) } ?? usualCount
   }()
-  /// A quick run has too few seeds for all kinds of events.
-  private static let isQuick = seedCount < usualCount
+  /// A quick run has too few seeds for any statistics.
+  private static let isQuick = seedCount < usualCount / 3
+  /// Whether the seeds suffice for the rarest events.
+  private static let isFull = seedCount >= usualCount
 
   private static func seeds(_ usual: Int) -> ClosedRange<UInt64> {
     1...UInt64(max(1, usual * seedCount / usualCount))
@@ -53,7 +55,7 @@ import Testing
     #expect(tally[.terms] > seeds + seeds / 4 && tally[.generations] > 2 * seeds)
     // An event that never occurs isn't tested.
     guard !worlds.isNarrow else { return }
-    for occurrence in CoverageMark.allCases {
+    for occurrence in CoverageMark.allCases where Self.isFull {
       // The rarest events occur about six times in 900 seeds.
       #expect(tally[occurrence] > seeds / 450, "\(occurrence.name) in \(seeds) seeds")
     }
@@ -66,6 +68,7 @@ import Testing
     for result in summary.failures { Issue.record("\(result.command): \(result.findings)") }
     guard !Self.isQuick else { return }
     #expect(summary.tally[.machineStopped] > seeds.count)
+    guard Self.isFull else { return }
     for mark in PoolMark.allCases { #expect(summary.tally[mark] > 0, "\(mark.name) in \(seeds.count) seeds") }
   }
 
@@ -127,7 +130,7 @@ import Testing
   }
 
   /// Tests the checkers, because a checker without findings may check nothing.
-  @Test(.enabled(if: !isQuick, "a quick run has too few seeds"), arguments: PlantedBug.allCases)
+  @Test(.enabled(if: isFull, "it runs with --suite simulator"), arguments: PlantedBug.allCases)
   func `a planted bug is found`(
     _ bug: PlantedBug
   ) {
