@@ -86,7 +86,8 @@ import Testing
 
   @Test func `a message can set every property of a template`() throws {
     let full = Mirror(reflecting: try build(Self.fullMessage).templates[0]).children
-    for (own, standard) in zip(full, Mirror(reflecting: TaskTemplate()).children) {
+    for (own, standard) in zip(full, Mirror(reflecting: TaskTemplate()).children)
+    where own.label != "hasTerminal" {
       #expect("\(own.value)" != "\(standard.value)", "TaskSpec can't set \(own.label ?? "")")
     }
   }

@@ -99,6 +99,7 @@ extension RandomValues {
       secrets: list { $0.word() },
       inheritedEnvironment: list { $0.variable() },
       umask: some { UInt32($0.bits(9)) },
+      hasTerminal: bool(),
       standardInput: standardInput(),
       resources: resources(),
       memoryLimit: some { max(1, $0.amount()) },

@@ -92,6 +92,7 @@ extension TaskOptions {
       secrets: Set(secrets).sorted(),
       inheritedEnvironment: context.environment,
       umask: context.umask,
+      hasTerminal: false,
       standardInput: .empty,
       resources: resources,
       // The default memory is no limit, because the user hasn't chosen it.

@@ -16,6 +16,8 @@ package struct TaskTemplate: Hashable, Sendable {
   package var inheritedEnvironment: [Variable] = []
   /// The umask of the process that submitted the task. `nil`: that of the node's agent.
   package var umask: UInt32?
+  /// Whether the command runs in a terminal, to which a client attaches. Such a task is never repeated.
+  package var hasTerminal = false
   package var standardInput = TaskInput.empty
   package var resources = defaultResources
   /// Bytes that all processes of the task may use together. `nil`: no limit.
@@ -94,6 +96,7 @@ package struct TaskTemplate: Hashable, Sendable {
     secrets: [String],
     inheritedEnvironment: [Variable],
     umask: UInt32?,
+    hasTerminal: Bool,
     standardInput: TaskInput,
     resources: Resources,
     memoryLimit: Int64?,
@@ -121,6 +124,7 @@ package struct TaskTemplate: Hashable, Sendable {
     self.secrets = secrets
     self.inheritedEnvironment = inheritedEnvironment
     self.umask = umask
+    self.hasTerminal = hasTerminal
     self.standardInput = standardInput
     self.resources = resources
     self.memoryLimit = memoryLimit
@@ -170,6 +174,7 @@ extension TaskTemplate {
       )
     }
     try outputFiles.validate(at: path)
+    if hasTerminal { try validateTerminal(at: path) }
     try environment.validateEnvironment(field: "\(path).env")
     try inheritedEnvironment.validateEnvironment(field: "\(path).env")
     if !secrets.isEmpty { try validateSecrets(field: "\(path).secrets") }

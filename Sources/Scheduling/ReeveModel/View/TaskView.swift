@@ -130,6 +130,7 @@ package struct TaskView: Hashable, Sendable {
     package var live: LiveUse?
     /// The user that cancelled the task. Empty: none did.
     package var cancelledBy = ""
+    package var hasTerminal = false
     /// `nil`: the task was never repeated because of a lost output.
     package var lostOutput: LostOutput?
     /// The most of each resource that a retry can request. `nil`: the task hasn't failed, or a framework owns it.

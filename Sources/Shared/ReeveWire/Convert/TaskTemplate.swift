@@ -67,6 +67,7 @@ extension Reeve_V1_TaskTemplate {
     if !inheritsAlike { inheritedEnvironment = template.inheritedEnvironment.map { Reeve_V1_Variable($0) } }
     if case .bytes(let bytes) = template.standardInput { standardInput = Data(bytes) }
     streamsInput = template.standardInput == .stream
+    terminal = template.hasTerminal
     umaskPlusOne = template.umask.map { $0 + 1 } ?? 0
     resources = Reeve_V1_Resources(template.resources)
     memoryLimit = template.memoryLimit ?? 0
@@ -161,6 +162,7 @@ extension TaskTemplate {
       secrets: wire.secrets,
       inheritedEnvironment: wire.inheritedEnvironment.map { Variable(wire: $0) },
       umask: wire.umaskPlusOne == 0 ? nil : wire.umaskPlusOne - 1,
+      hasTerminal: wire.terminal,
       standardInput: TaskInput(wire: wire),
       resources: try Resources("resources", wire: wire.resources, in: Limits.amounts),
       memoryLimit: wire.memoryLimit > 0 ? wire.memoryLimit : nil,

@@ -417,6 +417,12 @@ package nonisolated struct Reeve_V1_TaskTemplate: @unchecked Sendable {
     set {_uniqueStorage()._inheritsAlike = newValue}
   }
 
+  /// the command runs in a terminal, to which a client attaches
+  package var terminal: Bool {
+    get {_storage._terminal}
+    set {_uniqueStorage()._terminal = newValue}
+  }
+
   package var standardInput: Data {
     get {_storage._standardInput}
     set {_uniqueStorage()._standardInput = newValue}
@@ -1456,7 +1462,7 @@ nonisolated extension Reeve_V1_PlacementRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskTemplate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{1}container\0\u{3}umask_plus_one\0\u{2}\u{19}secrets\0\u{4}2begin_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{1}container\0\u{3}umask_plus_one\0\u{2}\u{6}terminal\0\u{2}\u{13}secrets\0\u{4}2begin_micros\0")
 
   fileprivate class _StorageClass {
     var _command: [String] = []
@@ -1482,6 +1488,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
     var _outputFiles: Reeve_V1_OutputFiles? = nil
     var _inheritedEnvironment: [Reeve_V1_Variable] = []
     var _inheritsAlike: Bool = false
+    var _terminal: Bool = false
     var _standardInput: Data = Data()
     var _streamsInput: Bool = false
     var _beginMicros: Int64 = 0
@@ -1520,6 +1527,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       _outputFiles = source._outputFiles
       _inheritedEnvironment = source._inheritedEnvironment
       _inheritsAlike = source._inheritsAlike
+      _terminal = source._terminal
       _standardInput = source._standardInput
       _streamsInput = source._streamsInput
       _beginMicros = source._beginMicros
@@ -1569,6 +1577,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         case 33: try { try decoder.decodeSingularBoolField(value: &_storage._streamsInput) }()
         case 34: try { try decoder.decodeSingularMessageField(value: &_storage._container) }()
         case 35: try { try decoder.decodeSingularUInt32Field(value: &_storage._umaskPlusOne) }()
+        case 41: try { try decoder.decodeSingularBoolField(value: &_storage._terminal) }()
         case 60: try { try decoder.decodeRepeatedStringField(value: &_storage._secrets) }()
         case 110: try { try decoder.decodeSingularInt64Field(value: &_storage._beginMicros) }()
         default: break
@@ -1661,6 +1670,9 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       if _storage._umaskPlusOne != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._umaskPlusOne, fieldNumber: 35)
       }
+      if _storage._terminal != false {
+        try visitor.visitSingularBoolField(value: _storage._terminal, fieldNumber: 41)
+      }
       if !_storage._secrets.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._secrets, fieldNumber: 60)
       }
@@ -1699,6 +1711,7 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         if _storage._outputFiles != rhs_storage._outputFiles {return false}
         if _storage._inheritedEnvironment != rhs_storage._inheritedEnvironment {return false}
         if _storage._inheritsAlike != rhs_storage._inheritsAlike {return false}
+        if _storage._terminal != rhs_storage._terminal {return false}
         if _storage._standardInput != rhs_storage._standardInput {return false}
         if _storage._streamsInput != rhs_storage._streamsInput {return false}
         if _storage._beginMicros != rhs_storage._beginMicros {return false}

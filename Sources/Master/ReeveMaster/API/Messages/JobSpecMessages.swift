@@ -48,6 +48,7 @@ extension Reeve_Api_V1_GetJobSpecResponse {
     if !isOwner, !isShared || !inherited.isEmpty {
       warnings.append("The variables that the job inherited from its owner, such as PATH, are left out.")
     }
+    if templates.contains(where: \.hasTerminal) { warnings.append("The terminal of the task is left out.") }
     if templates.contains(where: { $0.standardInput == .stream }) {
       warnings.append("The standard input came from a client, so it is left out.")
     }

@@ -65,7 +65,7 @@ extension ResumePlan {
     }
     if Set(now.outputs) != Set(before.outputs) || now.outputFiles != before.outputFiles { return "outputs" }
     // A client has sent such an input while the task ran.
-    let isStreamed = now.standardInput == .stream && now.uploads.isEmpty
+    let isStreamed = now.standardInput == .stream && now.uploads.isEmpty || before.hasTerminal
     if now.standardInput != before.standardInput || isStreamed { return "standard input" }
     return spec.id != old.spec.id && Self.mentions(Self.jobWords, in: now.expandedTexts) ? "job ID" : nil
   }
