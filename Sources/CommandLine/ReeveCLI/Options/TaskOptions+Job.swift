@@ -108,6 +108,9 @@ extension TaskOptions {
         antiAffinity: apart ?? "",
         antiAffinityDomain: apartBy ?? .node
       ),
+      nodes: 1,
+      sameRack: false,
+      ranksPerNode: nil,
       timeLimit: time,
       deadline: deadline,
       beginTime: begin,

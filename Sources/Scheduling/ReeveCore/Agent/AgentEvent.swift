@@ -127,6 +127,8 @@ package enum AgentEffect: Equatable, Sendable {
     package var units: [CustomResourceAmount]
     /// The driver that runs the attempt, and its image. `nil`: the command runs directly on the node.
     package var image: ImageUse?
+    /// `nil`: the task has one node.
+    package var member: GangMember?
 
     package var job: JobID { shared.job }
     package var fileID: JobID { shared.fileID }

@@ -150,7 +150,9 @@ package struct ShapeDemand: Hashable, Sendable {
     self.isPinned = isPinned || !inputs.isEmpty
   }
 
-  package var shape: Shape { Shape(resources, constraints, PlacementRequest(units: units)) }
+  package var shape: Shape {
+    Shape(resources, constraints, PlacementRequest(units: units), nodes: nodes, sameRack: sameRack)
+  }
 }
 
 /// An offer to a framework: slices of one shape on one rack.

@@ -27,6 +27,12 @@ package struct TaskTemplate: Hashable, Sendable {
   /// Constraints that the node must all meet. Sorted, without repeats.
   package var constraints: [AttributeConstraint] = []
   package var placement = PlacementRequest.none
+  /// The number of nodes. Resources and constraints apply to each of them. Above 1, the task is a gang.
+  package var nodes = 1
+  /// Whether all nodes must be in one rack.
+  package var sameRack = false
+  /// The copies of the command on each node. `nil`: it runs once, on the first node.
+  package var ranksPerNode: Int?
   /// Maximum run time of an attempt. `nil`: no limit.
   package var timeLimit: TimeSpan?
   /// Time after submission by which the task should end. The `priority` policy can use it. `nil`: none.
@@ -103,6 +109,9 @@ package struct TaskTemplate: Hashable, Sendable {
     memoryMax: Int64?,
     constraints: [AttributeConstraint],
     placement: PlacementRequest,
+    nodes: Int,
+    sameRack: Bool,
+    ranksPerNode: Int?,
     timeLimit: TimeSpan?,
     deadline: TimeSpan?,
     beginTime: WallTime?,
@@ -131,6 +140,9 @@ package struct TaskTemplate: Hashable, Sendable {
     self.memoryMax = memoryMax
     self.constraints = constraints.normalised
     self.placement = placement
+    self.nodes = nodes
+    self.sameRack = sameRack
+    self.ranksPerNode = ranksPerNode
     self.timeLimit = timeLimit
     self.deadline = deadline
     self.beginTime = beginTime
@@ -180,6 +192,7 @@ extension TaskTemplate {
     if !secrets.isEmpty { try validateSecrets(field: "\(path).secrets") }
     try constraints.validate(field: "\(path).constraints")
     try placement.validate(at: path)
+    try validateNodes(at: path)
     try labels.validateLabels(field: "\(path).labels")
     try validateRetry(at: path)
     try validateInputs(field: "\(path).inputs")

@@ -74,6 +74,9 @@ extension Reeve_V1_TaskTemplate {
     memoryMax = template.memoryMax ?? 0
     constraints = template.constraints.map { Reeve_V1_AttributeConstraint($0) }
     if template.placement != .none { placement = Reeve_V1_PlacementRequest(template.placement) }
+    otherNodes = UInt32(clamping: template.nodes - 1)
+    sameRack = template.sameRack
+    ranksPerNode = UInt32(clamping: template.ranksPerNode ?? 0)
     timeLimitMicros = template.timeLimit?.microseconds ?? 0
     deadlineMicros = template.deadline?.microseconds ?? 0
     beginMicros = template.beginTime?.microseconds ?? 0
@@ -169,6 +172,9 @@ extension TaskTemplate {
       memoryMax: wire.memoryMax > 0 ? wire.memoryMax : nil,
       constraints: wire.constraints.map { AttributeConstraint(wire: $0) },
       placement: try PlacementRequest("placement", wire: wire.placement),
+      nodes: Int(wire.otherNodes) + 1,
+      sameRack: wire.sameRack,
+      ranksPerNode: wire.ranksPerNode == 0 ? nil : Int(wire.ranksPerNode),
       timeLimit: try TimeSpan.limit("time_limit_micros", wire: wire.timeLimitMicros),
       deadline: try TimeSpan.limit("deadline_micros", wire: wire.deadlineMicros),
       beginTime: wire.beginMicros == 0 ? nil : try WallTime("begin_micros", wire: wire.beginMicros),

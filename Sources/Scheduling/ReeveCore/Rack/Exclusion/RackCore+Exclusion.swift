@@ -122,7 +122,7 @@ extension FailureReason {
     switch self {
     case .exitCode, .signal, .couldNotStart, .outOfDisk, .exitUnknown: true
     case .none, .timedOut, .outOfMemory, .nodeLost, .dependencyFailed, .cancelled, .jobStopped, .notNeeded,
-      .preempted, .interrupted, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
+      .preempted, .interrupted, .gangStopped, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
       false
     }
   }
