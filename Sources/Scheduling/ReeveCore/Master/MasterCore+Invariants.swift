@@ -15,7 +15,7 @@ extension MasterCore {
     for (task, attempt) in cluster.state.active {
       let rack = attempt.rack.index - 1
       if attempt.hasStarted { runningCounts[rack] += 1 } else { waitingCounts[rack] += 1 }
-      assigned[rack] += cluster.state.templates[attempt.template.index].resources
+      assigned[rack] += cluster.state.templates[attempt.template.index].shape.amounts.standard
       let user = cluster.state.jobs.user(of: attempt.job)
       usageByUser[user, default: .zero] += cluster.state.templates[attempt.template.index].shape.amounts
       let state = cluster.state.state(of: task)
@@ -68,7 +68,7 @@ extension MasterCore {
       problems.append("task \(task) has not ended well, and what it has set is kept")
     }
     return problems + sharingViolations() + priorityViolations() + reservationViolations()
-      + inverseOfferViolations()
+      + inverseOfferViolations() + memberViolations()
   }
 
   /// Checks that each pending reservation of the queue has a ready task. Otherwise tasks that fit would wait

@@ -34,6 +34,7 @@ extension TaskTemplate {
   func validateTerminal(at path: String) throws(Refusal) {
     let settings: [(key: String, noun: String, isSet: Bool)] = [
       ("retries", "retries", retry.limit > 0), ("checkpoint", "a checkpoint", checkpoint != nil),
+      ("perNode", "ranks", ranksPerNode != nil),
       ("onNodeLoss", "another attempt after the loss of its node", onNodeLoss != .fail),
       ("stdin", "other standard input", standardInput != .empty),
       ("stdout", "an output file", outputFiles.stdout != nil),

@@ -54,6 +54,8 @@ extension ResumePlan {
     {
       return "variable \(name)"
     }
+    if now.nodes != before.nodes { return "number of nodes" }
+    if now.ranksPerNode != before.ranksPerNode { return "ranks per node" }
     if now.secrets != before.secrets { return "secrets" }
     if now.container?.image != before.container?.image { return "image" }
     if now.container?.mounts != before.container?.mounts { return "mounts" }
