@@ -122,7 +122,7 @@ extension MasterCore {
     for row in allocator.offers.rows.values {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape) * row.count
       // The free resources that a rack reports already exclude its reservations for pinned slices.
-      if let charges = row.charges { chargedCounts[charges] = row.count }
+      if let charges = row.charges { chargedCounts[charges] = max(row.count, row.members.count) }
     }
     for row in allocator.reservations.rows.values where !row.isOffered {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape)

@@ -79,6 +79,12 @@ struct ReclaimableShares: Sendable {
     }
   }
 
+  /// The resources to take from each role in the whole cluster.
+  func limitsOfAllRacks(_ roles: inout RoleNumbers) -> VictimSelection.Limits {
+    let surpluses = remainingByRole.filter { $0.value != .zero }.sorted { $0.key < $1.key }
+    return Dictionary(uniqueKeysWithValues: surpluses.map { (roles.number(of: $0.key), $0.value) })
+  }
+
   /// The resources to take from each role on a rack.
   ///
   /// All reservations on the rack share this amount. It isn't taken again on another rack.

@@ -283,11 +283,13 @@ extension MasterCore {
       var status =
         reportedStatus ?? NodeStatus(number: number, name: node.name, state: node.isLost ? .lost : .unknown)
       if !withImages { status.images = nil }
-      return NodeView(
+      var view = NodeView(
         status: status,
         rack: cluster.state.registry[node.rack].name,
         drain: cluster.state.registry.drains[number]
       )
+      view.plannedFor = plannedOwner(of: number)
+      return view
     }
   }
 
