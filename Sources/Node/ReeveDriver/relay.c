@@ -2,6 +2,7 @@
 #include "relay.h"
 
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 
@@ -36,6 +37,8 @@ static void signal_descendants(struct relayed_signal relayed, pid_t command) {
 }
 
 bool relay_serve(int channel, pid_t command, int *status) {
+  // srun knows by this name that its ranks have got a signal already.
+  prctl(PR_SET_NAME, "reeve-inside");
   sigset_t all;
   sigfillset(&all);
   int signals = signalfd(-1, &all, SFD_CLOEXEC);

@@ -151,6 +151,10 @@ static inline enum reaction process_reaction(pid_t pid, int number) {
 static inline bool tree_has_wrapped_handler(const struct process_tree *tree, pid_t wrapper) {
   TREE_EACH(process, tree) {
     if (!process->is_selected || process->pid == wrapper) continue;
+    char name[32];
+    process_read(process->pid, "comm", name, sizeof name);
+    // The processes of the step server only pass the signal on.
+    if (strcmp(name, "reeve-step\n") == 0) continue;
     enum reaction reaction = process_reaction(process->pid, SIGTERM);
     if (reaction != REACTION_NONE && reaction != REACTION_UNKNOWN) return true;
   }
