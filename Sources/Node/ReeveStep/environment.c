@@ -64,10 +64,9 @@ void environment_prepare(const struct step_options *options) {
   if (options->flags & STEP_IS_REMOTE_SHELL) return;
   if (!options->is_whole_task || getenv("SLURM_JOB_ID") != NULL) describe_step(options);
   if (options->is_whole_task) set_numbers("WORLD_SIZE", layout.size);
+  if (options->flags == 0) return;
   // Open MPI 4 would otherwise guess from Slurm's variables whether it has a PMIx server.
-  if (options->flags != 0) setenv("OMPI_MCA_schizo", "ompi", false);
-  else if (layout.size == 1) setenv("OMPI_MCA_schizo", "^slurm", false);
-  if (!(options->flags & STEP_OFFERS_PMI)) return;
+  setenv("OMPI_MCA_schizo", "ompi", false);
   set_numbers("PMI_SIZE", layout.size);
   // MPICH 5 aborts if it finds both protocols.
   setenv("MPIR_CVAR_PMI_VERSION", "1", false);

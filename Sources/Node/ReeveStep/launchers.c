@@ -60,6 +60,8 @@ static char *find_other_program(const char *name) {
   return NULL;
 }
 
+bool has_old_open_mpi(void) { return find_other_program("orted") != NULL; }
+
 static bool is_in_sandbox(void) {
   char sandbox[PATH_MAX], current[PATH_MAX];
   if (realpath(variable("REEVE_SANDBOX", ""), sandbox) == NULL || getcwd(current, sizeof current) == NULL) return false;

@@ -9,6 +9,9 @@ void launchers_prepare(int torch_port);
 /// Whether the program is mpirun or mpiexec.
 bool is_mpi_launcher(const char *program);
 
+/// Whether the PATH has Open MPI 4 or older.
+bool has_old_open_mpi(void);
+
 /// Replaces this process by a command. In a sandbox, it tells mpirun to use the sandbox of each node.
 noreturn void launchers_execute(char **command);
 

@@ -2,6 +2,7 @@
 #include <sys/stat.h>
 
 #include "gang.h"
+#include "launchers.h"
 #include "network.h"
 #include "runner.h"
 
@@ -89,8 +90,8 @@ static bool start_pmix(void) {
 
 /// Without PMIx, each rank of Open MPI would run as a job of its own, and succeed. It fails with this name instead.
 static void prevent_separate_jobs(const char *advice) {
-  setenv("OMPI_MCA_pml", advice, true);
-  setenv("OMPI_MCA_schizo", "^slurm", true);
+  if (number_variable("PMI_SIZE", 1) > 1) setenv("OMPI_MCA_pml", advice, true);
+  unsetenv("OMPI_MCA_schizo");
 }
 
 // MARK: Ranks
@@ -143,6 +144,9 @@ const char *runner_start(void) {
   if ((runner.flags & STEP_OFFERS_PMIX) && !start_pmix()) {
     if (runner.flags & STEP_NEEDS_PMIX) return "--mpi=pmix: reeve-pmix can't start; install the package libpmix2, or use mpirun";
     prevent_separate_jobs("install-libpmix2-or-use-mpirun");
+    // In a script for Slurm, Open MPI 4 fails earlier, and blames its own build.
+    const char *warning = "warning: reeve-pmix can't start; for Open MPI, install the package libpmix2, or use mpirun\n";
+    if (has_old_open_mpi()) link_send(runner.client, FRAME_ERROR, runner.ranks[0].number, warning, strlen(warning));
   }
   EACH_RANK(rank) {
     int error = start_rank(rank);

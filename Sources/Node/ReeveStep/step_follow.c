@@ -81,7 +81,7 @@ static void handle_exit(int rank, int status) {
   if (step.exit_count == 1 && options->wait_seconds > 0) step.deadline = now_ms() + options->wait_seconds * INT64_C(1000);
   if (step.exit_count == layout.size) step.deadline = NEVER;
   // The other ranks of an MPI program would wait for this one forever.
-  if (ranks[rank].phase == MPI_ACTIVE) fail_for_exit(rank, " before MPI_Finalize");
+  if (ranks[rank].phase == MPI_ACTIVE && layout.size > 1) fail_for_exit(rank, " before MPI_Finalize");
   else if (status != 0 && options->ends_together) fail_for_exit(rank, "");
   else if (ranks[rank].phase == MPI_UNUSED && step.absent_rank < 0) step.absent_rank = rank;
 }

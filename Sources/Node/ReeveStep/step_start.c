@@ -3,6 +3,7 @@
 
 #include "environment.h"
 #include "gang.h"
+#include "launchers.h"
 #include "layout.h"
 #include "network.h"
 #include "output.h"
@@ -101,13 +102,15 @@ int step_run(struct step_options *options) {
   }
   layout_choose(options);
   if (options->input_rank >= layout.size) fail("--input=%d is invalid; use a rank below %d", options->input_rank, layout.size);
-  // MPI starts a single rank without help, and that rank may be mpirun.
-  if (layout.size == 1) options->flags &= STEP_IS_REMOTE_SHELL;
+  // MPI starts a single rank without help. Only Open MPI 4 refuses, if it finds the variables of a step.
+  bool needs_pmix = getenv("SLURM_NODELIST") != NULL && ((options->flags & STEP_NEEDS_PMIX) || has_old_open_mpi());
+  if (layout.size == 1) options->flags &= STEP_IS_REMOTE_SHELL | (needs_pmix ? STEP_OFFERS_PMI | STEP_OFFERS_PMIX : 0);
   struct limits limits = limits_read();
   raise_file_limit();
   output_open(options);
   environment_prepare(options);
-  if (layout.size == 1 && layout.nodes[0].member == gang.rank && !options->has_labels) become_rank(options);
+  bool needs_runner = layout.size > 1 || options->has_labels || (options->flags & STEP_OFFERS_PMI);
+  if (!needs_runner && layout.nodes[0].member == gang.rank) become_rank(options);
   struct link **links = zeroed(layout.node_count, sizeof *links);
   for (int node = 0; node < layout.node_count; node++) {
     int member = layout.nodes[node].member;

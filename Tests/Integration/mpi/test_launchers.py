@@ -15,6 +15,7 @@ pytestmark = [pytest.mark.mpi, pytest.mark.isolated, pytest.mark.needs(*NEEDS)]
 
 HOSTS = [(f"h{index}", f"10.9.0.{index}") for index in (1, 2, 3)]
 SLURM = {"SLURM_JOB_ID": "7", "SLURM_JOBID": "7", "SLURM_NTASKS": "4", "SLURM_NNODES": "3", "SLURM_TASKS_PER_NODE": "2,1(x2)"}
+SLURM["SLURM_NODEID"] = "0"
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -36,7 +37,7 @@ def library(request):
     """The variables of a task that uses this library. SUM is the program."""
     variables = {"SUM": str(Path(request.param).absolute()), "MPICH_CC": "cc"}
     if request.param == "mpich":
-        variables["PATH"] = f"{MPICH}:{os.environ['PATH']}"
+        variables.update(PATH=f"{MPICH}:{os.environ['PATH']}", LD_RUN_PATH=MPICH.with_name("lib"))
     output_of("mpicc", Path(__file__).with_name("sum.c"), "-o", variables["SUM"], env=os.environ | variables)
     return variables
 
@@ -52,9 +53,20 @@ def test_ranks_find_each_other(library, nodes, is_direct):
     check_sum(Members(*command, hosts=nodes, per_node=is_direct and 2, **library).finish(), 2 * len(nodes))
 
 
-@pytest.mark.parametrize("launcher, size", [("srun", 4), ("srun -m cyclic --mpi=pmix", 4), ("mpirun", 4), ("srun -n1 -r1", 1)])
+@pytest.mark.parametrize(
+    "launcher, size",
+    [("srun", 4), ("srun -m cyclic --mpi=pmix", 4), ("mpirun", 4), ("srun -n1 -r1", 1), ("srun -n1 mpirun", 4), ("", 1)],
+)
 def test_a_script_for_slurm_starts_its_ranks(library, launcher, size):
     check_sum(Members("sh", "-c", f"{launcher} $SUM", hosts=HOSTS, **library, **SLURM).finish(), size)
+
+
+@pytest.mark.parametrize("launcher, size", [("srun", 2), ("srun -n1", 1), ("mpirun", 2), ("srun -n1 mpirun -n 2", 2)])
+def test_a_script_on_one_node_needs_no_server(library, launcher, size, tmp_path):
+    (tmp_path / "srun").symlink_to(shutil.which("reeve-step"))
+    job = SLURM | {"SLURM_NTASKS": "2", "SLURM_NNODES": "1", "SLURM_TASKS_PER_NODE": "2", "SLURM_JOB_CPUS_PER_NODE": "2"}
+    job |= dict.fromkeys(["SLURM_NODELIST", "SLURMD_NODENAME"], os.uname().nodename)
+    check_sum([output_of("sh", "-c", f"PATH={tmp_path}:$PATH; {launcher} $SUM", env=os.environ | library | job)], size)
 
 
 @pytest.mark.parametrize("per_node", [1, None], ids=["ranks", "mpirun"])
