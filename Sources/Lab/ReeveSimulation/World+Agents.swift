@@ -54,6 +54,7 @@ extension World {
         node: NodeNumber(0),
         started: process.started
       ),
+      isMember: process.spawn.member != nil,
       resources: process.resources,
       memoryMax: process.spawn.template.memoryMax,
       units: isPlanted(.forgetsUnits) ? [] : process.spawn.units,
@@ -80,6 +81,7 @@ extension World {
     addTrace(.agent(agentIndex), 32, "its machine dies\(wiped ? ", and its disk with it" : "")")
     if agents[agentIndex].lifecycle.isUp { end(.agent(agentIndex), silently: true) }
     agents[agentIndex].core = nil
+    for process in agents[agentIndex].machine.running { disconnect(process, inOrder: false) }
     agents[agentIndex].machine.running.removeAll()
     agents[agentIndex].location = nil
     // The boot clock of a machine restarts with it.

@@ -71,7 +71,7 @@ import Testing
   }
 
   /// Uses two nodes with four cores each. By the sum of their cores, all jobs would fit.
-  @Test func `the parts of a job must fit on nodes, by cores and by memory`() throws {
+  @Test func `the members of a job must fit on nodes, by cores and by memory`() throws {
     func waits(nodes: Int, memory: Int64? = nil, _ jobs: (cores: Int, memory: Int64)...) throws -> [Int] {
       var trace = JobTrace()
       for (i, job) in jobs.enumerated() {
@@ -91,8 +91,8 @@ import Testing
     #expect(try waits(nodes: 1, (3, 0), (3, 0), (2, 0)) == [0, 0, 0])
     #expect(try waits(nodes: 2, (3, 0), (3, 0), (2, 0)) == [0, 0, 10])
     #expect(try waits(nodes: 2, (8, 0), (1, 0)) == [0, 10])
-    #expect(try waits(nodes: 2, (6, 0), (2, 0)) == [0, 0])
-    // The wide job waits until its second part has started.
+    #expect(try waits(nodes: 2, (6, 0), (1, 0), (2, 0)) == [0, 0, 10])
+    // The wide job waits until both nodes are free.
     #expect(try waits(nodes: 2, (1, 0), (8, 0)) == [0, 10])
     // Each node has memory for only three cores with 2 GiB each.
     #expect(try waits(nodes: 2, memory: 6 << 30, (3, 2 << 30), (3, 2 << 30), (1, 1 << 30)) == [0, 0, 10])
