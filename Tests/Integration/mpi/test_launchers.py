@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.mpi, pytest.mark.isolated, pytest.mark.needs(*NEEDS)]
 
 HOSTS = [(f"h{index}", f"10.9.0.{index}") for index in (1, 2, 3)]
 SLURM = {"SLURM_JOB_ID": "7", "SLURM_JOBID": "7", "SLURM_NTASKS": "4", "SLURM_NNODES": "3", "SLURM_TASKS_PER_NODE": "2,1(x2)"}
-SLURM["SLURM_NODEID"] = "0"
+SLURM |= {"SLURM_NODEID": "0", "SLURM_JOB_NUM_NODES": "3"}
 
 
 @pytest.fixture(scope="module", autouse=True)
@@ -65,7 +65,7 @@ def test_a_script_for_slurm_starts_its_ranks(library, launcher, size):
 def test_a_script_on_one_node_needs_no_server(library, launcher, size, tmp_path):
     (tmp_path / "srun").symlink_to(shutil.which("reeve-step"))
     job = SLURM | {"SLURM_NTASKS": "2", "SLURM_NNODES": "1", "SLURM_TASKS_PER_NODE": "2", "SLURM_JOB_CPUS_PER_NODE": "2"}
-    job |= dict.fromkeys(["SLURM_NODELIST", "SLURMD_NODENAME"], os.uname().nodename)
+    job |= {"SLURM_JOB_NUM_NODES": "1"} | dict.fromkeys(["SLURM_JOB_NODELIST", "SLURM_NODELIST", "SLURMD_NODENAME"], os.uname().nodename)
     check_sum([output_of("sh", "-c", f"PATH={tmp_path}:$PATH; {launcher} $SUM", env=os.environ | library | job)], size)
 
 
