@@ -18,6 +18,7 @@ struct OptionLayout {
     titles: [
       ("Job", "file param name id label wait dry-run resume rerun keep open job"),
       ("Resources", "cpus memory gpus time memory-max disk resource exclusive"),
+      ("Several nodes", "nodes per-node same-rack"),
       ("Arrays", "array each-line from-json max-failures"),
       ("Environment", "directory sandbox env env-all secret stdin no-stdin"),
       ("Container", "image driver mount network pull"),

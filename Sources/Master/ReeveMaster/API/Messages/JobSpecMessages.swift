@@ -115,6 +115,9 @@ extension Reeve_Api_V1_TaskSpec {
     if request.isExclusive { exclusive = true }
     if !request.antiAffinity.isEmpty { apart = request.antiAffinity }
     if request.antiAffinityDomain == .rack { apartBy = .rack }
+    if template.isGang { nodes = Int32(clamping: template.nodes) }
+    if template.sameRack { sameRack = true }
+    if let ranks = template.ranksPerNode { perNode = Int32(clamping: ranks) }
     guard let container = template.container else { return }
     let details = Reeve_Api_V1_TaskDetails.with { $0.add(container) }
     if template.hasImage { (image, pull) = (details.image, details.pull) }

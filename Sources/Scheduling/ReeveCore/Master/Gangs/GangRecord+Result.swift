@@ -1,4 +1,4 @@
-import ReeveModel
+package import ReeveModel
 
 // Decides when the members of a gang are stopped, and which of their ends is the result.
 extension GangRecord {
@@ -92,7 +92,8 @@ extension GangRecord {
 }
 
 extension TaskEnd.Usage {
-  fileprivate mutating func add(_ other: TaskEnd.Usage) {
+  /// Adds the usage of another member. The peak memory stays that of one node.
+  package mutating func add(_ other: TaskEnd.Usage) {
     func sum(_ a: Int64, _ b: Int64) -> Int64 { a.saturatingAdd(b).clamped(to: Limits.amounts) }
     cpu = TimeSpan(microseconds: sum(cpu.microseconds, other.cpu.microseconds))
     memoryPeak = max(memoryPeak, other.memoryPeak)
