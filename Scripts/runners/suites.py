@@ -48,7 +48,7 @@ SWIFT_PATTERNS = {
     # Their short timeouts expire if long synchronous tests occupy all threads of the process.
     "unit-calls": r"^Reeve(Cloud|Gateway|Master)Tests\.",
     "unit-files": r"^Reeve(Node|Replication)Tests\.",
-    "style-commands": r"^TidyTests\.(BadInput|Completion|Help|JobStep|LabProgram|Linking|LongCommandLine|Manual|"
+    "style-commands": r"^TidyTests\.(BadInput|Completion|Help|LabProgram|Linking|LongCommandLine|Manual|"
     r"ReferenceSchedule|Trace)Tests",
     "style": r"^TidyTests\.",
     "unit": ".",

@@ -30,7 +30,16 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
   let (store, sandboxes, live, drivers) = (opened.data.store, opened.sandboxes, opened.live, opened.drivers)
   drivers.monitor.start()
   defer { drivers.stop() }
-  let processes = ProcessExecutor(supervisor, options, sandboxes, opened.data, live, drivers, log) {
+  let processes = ProcessExecutor(
+    supervisor,
+    options,
+    sandboxes,
+    opened.data,
+    live,
+    drivers,
+    opened.steps,
+    log
+  ) {
     loop.post($0)
   }
   let runtime = AgentRuntime(
@@ -96,6 +105,7 @@ private struct OpenedNode {
   let data: TaskData
   let live: RunningTasks
   let drivers: NodeDrivers
+  let steps: StepServers
   let writes: WriteSyncer
   let acceptor = ConnectionAcceptor()
 
@@ -147,6 +157,7 @@ private struct OpenedNode {
       log: log,
       post: post
     )
+    steps = StepServers(in: options.data, supervisorState)
     let results = supervisorState.ended.map { AttemptID($0.attempt) }
     writes = try WriteSyncer(directory: options.data, results: results, log: log, post: post)
     try writes.open()
