@@ -190,6 +190,20 @@ class TaskTest:
             os.kill(pid, signal.SIGKILL)
 
 
+class TestRanks(TaskTest):
+    @shared_code
+    def test_ranks_on_two_nodes_run_in_the_image(self):
+        self.submit("test ! -e /etc/debian_version && [ $RANK = 0 ] || id -u", "--nodes", "2", "--per-node", "1")
+        self.expect_output(f"1: {UID}\n")
+
+    @pytest.mark.long
+    def test_srun_runs_in_the_image(self):
+        for nodes in "12":
+            (self.work / "job.sh").write_text(f"#!/bin/sh\n#SBATCH -N{nodes} -n2\nsrun -l id -u | sort\n")
+            self.submit(None, "job.sh", job=f"srun-{nodes}")
+            self.expect_output(f"0: {UID}\n1: {UID}\n", f"srun-{nodes}")
+
+
 @pytest.mark.without_cluster
 class TestContract(TaskTest):
     def test_reeve_driver_test_passes(self):
