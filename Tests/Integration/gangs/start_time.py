@@ -9,7 +9,7 @@ from pathlib import Path
 sys.path[0] = str(Path(__file__).resolve().parents[1])
 
 import support
-from gangs.libraries import COMPILERS, MPIRUN, YIELD, build
+from gangs.libraries import COMPILERS, MPIRUN, SEARCH_PATH, YIELD, build
 from network.deployment import Deployment
 from network.hosts import Host
 
@@ -31,9 +31,9 @@ def measure():
     for library, mpirun in MPIRUN.items():
         program = build("started", library)
         commands = {
-            "plain": ["env", YIELD, "OMPI_MCA_rmaps_base_oversubscribe=1", *mpirun, "-n", RANKS, program],
+            "plain": ["env", YIELD, SEARCH_PATH[library], "OMPI_MCA_rmaps_base_oversubscribe=1", *mpirun, "-n", RANKS, program],
             "per-node": [*run, "--per-node=1", "--", program],
-            "mpirun": [*run, "--", *mpirun, program],
+            "mpirun": [*run, f"--env={SEARCH_PATH[library]}", "--", *mpirun, program],
         }
         # The commands take turns, so that a change of the load hits all. The first round fills the caches.
         rounds = [{name: seconds_until_init(cluster.user, words) for name, words in commands.items()} for _ in range(ROUNDS + 1)]

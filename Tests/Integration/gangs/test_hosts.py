@@ -4,7 +4,7 @@ import shutil
 
 import pytest
 
-from gangs.libraries import COMPILERS, MPIRUN, YIELD, build
+from gangs.libraries import COMPILERS, MPIRUN, SEARCH_PATH, YIELD, build
 from network.deployment import Deployment
 from network.hosts import Host, numbers, partition
 from support import BASE, processes, wait_for
@@ -37,7 +37,7 @@ def cluster(deployment):
 
 
 def launch(library, launcher):
-    return ["--", *MPIRUN[library]] if launcher == "mpirun" else ["--per-node=2", "--"]
+    return [f"--env={SEARCH_PATH[library]}", "--", *MPIRUN[library]] if launcher == "mpirun" else ["--per-node=2", "--"]
 
 
 def output(cluster, job):
@@ -76,7 +76,7 @@ def test_an_uploaded_program_adds_its_ranks(cluster, library, launcher):
     else:
         line = " ".join((["srun"] if launcher == "srun" else MPIRUN[library]) + program)
         (folder / "job.sh").write_text(f"#!/bin/bash\n#SBATCH --nodes=2 --ntasks-per-node=2\n{YIELD} {line}\n")
-        words = [f"{job}/job.sh"]
+        words = [f"--env={SEARCH_PATH[library]}", f"{job}/job.sh"]
     cluster.user.reeve("submit", f"--id={job}", f"--upload={job}", "--time=1m", *words)
     assert output(cluster, job) == WHOLE
 
