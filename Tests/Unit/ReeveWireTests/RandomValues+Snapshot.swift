@@ -3,7 +3,7 @@ import ReeveModel
 extension RandomValues {
   static let snapshotPartKinds = [
     "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
-    "writes",
+    "writes", "gang",
   ]
 
   mutating func snapshotPart(_ kind: String) -> SnapshotPart {
@@ -14,6 +14,7 @@ extension RandomValues {
     case "setbacks": .setbacks(list { NumberedTask(task: $0.task(), value: $0.setback()) })
     case "outputs": .outputs(list { NumberedTask(task: $0.task(), value: $0.outputs()) })
     case "cancellations": .cancellations(list { $0.commandRecord() })
+    case "gang": .gang(task(), gangRecord())
     case "pools": .pools(poolSnapshot())
     case "writes":
       .writes(
