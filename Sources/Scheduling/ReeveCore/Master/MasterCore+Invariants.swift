@@ -75,7 +75,9 @@ extension MasterCore {
   /// for nothing.
   private func reservationViolations() -> [String] {
     // The allocator doesn't run in these cases.
-    guard leadership.isLeading, !leadership.isDiskLow, queue.pending.isEmpty else { return [] }
+    guard leadership.isLeading, !leadership.isDiskLow, queue.pending.isEmpty,
+      allocator.gangs.pause.deadline == nil
+    else { return [] }
     let keys =
       allocator.plan.nodesByRequest.keys
       + allocator.reservations.pending.map { AllocationRequest.Key(name: $0.name, lane: $0.lane) }

@@ -56,7 +56,7 @@ import Testing
     submit("a", nodes: 2, for: 20)
     submit("g", nodes: 4, cores: 3)
     #expect(
-      sentence("g").hasSuffix(#"2 are free. It starts within 20s, when a/t0 on node "n0-1" has ended."#)
+      sentence("g").hasSuffix(#"2 are free. It starts within 20s, when a/t0 on node "n-2" has ended."#)
     )
     #expect(cluster.explain(task("g"))?.plannedStart != nil)
     submit("long", cores: 2, for: 30)
@@ -114,7 +114,7 @@ import Testing
     submit("later", hasLimit: false)
     #expect(states("limited", "later") == [.running, .queued])
     #expect(starts("later", within: 61) == true)
-    #expect(sentence("g").contains(#"service/t0 on node "n0-0" has no time limit and may never end"#))
+    #expect(sentence("g").contains(#"service/t0 on node "n-1" has no time limit and may never end"#))
   }
 
   @Test mutating func `a gang outlasts long tasks without limits`() {
@@ -150,7 +150,7 @@ import Testing
     cluster.run(for: .seconds(5))
     #expect(cluster.master.state.retryStates.isEmpty)
     #expect(starts("g", within: 6) == true)
-    #expect(sentence("low").contains("preempted for g/t0"))
+    #expect(cluster.master.state.retryStates.values.count { $0.preemptor == task("g") } == 3)
   }
 
   @Test mutating func `a victim that frees enough nodes spares the cheaper ones`() {
@@ -172,7 +172,8 @@ import Testing
 
   @Test mutating func `a gang reclaims the guarantee of its role`() {
     submit("a", count: 4, for: 999)
-    cluster.order(.role(RoleChange(name: "gold", guarantee: .amounts(.cores(8)))))
+    let half = Resources(cpuMillis: 8_000, memory: .max, disk: .max)
+    cluster.order(.role(RoleChange(name: "gold", guarantee: .amounts(half))))
     cluster.join("f", "gold", wants: 2, of: .cores(4), nodes: 2, for: [.seconds(99)])
     cluster.run(for: .seconds(15))
     #expect(cluster.used("f").cpuMillis == 8_000 && cluster.master.state.retryStates.count == 2)

@@ -90,7 +90,8 @@ extension Allocator {
 
   /// The next time at which a round is needed without an event.
   var nextDeadline: Instant? {
-    [nextRound, plan.nextDeadline, failedPreemptions.nextDeadline].compactMap(\.self).min()
+    gangs.pause.deadline
+      ?? [nextRound, plan.nextDeadline, failedPreemptions.nextDeadline].compactMap(\.self).min()
   }
 }
 

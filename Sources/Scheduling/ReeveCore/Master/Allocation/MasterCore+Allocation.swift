@@ -14,6 +14,8 @@ extension MasterCore {
   mutating func allocate(at now: Now, into effects: inout [MasterEffect]) {
     expireOffers(at: now.boot, into: &effects)
     rescindIncompleteOffers(into: &effects)
+    allocator.gangs.pause.review(in: cluster.state, at: now.boot)
+    guard allocator.gangs.pause.deadline == nil else { return }
     runAllocationRound(at: now, into: &effects)
     // Rescinded offers have freed resources that others wait for.
     if rescindHoarded(at: now.boot, into: &effects) { runAllocationRound(at: now, into: &effects) }

@@ -39,7 +39,7 @@ struct ReclaimableShares: Sendable {
     }
     guard remainingByRole.values.contains(where: { $0 != .zero }) else { return }
     var sizesByRole: [String: Set<Resources>] = [:]
-    for attempt in state.active.values {
+    for (_, attempt) in state.attemptsOnNodes {
       let role = state.role(ofJob: attempt.job)
       guard remainingByRole[role] ?? .zero != .zero else { continue }
       let size = state.templates[attempt.template.index].resources

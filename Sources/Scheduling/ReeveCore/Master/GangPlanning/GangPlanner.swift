@@ -9,6 +9,7 @@ struct GangPlanner: Sendable {
   var victims: [TaskNumber: AttemptID] = [:]
   /// The gangs that had the plan, and whose members haven't all started yet.
   var launched: [TaskAttempt] = []
+  var pause = GangEndPause()
 }
 
 /// The start for which a gang has reserved its nodes.

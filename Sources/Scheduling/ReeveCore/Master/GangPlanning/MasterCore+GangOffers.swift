@@ -56,6 +56,7 @@ extension MasterCore {
       )
     }
     for index in spec.templates.indices {
+      guard slice.nodes > 1 || spec.templates[index].isGang else { continue }
       let shape = spec.templates[index].shape
       guard shape.nodes == 1 || shape.nodes == slice.nodes && (slice.sameRack || !shape.sameRack) else {
         let task = spec.taskTemplates.firstIndex(of: UInt32(index)) ?? 0
@@ -67,8 +68,8 @@ extension MasterCore {
         )
       }
       spec.templates[index].takeNodes(of: slice)
+      try spec.templates[index].validate(at: "tasks[0]")
     }
-    if slice.nodes > 1 { try spec.validateContents() }
   }
 
   /// Starts the task of an accepted offer on its nodes.

@@ -32,6 +32,15 @@ extension MasterCore {
     return true
   }
 
+  /// Lets the allocator wait for all members of some gangs, if further gangs are queued.
+  mutating func pauseAllocation(forEndsOf tasks: [TaskNumber], at now: Instant) {
+    guard queue.ready.readyShapes.contains(where: cluster.shapes.isGang) else { return }
+    for task in tasks {
+      guard let gang = cluster.state.gangs[task], gang.ends.isEmpty else { continue }
+      allocator.gangs.pause.add(TaskAttempt(attempt: gang.first, task: task), at: now)
+    }
+  }
+
   /// Keeps the nodes of a planned gang that a rack has returned, until its last member has ended.
   ///
   /// Otherwise later tasks would take them before the gang is back in the queue.
