@@ -39,6 +39,8 @@ struct process_tree {
 
 #define TREE_EACH(process, tree) \
   for (struct tree_process *process = (tree)->items; process < (tree)->items + (tree)->count; process++)
+// The commands of `reeve exec` in one task. Each costs the supervisor and the agent some descriptors.
+#define GUESTS_MAX 16
 #define SIGNAL_BIT(number) (UINT64_C(1) << ((number) - 1))
 
 /// Reads a file of /proc/PID. The text is empty if the process is gone.
@@ -101,6 +103,20 @@ static inline void tree_select_descendants(struct process_tree *tree) {
       const struct tree_process *parent = process->is_selected ? NULL : tree_find(tree, process->parent);
       if (parent != NULL && parent->is_selected) process->is_selected = has_grown = true;
     }
+  }
+}
+
+/// Removes a child of this process and its descendants from the selection, and sends them a signal. 0: none.
+static inline void tree_deselect(struct process_tree *tree, pid_t root, int number) {
+  // This comes first, so that the child can't report the deaths of the others.
+  kill(root, number);
+  TREE_EACH(process, tree) {
+    const struct tree_process *above = process;
+    // The bound is for cycles, which reused pids can cause.
+    for (size_t depth = 0; above != NULL && above->pid != root; depth++) above = depth < tree->count ? tree_find(tree, above->parent) : NULL;
+    if (above == NULL) continue;
+    process->is_selected = false;
+    kill(process->pid, number);
   }
 }
 
