@@ -74,6 +74,7 @@ let package = Package(
     .executable(name: "reeve", targets: ["ReeveProgram"]),
     .executable(name: "reeve-step", targets: ["ReeveStep"]),
     .executable(name: "reeve-pmix", targets: ["ReevePMIx"]),
+    .executable(name: "reeve-relay", targets: ["ReeveRelay"]),
     .executable(name: "reeve-spawn", targets: ["ReeveSpawn"]),
     .executable(name: "reeve-driver", targets: ["ReeveDriver"]),
     .executable(name: "reeve-lab", targets: ["ReeveLab"]),
@@ -246,6 +247,11 @@ let package = Package(
       linkerSettings: [
         .unsafeFlags(["-static-stdlib", "-nostartfiles", "-Xlinker", "--as-needed"]), .linkedLibrary("pmix"),
       ]
+    ),
+    .executableTarget(
+      name: "ReeveRelay",
+      cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
+      linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"])]
     ),
     // The driver is static, so that it also runs inside each container.
     .executableTarget(
@@ -438,7 +444,9 @@ let folders = [
   "Sources/Scheduling": ["ReeveModel", "ReeveCore"],
   "Sources/Master": ["ReeveMaster", "ReeveReplication", "ReeveEtcd", "ReeveGateway"],
   "Sources/Rack": ["ReeveRack"],
-  "Sources/Node": ["ReeveAgent", "ReeveNode", "ReeveSpawn", "ReeveStep", "ReevePMIx", "ReeveDriver"],
+  "Sources/Node": [
+    "ReeveAgent", "ReeveNode", "ReeveSpawn", "ReeveStep", "ReevePMIx", "ReeveRelay", "ReeveDriver",
+  ],
   "Sources/Clients": ["ReeveAPI", "ReeveClient", "ReeveFramework"],
   "Sources/CommandLine": ["ReeveCLI", "ReeveCommandClient", "ReeveProgram"],
   "Sources/Shared": [

@@ -117,6 +117,13 @@ final class ProcessExecutor: Executor {
     }
     if hasFiles { try account?.takeOwnership(work) }
     var request = request(for: spawn, on: node, in: slot, as: account)
+    if spawn.template.hasTerminal {
+      try drivers.relay.addTerminal(
+        to: &request,
+        in: "\(options.data)/\(slot.temporary)",
+        driver: spawn.image?.driver
+      )
+    }
     request.environment = request.environment.overridden(by: secrets)
     let stepMounts = try steps.apply(to: &request, of: spawn, contact)
     if let imageUse = spawn.image, let container = spawn.template.container {

@@ -106,6 +106,7 @@ private struct OpenedNode {
   let live: RunningTasks
   let drivers: NodeDrivers
   let steps: StepServers
+  let exec: NodeExecService
   let writes: WriteSyncer
   let acceptor = ConnectionAcceptor()
 
@@ -158,6 +159,8 @@ private struct OpenedNode {
       post: post
     )
     steps = StepServers(in: options.data, supervisorState)
+    let entering = supervisorState.isOutdated ? nil : supervisor
+    exec = NodeExecService(supervisor: entering, live: live, drivers: drivers, directory: options.data)
     let results = supervisorState.ended.map { AttemptID($0.attempt) }
     writes = try WriteSyncer(directory: options.data, results: results, log: log, post: post)
     try writes.open()
@@ -219,7 +222,7 @@ extension AgentOptions {
     return makeListener(
       at: reach.address,
       as: membership.certificate,
-      services: [files]
+      services: [files, node.exec]
         + (node.live.copies.map { [CheckpointService(copies: $0)] } ?? []),
       check: PeerCheck(agentVariables: log),
       acceptor: node.acceptor

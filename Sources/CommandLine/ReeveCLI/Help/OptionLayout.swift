@@ -20,7 +20,7 @@ struct OptionLayout {
       ("Resources", "cpus memory gpus time memory-max disk resource exclusive"),
       ("Several nodes", "nodes per-node same-rack"),
       ("Arrays", "array each-line from-json max-failures"),
-      ("Environment", "directory sandbox env env-all secret stdin no-stdin"),
+      ("Environment", "directory sandbox env env-all secret stdin no-stdin pty"),
       ("Container", "image driver mount network pull"),
       ("Where it runs", "constraint apart apart-by placement allow-pending"),
       ("Dependencies and order", "after priority begin deadline hold"),

@@ -57,6 +57,10 @@ struct ContainerLaunch {
       of: "\(spawn.attempt)",
       for: program.usesEngine ? nil : account
     )
+    settings["STATE"] = try drivers.caller.files.makeStateDirectory(
+      of: "\(spawn.attempt)",
+      for: program.usesEngine ? nil : account
+    )
     if mayStartInImage(request) { (settings["FIND_DIRECTORY"], request.directory) = ("yes", "") }
     let driverEnvironment = try drivers.caller.environment(of: program, for: account, pull: container.pull)
     request.environment =
