@@ -223,7 +223,7 @@ let package = Package(
       name: "ReeveAgent",
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveNode", "ReeveCloud", "ReeveStorage",
-        log, metrics,
+        log, metrics, swiftProtobuf,
       ] + grpc + nio,
       swiftSettings: strict
     ),
