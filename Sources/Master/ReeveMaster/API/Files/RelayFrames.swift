@@ -75,7 +75,7 @@ struct RelayFrames {
     if texts.contains(where: { $0.utf8.contains(0) }) {
       throw Refusal(.invalid, field: field, "\(field) contains a NUL byte", hint: "remove it")
     }
-    let bytes = texts.flatMap { [UInt8]($0.utf8) + [0] }
+    let bytes = [UInt8](texts.map { $0 + "\0" }.joined().utf8)
     try Refusal.check(count: bytes.count, of: "bytes", atMost: limit, field: field)
     return bytes
   }
