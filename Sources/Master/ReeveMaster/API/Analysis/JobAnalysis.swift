@@ -105,7 +105,7 @@ struct JobAnalysis: Sendable {
     guard !view.node.isEmpty else { return }
     let selector = TaskSelector(job: "", user: job.user)
     let query = Query.tasks(
-      Query.TaskFilter(selector: selector, limit: 1, after: view.number.rawValue - 1, details: true)
+      Query.TaskFilter(selector: selector, after: view.number.rawValue - 1, limit: 1, details: true)
     )
     // `runtime.answer` would wait for the usage from all nodes.
     let answer = await call.runtime.queryCore(call.runtime.answers) { .asked($0, query) }.value
