@@ -13,6 +13,8 @@
 #define LINGER_MS 5000
 // Several agents may warn of the same event.
 #define WARNING_GAP_MS 1000
+// A cancel reaches all agents at once, and many programs take a second SIGTERM as an order to give up.
+#define STOP_DELAY_MS 500
 
 static struct {
   pid_t command, sentinel;  // 0: ended
@@ -21,7 +23,8 @@ static struct {
   bool *has_ended;  // by rank: FRAME_END has arrived
   int lost_rank;    // the first peer that was stopped or lost. -1: none
   int64_t deadline, next_warning[NSIG];
-} state = {.lost_rank = -1, .deadline = NEVER};
+  int64_t stop_time;  // for a stop that only a peer has reported
+} state = {.lost_rank = -1, .deadline = NEVER, .stop_time = NEVER};
 
 #define EACH_PEER(rank) for (int rank = peers[0] == NULL; rank < gang.count && peers[rank] != NULL; rank++)
 
@@ -92,7 +95,7 @@ static void spread_warning(int number, int origin) {
 static void spread_stop(int origin) {
   if (state.is_stopping || state.has_sent_end) return;
   state.is_stopping = true;
-  if (origin != gang.rank) descendants_signal(SIGTERM);
+  if (origin != gang.rank) state.stop_time = now_ms() + STOP_DELAY_MS;
   broadcast(FRAME_STOP, 0, origin);
 }
 
@@ -191,7 +194,11 @@ noreturn void member_main(char **command) {
     handle_signals(signals);
     EACH_PEER(rank) handle_peer(rank);
     listener_serve(start_runner);
-    if (state.is_stopped_by_agent) state.deadline = NEVER;
+    if (state.is_stopped_by_agent) state.deadline = state.stop_time = NEVER;
+    if (now_ms() >= state.stop_time) {
+      state.stop_time = NEVER;
+      descendants_signal(SIGTERM);
+    }
     if (gang.rank == 0) end_first_if_done();
     else end_other_if_done();
     if (state.lost_rank >= 0 && now_ms() >= state.deadline) {
@@ -201,6 +208,6 @@ noreturn void member_main(char **command) {
     watch(signals, POLLIN);
     listener_watch();
     EACH_PEER(rank) link_watch(peers[rank]);
-    await_events(state.lost_rank >= 0 || state.has_sent_end ? state.deadline : NEVER);
+    await_events(MIN(state.stop_time, state.lost_rank >= 0 || state.has_sent_end ? state.deadline : NEVER));
   }
 }
