@@ -203,7 +203,7 @@ extension RandomValues {
     head.credentials = list { $0.credential() }
     (head.nextJob, head.nextTask) = (JobNumber(u32()), TaskNumber(bits(50)))
     (head.nextTemplate, head.nextFramework) = (TemplateNumber(u32()), FrameworkNumber(u32()))
-    head.removed.forgottenSets[JobID("forgotten")] = head.nextJob
+    head.removed.forgottenSets[job()] = head.nextJob
     (head.removed.jobs, head.removed.dependencyFailures, head.removed.tasks[.failed]) = (1, 2, 3)
     head.lostOutputs = lostOutputs()
     head.ledger.add(usageSum(), on: 3, user: "ann", role: "batch", labels: [])
