@@ -146,6 +146,8 @@ extension World {
     addTrace(.agent(agentIndex), 42, "signals \(attempt): \(reason)")
     agents[agentIndex].machine.running[index].kill = reason
     observe(.signalled(attempt, reason))
+    let isMember = agents[agentIndex].machine.running[index].spawn.member != nil
+    let grace = isMember ? min(grace, SimulatedGang.stopTimeMax) : grace
     queue.schedule(
       .exit(agent: agentIndex, serial: serial),
       at: now + random.skewedSpan(.milliseconds(1), grace)

@@ -99,6 +99,22 @@ import Testing
     #expect(try waits(nodes: 2, memory: 6 << 30, (8, 2 << 30), (1, 0)) == [0])
   }
 
+  @Test(arguments: 1...5 as ClosedRange<UInt64>)
+  func `gangs on whole nodes start like jobs on one large node`(seed: UInt64) throws {
+    var (trace, random) = (JobTrace(), SeededRandom(seed))
+    for i in 0..<60 {
+      let run = TimeSpan.seconds(Int64(1 + random.next() % 5_000))
+      let cores = 1 + Int(random.next() % (i.isMultiple(of: 3) ? 12 : 3))
+      trace.jobs.append(
+        JobTrace.LoggedJob(number: i, submit: .seconds(Int64(i) * 601), run: run, cores: cores)
+      )
+    }
+    let policy = try PolicySetting(compared: "easy")
+    let reference = try LogWorkload(trace, cores: 12).run(racks: 1, policy: policy)
+    let result = try LogWorkload(trace, cores: 12, nodes: 12).run(racks: 3, policy: policy)
+    #expect(result.waits == reference.waits)
+  }
+
   @Test(arguments: [("ff", [0, 26, 0, 4]), ("easy", [0, 9, 0, 17])])
   func `a long job passes a wide one only without backfilling`(policy: String, waits: [Int]) throws {
     var trace = JobTrace()

@@ -38,7 +38,8 @@ import Testing
   static let worlds = [
     Worlds(name: "tiny", nodes: 1, racks: 1, jobs: 4, checksEachStep: true, seeds: seeds(150)),
     Worlds(name: "two racks", nodes: 3, racks: 2, jobs: 10, checksEachStep: true, seeds: seeds(150)),
-    Worlds(name: "any", seeds: seeds(900), isNarrow: false),
+    // Shorter runs leave a tenth of their time to the worlds with gangs.
+    Worlds(name: "any", seeds: seeds(isFull ? 900 : 810), isNarrow: false),
     Worlds(name: "large", nodes: 24, racks: 4, jobs: 80, seeds: seeds(20)),
   ]
 
@@ -80,7 +81,7 @@ import Testing
       + Self.seeds(15).map { SimulationOptions(seed: $0, nodes: 2, jobs: 3, hasPools: true, hasGangs: true) }
     let summary = await simulate(worlds)
     for result in summary.failures { Issue.record("\(result.command): \(result.findings)") }
-    guard !Self.isQuick else { return }
+    guard Self.isFull else { return }
     for mark in GangMark.allCases {
       #expect(summary.tally[mark] > 0, "\(mark.name) in \(worlds.count) seeds")
     }

@@ -14,7 +14,9 @@ struct TrueEnds: Checker {
       switch event {
       case .durable(.ended(let ends)): ends.filter { ledger.gangs[$0.task] == nil }
       case .durable(.membersEnded(let ends)):
-        ends.filter { $0.started != .none && spawnedAttempts.contains($0.attempt) }
+        ends.filter {
+          $0.started != .none && $0.reason != .interrupted && spawnedAttempts.contains($0.attempt)
+        }
       default: []
       }
     return recorded.compactMap { end in

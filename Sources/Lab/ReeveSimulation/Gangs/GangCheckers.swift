@@ -94,7 +94,6 @@ struct GangResults: Checker {
     case .none, .gangStopped: false
     case .exitCode: hasSource && end.status != SimulatedGang.brokenStatus
     case .interrupted: hasSource || hasLoss
-    case .dataMissing, .dataUnavailable: gang.ends.values.contains { $0.reason.precedesStart }
     default: hasSource
     }
   }

@@ -32,6 +32,7 @@ struct GangProgressCheck: Sendable {
     guard !cluster.hasLimit, cluster.frameworkShapes.isEmpty, !cluster.awaitsInputs,
       !cluster.hasUnsettledNode,
       cluster.ledger.tasks[gang.index].state == .queued,
+      !cluster.nodes.contains(where: { $0.processes.contains { $0.spawn.template.grace == Limits.grace } }),
       cluster.waitingTasks.allSatisfy({ $0 == gang.index || cluster.ledger.isAhead(gang.index, of: $0) })
     else {
       promise = nil

@@ -6,6 +6,7 @@ extension Workload {
   static let gangNodesMax = 4
   /// The pool whose only user is a gang that exceeds its maximum.
   static let narrowPool = "narrow"
+  static let gangUser = "gangs"
 
   /// May turn a template into a gang for which the cluster has enough nodes.
   mutating func widen(_ template: inout TaskTemplate, probability: Double) {
@@ -25,7 +26,7 @@ extension Workload {
       var template = template(isTooLarge: false, isEndless: false)
       widen(&template, probability: 1)
       template.sameRack = template.isGang && random.chance(0.4)
-      var job = JobSpec(id: JobID("gang\(index)"), user: "gangs")
+      var job = JobSpec(id: JobID("gang\(index)"), user: Self.gangUser)
       let behaviours = (0..<random.within(1...3)).map { _ in
         Behaviour(milliseconds: Int64(random.within(500...12_000)), status: random.chance(0.2) ? 1 : 0)
       }
@@ -43,7 +44,7 @@ extension Workload {
     pool.attributes = [TaskTemplate.Variable(name: Self.narrowPool, value: "yes")]
     var template = TaskTemplate(command: ["work"], resources: resources)
     (template.nodes, template.constraints) = (3, [AttributeConstraint(Self.narrowPool, in: ["yes"])])
-    var job = JobSpec(id: JobID("too-wide"), user: "gangs")
+    var job = JobSpec(id: JobID("too-wide"), user: Self.gangUser)
     job.append(template, behaviours(1))
     let start = Instant(microseconds: 0)
     clients.append([Client.PlannedRequest(request: .order(.pools(.set([pool])), []), time: start)])

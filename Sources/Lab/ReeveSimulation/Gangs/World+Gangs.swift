@@ -10,6 +10,8 @@ struct SimulatedGang: Sendable {
 
   /// The exit status of a command that has lost a member. No other command has it.
   static let brokenStatus: Int32 = 99
+  /// Members don't use up an extreme grace period, because the cores stop them after each command.
+  static let stopTimeMax = TimeSpan.seconds(2)
 }
 
 /// The reaction of a member to the end of another one.
@@ -29,6 +31,7 @@ extension World {
       gangs[member.gang.first] ?? SimulatedGang(members: Array(repeating: nil, count: member.gang.count))
     defer { gangs[member.gang.first] = gang }
     gang.members[member.rank] = (agentIndex, process.serial)
+    planFault(beside: process)
     guard gang.members.allSatisfy({ $0 != nil }) || isPlanted(.skipsBarrier), !gang.hasLostMember,
       let first = gang.members[0]
     else { return }
@@ -44,6 +47,7 @@ extension World {
     gangs[member.gang.first]?.members[member.rank] = nil
     gangs[member.gang.first]?.hasLostMember = true
     guard !gang.hasLostMember, gang.members[member.rank] != nil else { return }
+    planFault(beside: process)
     for case (let rank, let peer?) in gang.members.enumerated()
     where rank != member.rank && random.chance(0.6) {
       let reaction: PeerReaction =
@@ -57,6 +61,14 @@ extension World {
       let delay = random.skewedSpan(.zero, .seconds(reaction == .disconnects ? 10 : 1))
       queue.schedule(.peerGone(agent: peer.agent, serial: peer.serial, reaction), at: now + delay)
     }
+  }
+
+  /// May add a fault while a long gang starts or stops. Random times rarely hit these phases.
+  private mutating func planFault(beside process: SimulatedMachine.Process) {
+    guard process.spawn.shared.user == Workload.gangUser, random.chance(0.15) else { return }
+    let time = now + random.skewedSpan(.zero, .milliseconds(100))
+    let fault = random.pick([Fault.masterDeath, .rackDeath, .agentDeath, .nodeDeath, .cut])
+    if time < faults.healsAt { queue.schedule(.fault(fault), at: time) }
   }
 
   /// Checks that gangs have left nothing behind.
