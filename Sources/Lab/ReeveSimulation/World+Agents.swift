@@ -88,7 +88,9 @@ extension World {
     let boot = now + random.span(.zero, .seconds(30))
     agents[agentIndex].lifecycle.bootOffset = TimeSpan(microseconds: -boot.microseconds)
     if options.hasPowerCuts { cutPower(of: agentIndex) }
-    if wiped { agents[agentIndex].machine = SimulatedMachine() }
+    // With a reused serial number, an old event would end a new member without a cause.
+    let serial = options.hasGangs ? agents[agentIndex].machine.nextSerial : 0
+    if wiped { agents[agentIndex].machine = SimulatedMachine(nextSerial: serial) }
     observe(.nodeDied(agent: agentIndex, wiped: wiped))
     invariants.tally[.machineDied] += 1
   }

@@ -149,6 +149,15 @@ import Testing
     #expect(master.state(1) == (hasFailed ? .failed : .queued) && master.core.state.retryStates.isEmpty)
   }
 
+  @Test mutating func `a member that is returned after a failed command was lost with its node`() {
+    assign()
+    for rank in 0..<2 { start(rank) }
+    end(0, .exitCode)
+    end(1, .gangStopped)
+    report(2) { $0.returned = [$1.name(2)] }
+    #expect(master.state(1) == .queued && master.losses(1) == 1)
+  }
+
   @Test mutating func `a new leader leaves a gang running, and repeats its kills`() {
     run()
     master = MasterStory(after: master.entries)

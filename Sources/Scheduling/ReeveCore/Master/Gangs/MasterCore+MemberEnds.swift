@@ -75,6 +75,11 @@ extension MasterCore {
       commit(.started([start]), into: &effects)
       markChanged(task)
       for node in gang.nodes { cluster.racks[cluster.state.registry[node].rack].noteProgress() }
+      // Racks report the starts at different times, but plans must expect all nodes back at once.
+      for member in gang.members where !member.hasEnded {
+        let name = TaskAttempt(attempt: member.attempt, task: task)
+        cluster.occupancy.add(member: name, on: member.node, since: now.boot, cluster.state)
+      }
     }
     guard let (result, verdict, node) = gang.result(in: cluster.state.registry) else { return }
     if cluster.state.templates[active.template.index].sameRack { membership.mayBeUneven = true }

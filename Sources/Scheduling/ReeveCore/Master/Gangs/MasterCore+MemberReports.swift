@@ -41,6 +41,10 @@ extension MasterCore {
     cluster.racks.acknowledge(report.ends, on: rack)
     var ends = returnedMembers(report.returned, from: rack, at: now.boot)
     for var end in report.ends where cluster.state.member(end.task, end.attempt)?.node == end.node {
+      // A member that lacked its inputs never had a process, so it must not start its task.
+      if end.started == end.ended, [.dataMissing, .dataUnavailable, .driverFailed].contains(end.reason) {
+        end.started = .none
+      }
       end.correctTimes(at: now.wall)
       membership.unreportedMembers[end.attempt] = nil
       if end.started != .none, [.none, .exitCode, .gangStopped].contains(end.reason) {
@@ -109,6 +113,18 @@ extension MasterCore {
   {
     let ends: [TaskEnd] = returned.compactMap { name in
       guard let member = cluster.state.member(name.task, name.attempt), !member.hasStarted else { return nil }
+      // If the command has run, so has this member. Its node has restarted before it could report that.
+      if let gang = cluster.state.gangs[name.task], let cause = gang.stopCause, cause.attempt == gang.first,
+        cause.reason == .exitCode || cause.reason == .signal
+      {
+        return TaskEnd(
+          attempt: name.attempt,
+          task: name.task,
+          node: member.node,
+          reason: .nodeLost,
+          started: gang.members[0].started
+        )
+      }
       // A kill command also returns a launch. That must not hide the failure that has caused it.
       let reason: FailureReason = stopReasons(of: name.task).first == .none ? .couldNotStart : .gangStopped
       return TaskEnd(attempt: name.attempt, task: name.task, node: member.node, reason: reason)
