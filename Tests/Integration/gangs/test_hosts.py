@@ -7,7 +7,7 @@ import pytest
 from gangs.libraries import COMPILERS, MPIRUN, SEARCH_PATH, YIELD, build
 from network.deployment import Deployment
 from network.hosts import Host, numbers, partition
-from support import BASE, processes, wait_for
+from support import BASE, Cluster, processes, wait_for
 
 pytestmark = [pytest.mark.mpi, pytest.mark.isolated, pytest.mark.needs("nft", *COMPILERS.values())]
 
@@ -79,6 +79,15 @@ def test_an_uploaded_program_adds_its_ranks(cluster, library, launcher):
         words = [f"--env={SEARCH_PATH[library]}", f"{job}/job.sh"]
     cluster.user.reeve("submit", f"--id={job}", f"--upload={job}", "--time=1m", *words)
     assert output(cluster, job) == WHOLE
+
+
+@pytest.mark.own_process
+def test_nodes_can_share_a_machine():
+    local = Cluster()
+    local.up("--nodes=2", "--cpus=2")
+    for library in COMPILERS:
+        for launcher in "mpirun", "ranks":
+            assert local.reeve("run", "--time=1m", *OPTIONS, *launch(library, launcher), build("sum", library)).endswith(WHOLE)
 
 
 def test_mpirun_outlasts_a_restart_of_the_server_and_its_agents(cluster):
