@@ -176,7 +176,7 @@ static bool is_gone(struct task *task) {
 /// Sets the reason after an OOM kill. Such a task has failed, regardless of its shell's exit code.
 static void look_for_killing(struct task *task) {
   enum killing killing = task->group == NULL ? KILLED_NONE : group_killing(task->group);
-  if (killing == KILLED_NONE || task->reason != 0) return;
+  if (killing == KILLED_NONE || (task->reason != 0 && task->reason != REASON_GANG_STOPPED)) return;
   task->reason = killing == KILLED_AT_LIMIT ? REASON_OUT_OF_MEMORY : REASON_MACHINE_FULL;
   task->tell_at_ms = 0;
 }

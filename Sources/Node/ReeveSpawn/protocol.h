@@ -120,6 +120,8 @@ enum failed_step { STEP_SLOT = 1, STEP_DIRECTORY = 2, STEP_EXEC = 3, STEP_FORK =
 #define REASON_UNKNOWN 253u        // the result is unknown, because the supervisor was killed or the machine went down
 #define REASON_MACHINE_FULL 252u   // the kernel killed a process, because the machine or its container ran out of memory
 #define REASON_OUTPUT_LOST 251u    // the last output couldn't be written to the slot
+// The agent's reason for a member whose gang ends. An OOM kill replaces it, because that may have caused the end.
+#define REASON_GANG_STOPPED 15u
 
 // A longer frame is an error, because Linux by default refuses more than 2 MiB of arguments and environment.
 #define FRAME_MAX (4u << 20)

@@ -36,6 +36,15 @@ def starts(cluster, job, rank):
     return file.read_text().split() if file.exists() else []
 
 
+def restart(cluster, role, job):
+    """Kills all processes of a role, and waits until the job can be reached again."""
+    victims = [each.pid for each in processes() if each.parent == cluster.server.pid and each.words[1:2] == [role]]
+    assert victims
+    for pid in victims:
+        send_signal(pid, signal.SIGKILL)
+    wait_for("the restart", lambda: cluster.try_reeve("exec", job, "--node-rank=1", "--", "true").returncode == 0)
+
+
 def finish(cluster, job):
     (cluster.directory / job).touch()
     cluster.reeve("wait", job)
@@ -96,16 +105,24 @@ def test_open_mpi_binds_ranks_only_on_an_exclusive_node(cluster):
 
 
 @pytest.mark.long
+def test_a_lack_of_memory_on_another_node_is_the_reason_of_the_task(cluster):
+    script = "[ $RANK = 1 ] || sleep 1h; (head -c 300M /dev/zero && sleep 1h) | tail"
+    cluster.reeve("submit", "--id=greedy", *TWO_RANKS, "--memory=32MiB", "--", "sh", "-c", script)
+    assert result(cluster, "greedy")["reason"] == "out-of-memory"
+
+
+@pytest.mark.long
 def test_a_hanging_rank_ends_at_the_time_limit(cluster):
     cluster.reeve("submit", "--id=late", *TWO_RANKS, "--time=2s", "--", "sh", "-c", "[ $RANK = 0 ] || sleep 1h")
     assert result(cluster, "late")["reason"] == "timed-out"
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("rank", [0, 1])
-def test_a_drain_moves_the_task_with_its_checkpoint(cluster, rank):
-    job = f"moved-{rank}"
+@pytest.mark.parametrize("job, rank", [("first", 0), ("second", 1), ("restarted", 1)])
+def test_a_drain_moves_the_task_with_its_checkpoint(cluster, job, rank):
     node = start(cluster, job, "--checkpoint=state", before="[ $RANK = 1 ] || { echo run >>state/runs; cat state/runs; }")[rank]
+    if job == "restarted":
+        restart(cluster, "agent", job)
     cluster.reeve("nodes", "drain", node, "--deadline=1s")
     wait_for("the second attempt", lambda: len(starts(cluster, job, 0)) == 2)
     finish(cluster, job)
@@ -118,11 +135,7 @@ def test_a_drain_moves_the_task_with_its_checkpoint(cluster, rank):
 def test_a_restart_disturbs_neither_a_running_nor_a_waiting_task(cluster, role):
     start(cluster, role, "--cpus=2")
     cluster.reeve("submit", f"--id=after-{role}", "--nodes=4", "--", "true")
-    victims = [each.pid for each in processes() if each.parent == cluster.server.pid and each.words[1:2] == [role]]
-    assert victims
-    for pid in victims:
-        send_signal(pid, signal.SIGKILL)
-    wait_for("the restart", lambda: cluster.try_reeve("exec", role, "--node-rank=1", "--", "true").returncode == 0)
+    restart(cluster, role, job=role)
     finish(cluster, role)
     cluster.reeve("wait", f"after-{role}")
     assert [len(starts(cluster, role, rank)) for rank in (0, 1)] == [1, 1]
