@@ -128,7 +128,7 @@ noreturn void launchers_execute(char **command) {
   bool is_launcher = is_mpi_launcher(command[0]);
   const char *program = command[0];
   if (is_launcher && strchr(program, '/') == NULL) program = find_other_program(program);
-  if (program == NULL) fail("%s isn't in the PATH; install MPI on all nodes", command[0]);
+  if (program == NULL) fail("the program %s isn't in the PATH; install MPI on all nodes", command[0]);
   bool needs_directory = is_launcher && command[1] != NULL && is_in_sandbox();
   for (char **word = command; *word != NULL; word++) needs_directory &= !is_listed(*word, "-wdir --wdir -wd --wd");
   struct words words = {0};
@@ -140,7 +140,7 @@ noreturn void launchers_execute(char **command) {
   }
   while (*++command != NULL) words_add(&words, *command);
   execvp(program, words.items);
-  fail("%s: %m", program);
+  fail("cannot start %s: %m", program);
 }
 
 /// Launchers add options of ssh, such as `-x`.
