@@ -95,7 +95,8 @@ package struct Summary: Sendable {
       return add("node", task.node.isEmpty || task.rack.isEmpty ? task.node : "\(task.node) (\(task.rack))")
     }
     func isAtFault(_ rank: Int) -> Bool {
-      ![.unspecified, .gangStopped].contains(members[rank].attempt.reason)
+      // The first member has the exit code of any rank.
+      ![.unspecified, .gangStopped, .exitCode].contains(members[rank].attempt.reason)
     }
     let ranks = members.indices.filter(isAtFault) + members.indices.filter { !isAtFault($0) }
     var lines = ranks.prefix(Self.memberLines).sorted().map { rank -> String in

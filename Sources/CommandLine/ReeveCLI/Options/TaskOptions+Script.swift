@@ -39,12 +39,7 @@ extension SubmitOptions {
           hint: "use fewer nodes, or raise --ntasks"
         )
       }
-      if let nodes = try await largerNodeCount(for: allocation, of: directives, besides: task) {
-        allocation.nodeOverride = nodes
-        notices.append(
-          "the script gets \(nodes) nodes, because fewer can't hold its \(allocation.processes) processes"
-        )
-      }
+      if let notice = try await spread(&allocation, of: directives, besides: task) { notices.append(notice) }
       task.fill(from: try TaskOptions.slurm(directives, allocation, besides: task))
       if arrayOptions.givenOptions.isEmpty { arrayOptions.array = directives.array?.value }
       let isArray = !arrayOptions.givenOptions.isEmpty
@@ -102,13 +97,13 @@ extension SubmitOptions {
     return try Script.read(bytes)
   }
 
-  /// Finds the fewest nodes of the cluster that can hold the processes of a script.
-  /// - Returns: `nil` if the script's own number suffices, or if none does.
-  private func largerNodeCount(
-    for allocation: SlurmAllocation,
+  /// Gives a script the fewest nodes of the cluster that can hold its processes.
+  /// - Returns: a notice for the user. `nil`: the script's own number of nodes is fixed, or suffices.
+  private func spread(
+    _ allocation: inout SlurmAllocation,
     of directives: ScriptDirectives,
     besides explicitOptions: TaskOptions
-  ) async throws -> Int64? {
+  ) async throws -> String? {
     let counts = allocation.largerNodeCounts
     guard !counts.isEmpty, explicitOptions.cpus == nil, !dryRun || resuming.resume != nil else { return nil }
     let inventory = try await connection.with { NodeInventory(try await $0.nodes(), try await $0.pools()) }
@@ -118,7 +113,10 @@ extension SubmitOptions {
       options.fill(from: try TaskOptions.slurm(directives, allocation, besides: explicitOptions))
       return inventory.canHold(try options.job(command: [], called: "script").templates[0])
     }
-    return fewest == allocation.nodes ? nil : fewest
+    guard let fewest else { return "no set of nodes can hold the script's \(allocation.processes) processes" }
+    guard fewest > allocation.nodes else { return nil }
+    allocation.nodeOverride = fewest
+    return "the script gets \(fewest) nodes, because fewer can't hold its \(allocation.processes) processes"
   }
 
   /// Parses the options of a `#REEVE` line.

@@ -113,6 +113,9 @@ extension Reeve_Api_V1_TaskDetails {
     }
     dependencies = details.after
     attempts = details.attempts.map { Reeve_Api_V1_Attempt($0) }
+    for i in attempts.indices where view.nodes > 1 && !attempts[i].node.isEmpty {
+      attempts[i].placementMessage = "the first of \(view.nodes) nodes in as few racks as possible"
+    }
     perNode = Int32(clamping: details.ranksPerNode ?? 0)
     members = details.members.map { Reeve_Api_V1_TaskMember($0) }
     if let reportedProgress = details.live?.progress {
