@@ -1,4 +1,5 @@
 import ReeveAPI
+import ReeveClient
 import ReeveCommandClient
 import ReeveModel
 

@@ -30,16 +30,8 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
   let (store, sandboxes, live, drivers) = (opened.data.store, opened.sandboxes, opened.live, opened.drivers)
   drivers.monitor.start()
   defer { drivers.stop() }
-  let processes = ProcessExecutor(
-    supervisor,
-    options,
-    sandboxes,
-    opened.data,
-    live,
-    drivers,
-    opened.steps,
-    log
-  ) {
+  let (data, steps) = (opened.data, opened.steps)
+  let processes = ProcessExecutor(supervisor, options, sandboxes, data, live, drivers, steps, log) {
     loop.post($0)
   }
   let runtime = AgentRuntime(

@@ -17,7 +17,7 @@ extension SlurmArgument {
     return count
   }
 
-  /// Reads the possible numbers of nodes, from `2` or `2-4`. Of `2-8:2`, only the smallest counts.
+  /// Reads the possible numbers of nodes, from `2` or `2-4`. In `2-8:2`, only the smallest counts.
   func nodes() throws(Refusal) -> ClosedRange<Int64> {
     let ends = value.prefix { $0 != ":" }.split(
       separator: "-",

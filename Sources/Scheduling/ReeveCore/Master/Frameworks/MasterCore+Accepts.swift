@@ -54,15 +54,7 @@ extension MasterCore {
     let placements = zip(rows, packing.used).flatMap { cluster.chargeLaunches(for: $0, usedSlices: $1) }
     for id in ids { takeBack(id) }
     frameworks[framework].offerCounts.accepted += ids.count
-    for (row, count) in zip(rows, packing.used) {
-      let node = nodeIndex(of: row)
-      frameworks[framework].changeDemand(row.key, row.shape) { demand in
-        demand.declared.count -= min(demand.declared.count, count)
-        (demand.declines, demand.pausedUntil) = (0, nil)
-        demand.preference.rackDeclines[row.rack] = nil
-        if let node { demand.preference.nodeDeclines[node] = nil }
-      }
-    }
+    lowerDemands(of: framework, by: packing.used, in: rows)
     let job = cluster.state.jobs.next
     let queuedBefore = queue.pending.count
     commit(
@@ -81,6 +73,22 @@ extension MasterCore {
     if isPinned { pin(job, from: first, to: rows, packing) }
     cluster.suggest(placements.filter { allocator.plan.isClosedToRack($0.node) }, from: first)
     return packing.used
+  }
+
+  private mutating func lowerDemands(
+    of framework: FrameworkNumber,
+    by usedSlices: [Int],
+    in rows: [OfferTable.OutstandingOffer]
+  ) {
+    for (row, count) in zip(rows, usedSlices) {
+      let node = nodeIndex(of: row)
+      frameworks[framework].changeDemand(row.key, row.shape) { demand in
+        demand.declared.count -= min(demand.declared.count, count)
+        (demand.declines, demand.pausedUntil) = (0, nil)
+        demand.preference.rackDeclines[row.rack] = nil
+        if let node { demand.preference.nodeDeclines[node] = nil }
+      }
+    }
   }
 
   /// Whether the same accept has succeeded before. Its offers are gone, so its tasks supply the defaults.
