@@ -318,7 +318,6 @@ class TestCommands(TaskTest):
         self.expect_output("unreachable\n", "no-network")
 
 
-@pytest.mark.long
 class TestEntering(TaskTest):
     @needs_reasons
     def test_exec_equals_the_task(self):
@@ -353,6 +352,7 @@ class TestEntering(TaskTest):
         assert (ended.returncode, ended.stdout) == (3, "") and "lacks the command exec" in ended.stderr, ended
 
 
+@pytest.mark.long
 class TestOrdinaryImages(TaskTest):
     @needs_registry
     def test_directory_of_the_own_command(self):
