@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "buffer.h"
+#include "exits.h"
 #include "guard.h"
 #include "log.h"
 
@@ -95,7 +96,11 @@ static void send_to_guard(uint64_t attempt, const int pipes[2]) {
   if (!is_sent || pipes == NULL || ++sent % MESSAGES_PER_WAKEUP == 0) kill(guard_pid(), HELD_PIPES_SIGNAL);
 }
 
-void held_pipes_add(uint64_t attempt, const int pipes[2]) { send_to_guard(attempt, pipes); }
+void held_pipes_add(uint64_t attempt, const int pipes[2]) {
+  // The results must be written before the guard closes their pipes. Otherwise the next supervisor would find neither.
+  if (removed.length > 0) exits_flush();
+  send_to_guard(attempt, pipes);
+}
 
 void held_pipes_remove(uint64_t attempt, bool is_urgent) {
   put_bytes(&removed, &attempt, sizeof attempt);
