@@ -13,7 +13,7 @@ from support import PATIENCE_SECONDS, processes, wait_for
 from terminal import Terminal
 
 pytestmark = pytest.mark.api
-UP_OPTIONS = ["--nodes", "2", "--racks", "2"]
+UP_OPTIONS = ["--nodes", "2", "--racks", "2", "--node-timeout", "5m"]
 SHELL = ["bash", "--norc", "--noediting"]
 # It says that it runs, and leaves a process in another session.
 LINGER = "setsid sleep 4321 & echo ready; sleep 4321"
@@ -217,4 +217,4 @@ def test_a_terminal_without_a_client_is_closed():
     terminal.ask("true")
     terminal.process.kill()
     assert cluster.try_reeve("wait", "left").returncode == 128 + signal.SIGHUP
-    assert "no client" in task("left").get("stderrTail", "") + cluster.output("sh", "-c", "reeve logs left 2>&1")
+    assert "no client" in cluster.output("sh", "-c", "reeve logs left 2>&1")
