@@ -25,8 +25,14 @@ def seconds_until_init(host, command):
 
 
 def measure():
+    # Without names, MPICH waits for the name server.
+    names = support.BASE / "hosts"
+    names.write_text("127.0.0.1 localhost\n")
+    support.output_of("mount", "--bind", names, "/etc/hosts")
     cluster = Deployment()
     cluster.add_nodes([Host(f"node-{index}") for index in range(RANKS)], racks=2, cpus=1)
+    names.write_text(names.read_text() + "".join(f"{host.ip} {host.name}\n" for host in [cluster.user, *cluster.nodes]))
+    assert "node-0" in cluster.user.reeve("run", "--sandbox", f"--nodes={RANKS}", "--", "printenv", "REEVE_HOSTS")
     run = ["reeve", "run", "-n", "--sandbox", f"--nodes={RANKS}", f"--env={YIELD}"]
     for library, mpirun in MPIRUN.items():
         program = build("started", library)
