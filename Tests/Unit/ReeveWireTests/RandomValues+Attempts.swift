@@ -39,10 +39,12 @@ extension RandomValues {
 
   mutating func gangRecord() -> GangRecord {
     var record = GangRecord(first: AttemptID(bits(60)), nodes: list(2...5) { $0.node() })
-    record.members[1].started = wall()
-    var firstEnd = end()
-    firstEnd.attempt = record.first
-    record.recordEnd(firstEnd)
+    for rank in record.members.indices.reversed() where bool() {
+      record.members[rank].started = wall()
+      var memberEnd = end()
+      memberEnd.attempt = record.members[rank].attempt
+      if bool() { record.recordEnd(memberEnd) }
+    }
     return record
   }
 
@@ -66,7 +68,7 @@ extension RandomValues {
     )
     metadata.hasMemoryLimit = bool()
     metadata.user = word()
-    (metadata.memberRank, metadata.hasStepServer) = (some { $0.count(0...9) }, bool())
+    (metadata.memberRank, metadata.hasStepServer) = (some { $0.count(($0.isFull ? 1 : 0)...9) }, bool())
     metadata.image = pastAttempt().image
     metadata.engineUser = some { $0.u32() }
     metadata.locality = some { $0.locality() }

@@ -107,7 +107,7 @@ extension RandomValues {
       constraints: list { $0.constraint() },
       placement: placement(),
       nodes: some { 2 + Int($0.amount() % 100) } ?? 1,
-      sameRack: amount() % 2 == 1,
+      sameRack: bool(),
       ranksPerNode: some { 1 + Int($0.amount() % 100) },
       timeLimit: some { TimeSpan(microseconds: max(1, $0.amount())) },
       deadline: some { TimeSpan(microseconds: max(1, $0.amount())) },
