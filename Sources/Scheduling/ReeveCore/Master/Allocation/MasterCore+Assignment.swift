@@ -132,7 +132,9 @@ extension MasterCore {
     let sharedTemplate = cluster.sharedTemplate(jobTemplate.submitted, of: job)
     let template = jobTemplate.isAlone ? sharedTemplate.alone : sharedTemplate
     guard cluster.racks[rack].mustCarry(template) else { return template }
-    cluster.define(cluster.shapes.number(of: cluster.state.shape(of: jobTemplate)), on: rack)
+    // A rack would take the shape of a gang for that of single tasks, and report their backlog under its number.
+    let shape = cluster.state.shape(of: jobTemplate)
+    if !shape.isGang { cluster.define(cluster.shapes.number(of: shape), on: rack) }
     let numberedTemplate = NumberedTemplate(
       number: template,
       job: cluster.state.jobs[job].spec.id,
