@@ -29,7 +29,6 @@ OPTIONAL = {
     "quality": "an idle machine for five minutes",
     "frameworks": "Spark, Ray, Snakemake and Jupyter",
     "screens": "Firefox and axe-core",
-    "mpi": "Open MPI, MPICH and root",
     "network": "nftables, Prometheus and root",
 }
 
@@ -48,7 +47,7 @@ SWIFT_PATTERNS = {
     # Their short timeouts expire if long synchronous tests occupy all threads of the process.
     "unit-calls": r"^Reeve(Cloud|Gateway|Master)Tests\.",
     "unit-files": r"^Reeve(Node|Replication)Tests\.",
-    "style-commands": r"^TidyTests\.(BadInput|Completion|Help|LabProgram|Linking|LongCommandLine|Manual|"
+    "style-commands": r"^TidyTests\.(BadInput|Completion|Help|JobStep|LabProgram|Linking|LongCommandLine|Manual|"
     r"ReferenceSchedule|Trace)Tests",
     "style": r"^TidyTests\.",
     "unit": ".",
@@ -126,7 +125,7 @@ def stages(mode):
         ],
         [
             [swift("cluster")],
-            [*chaos, pytest("etcd-cluster", jobs=1), pytest("steps", jobs=2)],
+            [*chaos, pytest("etcd-cluster", jobs=1)],
             [
                 swift("manual", width=2),
                 pytest("api", jobs=2),
@@ -144,7 +143,6 @@ def stages(mode):
         ],
         [[pytest("frameworks", jobs=2), swift("frameworks-manual", width=1)]],
         [[pytest("network")]],
-        [[pytest("mpi", jobs=1)]],
         long_chaos,
         [[pytest("browser", jobs=3), pytest("screens", jobs=2)]],
         # These tests measure times, so they run one at a time.

@@ -29,8 +29,7 @@ extension Simulate: Command {
       racks: try racks().first,
       jobs: jobs,
       trace: isTraced,
-      hasPools: hasPools,
-      hasGangs: hasGangs
+      hasPools: hasPools
     )
     if hasPowerCuts { options.hasPowerCuts = true }
     return options
@@ -61,11 +60,6 @@ extension Simulate: Command {
       "events: " + CoverageMark.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", ")
     )
     StandardOutput.line("faults: " + Fault.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", "))
-    if hasGangs {
-      StandardOutput.line(
-        "gangs: " + GangMark.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", ")
-      )
-    }
     guard hasPools else { return }
     StandardOutput.line(
       "pools: " + PoolMark.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", ")

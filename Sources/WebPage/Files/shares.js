@@ -115,12 +115,10 @@ function amountsText({ cpus, memoryBytes, diskBytes, customResources }) {
 }
 
 // Formats a demand or an offer.
-function slicesText({ count: number, nodeCount, resources, gpus, customResources, constraints = [] }) {
-  const { cpus, memoryBytes, diskBytes } = resources;
+function slicesText({ count: number, resources: { cpus, memoryBytes, diskBytes }, gpus, customResources, constraints = [] }) {
   const custom = { ...(gpus && { gpu: gpus }), ...customResources };
   return [
     `${count(number)} × `,
-    nodeCount > 1 && `${count(nodeCount, 'node')} with `,
     amountsText({ cpus, memoryBytes: memoryBytes || null, diskBytes: diskBytes || null, customResources: custom }),
     constraints.map(({ attribute, negated, values }) => named(`, ${attribute}${negated ? '!=' : '='}${values}`)),
   ];

@@ -63,13 +63,12 @@ export function endingOf(task) {
   return hasEnded(task) && task.reason ? reasonText(task.reason) : '–';
 }
 
-function requested({ resources, details, nodeCount }) {
+function requested({ resources, details }) {
   const gpus = details?.gpus ? `, ${count(details.gpus, 'GPU')}` : '';
-  const nodes = nodeCount > 1 ? `${count(nodeCount)} × ` : '';
-  return `${nodes}${count(resources.cpus, 'CPU')}, ${size(resources.memoryBytes)}${gpus}`;
+  return `${count(resources.cpus, 'CPU')}, ${size(resources.memoryBytes)}${gpus}`;
 }
 
-const nodeCell = ({ node, nodeCount }) => (node ? link(nodeCount > 1 ? `${node}+${nodeCount - 1}` : node, 'nodes', node) : '–');
+const nodeCell = ({ node }) => (node ? link(node, 'nodes', node) : '–');
 const peakCell = ({ usage }) => (usage?.peakMemoryBytes ? size(usage.peakMemoryBytes) : '–');
 
 const columns = [

@@ -37,8 +37,7 @@ struct InterruptionCheck: Checker {
         interruptedNodeNames.remove(machine.node)
       }
     case .lost(let attempts, _):
-      // A gang can lose another node than its first one.
-      return attempts.filter { ledger.gangs[$0.task] == nil }.filter {
+      return attempts.filter {
         interruptedNodeNames.contains(nodesByAttempt[$0.attempt].flatMap { ledger.nodeNames[$0] } ?? "")
       }
       .map { "\($0.attempt) counts as lost, although its node was interrupted" }

@@ -7,8 +7,7 @@ struct UserLimitCheck: Checker {
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     guard !ledger.users.isEmpty else { return [] }
     switch event {
-    case .durable(let entry) where entry.assignedTasks != nil:
-      let numbers = entry.assignedTasks ?? []
+    case .durable(.assigned(_, _, let numbers)):
       let tasks = numbers.map { ledger.tasks[$0.index - 1] }
       for (name, added) in Dictionary(grouping: tasks, by: \.user) {
         guard let user = ledger.users[name] else { continue }

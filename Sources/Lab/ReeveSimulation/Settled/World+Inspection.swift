@@ -6,7 +6,6 @@ struct SchedulingChecks: Sendable {
   var idleNodes = IdleNodeCheck()
   var preemptions = PreemptionCheck()
   var passing = PassingCheck()
-  var gangs = GangProgressCheck()
   var shapes: [ShapeNumber: Shape] = [:]
   var reservedNodes: [SessionNumber: [NodeNumber]] = [:]
 }
@@ -18,7 +17,7 @@ extension World {
   mutating func inspect() {
     queue.schedule(.inspection, at: now + Self.inspectionInterval)
     guard let cluster = settledCluster else {
-      (scheduling.idleNodes, scheduling.gangs) = (IdleNodeCheck(), GangProgressCheck())
+      scheduling.idleNodes = IdleNodeCheck()
       return noteCommand()
     }
     let (core, time) = (master.core, clock(of: .master))
@@ -29,7 +28,6 @@ extension World {
     if let violations = scheduling.preemptions.inspect(cluster, &invariants.tally) {
       reportViolation(violations.invariant, violations.sentence)
     }
-    if options.hasGangs { inspectGangs(cluster) }
     if let passingViolation = scheduling.passing.inspect(cluster) {
       reportViolation(PassingCheck.invariant, passingViolation)
     }
@@ -116,13 +114,11 @@ extension World {
       default: break
       }
     }
-    if options.hasGangs { notePlan(after: effects) }
   }
 
   private mutating func noteCommand() {
     scheduling.preemptions.noteCommand(at: now)
     scheduling.passing.noteCommand()
-    scheduling.gangs.noteCommand()
   }
 
   mutating func noteVictims(in report: RackReport) {
@@ -135,7 +131,6 @@ extension World {
     guard faults.settlesAt <= now, invariants.findings.isEmpty else { return }
     let ledger = invariants.ledger
     scheduling.preemptions.noteStart(of: task.index - 1, ledger, at: now)
-    scheduling.gangs.noteStart(of: task.index - 1, ledger, &invariants.tally)
     scheduling.passing.noteStart(of: task.index - 1, ledger, &invariants.tally)
   }
 }

@@ -58,9 +58,7 @@ extension VirtualCluster {
     runningIndices[spawn.attempt] = attempts.count
     attempts.append(attempt)
     agents.send(.started(spawn.attempt, time.wall), to: node, at: time.boot)
-    if spawn.runsCommand, let span = runTime(spawn) {
-      plannedEnds.schedule(spawn.attempt, at: time.boot + span)
-    }
+    if let span = runTime(spawn) { plannedEnds.schedule(spawn.attempt, at: time.boot + span) }
     onAttempt?(attempt)
   }
 

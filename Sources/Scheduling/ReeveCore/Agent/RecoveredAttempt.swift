@@ -19,12 +19,9 @@ package struct RecoveredAttempt: Hashable, Sendable {
   package var kill: FailureReason
   /// `nil`: the attempt has no driver.
   package var image: ImageUse?
-  /// Whether the attempt belongs to a gang.
-  package var isMember: Bool
 
   package init(
     start: TaskStart,
-    isMember: Bool = false,
     resources: Resources,
     memoryMax: Int64? = nil,
     units: [CustomResourceAmount] = [],
@@ -38,7 +35,6 @@ package struct RecoveredAttempt: Hashable, Sendable {
     image: ImageUse? = nil
   ) {
     self.start = start
-    self.isMember = isMember
     self.resources = resources
     self.memoryMax = memoryMax
     self.units = units

@@ -65,8 +65,6 @@ package struct FrameworkView: Hashable, Sendable {
     package var key: UInt32
     package var resources: Resources
     package var units: [CustomResourceAmount]
-    /// The number of nodes of one slice.
-    package var nodes: Int
     package var constraints: [AttributeConstraint]
     /// Demanded tasks that aren't submitted yet.
     package var count: Int
@@ -80,7 +78,6 @@ package struct FrameworkView: Hashable, Sendable {
       key: UInt32,
       resources: Resources,
       units: [CustomResourceAmount] = [],
-      nodes: Int = 1,
       constraints: [AttributeConstraint] = [],
       count: Int,
       offered: Int,
@@ -90,7 +87,6 @@ package struct FrameworkView: Hashable, Sendable {
       self.key = key
       self.resources = resources
       self.units = units
-      self.nodes = nodes
       self.constraints = constraints
       self.count = count
       self.offered = offered
@@ -134,8 +130,6 @@ package struct OfferView: Hashable, Sendable {
   package var rack: String
   package var resources: Resources
   package var units: [CustomResourceAmount]
-  /// The number of nodes of one slice.
-  package var nodes: Int
   package var count: Int
   package var age: TimeSpan
   /// Time until the offer expires.
@@ -148,7 +142,6 @@ package struct OfferView: Hashable, Sendable {
     rack: String,
     resources: Resources,
     units: [CustomResourceAmount] = [],
-    nodes: Int = 1,
     count: Int,
     age: TimeSpan,
     expires: TimeSpan
@@ -159,7 +152,6 @@ package struct OfferView: Hashable, Sendable {
     self.rack = rack
     self.resources = resources
     self.units = units
-    self.nodes = nodes
     self.count = count
     self.age = age
     self.expires = expires

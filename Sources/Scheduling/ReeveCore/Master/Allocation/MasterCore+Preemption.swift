@@ -16,8 +16,7 @@ extension MasterCore {
     var nodesLeft = AllocationRound.forecastsMax
     for request in round.blocked {
       guard let run = request.run else { continue }
-      if !cluster.shapes.isGang(run.shape), let preemption = preemption(for: run),
-        let starvingSince = allocator.starvation[request.name],
+      if let preemption = preemption(for: run), let starvingSince = allocator.starvation[request.name],
         let retryAt = allocator.failedPreemptions.nextSearch(
           for: run.shape,
           priority: preemption.below,
@@ -124,10 +123,8 @@ extension MasterCore {
     var (room, candidates) = (cluster.nodes.rooms[node], [VictimSelection.Preemptible]())
     for occupant in cluster.occupants(of: node, at: now) {
       guard let active = cluster.state.active[occupant.name.task] else { continue }
-      if isStopping(occupant.name.task)
-        || earlierRequests.contains(where: {
-          $0.victims.contains(active.attempt) || $0.victims.contains(occupant.name.attempt)
-        })
+      if active.killReason != .none
+        || earlierRequests.contains(where: { $0.victims.contains(active.attempt) })
       {
         room.remove(occupant.needs)
         continue
@@ -151,8 +148,6 @@ extension MasterCore {
           sequence: active.attempt.rawValue
         )
       )
-      // A gang loses the work of all members.
-      candidates[candidates.count - 1].work *= Double(occupant.nodes)
     }
     for row in earlierRequests { room.add(cluster.shapes.needs(of: row.shape)) }
     return PreemptionSite(node: node, room: room, candidates: candidates)

@@ -20,8 +20,7 @@ extension MasterCore {
     }
     let drained = Set(nodes)
     evict { drained.contains($0.node) }
-    return Set(cluster.state.attemptsOnNodes.filter { drained.contains($0.attempt.node) }.map { $0.task })
-      .count
+    return cluster.state.active.values.count { $0.hasStarted && drained.contains($0.node) }
   }
 
   /// Returns nodes to service.
@@ -74,7 +73,6 @@ extension MasterCore {
   private mutating func evict(where isWanted: (ActiveTask) -> Bool) {
     guard !cluster.state.registry.drains.isEmpty else { return }
     for activeTask in membership.leaving(in: cluster, where: isWanted) { evict(activeTask) }
-    for task in cluster.state.gangs.keys.sorted() { evictGangIfDrained(task) }
   }
 
   /// Stops an attempt that has just started on a drained node, by the same rules as for earlier ones.

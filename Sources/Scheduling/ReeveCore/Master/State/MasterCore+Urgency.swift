@@ -49,7 +49,7 @@ extension MasterCore {
         in: job,
         queue.suspicion
       )
-      guard !activeTask.hasStarted, !cluster.state.isActiveGang(TaskNumber(number)),
+      guard !activeTask.hasStarted,
         let shape = cluster.shapes.existingNumber(cluster.state.shape(of: template))
       else {
         continue

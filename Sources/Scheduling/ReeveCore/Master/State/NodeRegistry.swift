@@ -8,11 +8,10 @@ package struct NodeRegistry: Equatable, Sendable {
     /// Tasks with the same name are spread over racks. `nil`: no anti-affinity.
     let antiAffinity: String?
     let isExclusive: Bool
-    let isGang: Bool
 
     init(of template: TaskTemplate) {
       (resources, antiAffinity) = (template.shape.amounts, template.placement.rackAntiAffinity)
-      (isExclusive, isGang) = (template.placement.isExclusive, template.isGang)
+      isExclusive = template.placement.isExclusive
     }
   }
 

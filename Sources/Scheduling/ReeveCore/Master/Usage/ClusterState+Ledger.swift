@@ -68,10 +68,6 @@ extension ClusterState {
     let longest = min(last - max(0, submitted - Self.skewMicroseconds), Limits.timeLimit.microseconds)
     let length = min(end.ended.microseconds - end.started.microseconds, longest)
     let first = last - length
-    var memory = Double(end.usage.memoryPeak)
-    if holdings[attempt.template.index].isGang, let members = end.detail?.members {
-      memory = members.reduce(0) { $0 + Double($1.usage.memoryPeak) }
-    }
     while last > first {
       let day = (last - 1) / dayLength
       if run.job != attempt.job || run.template != attempt.template || run.day != day {
@@ -82,7 +78,7 @@ extension ClusterState {
       run.seconds += seconds
       if end.reason != .none, end.reason.outcome == .failed { run.wastedSeconds += seconds }
       run.usedCPU += seconds * Double(end.usage.cpu.microseconds) / Double(length)
-      run.usedMemory += seconds * memory
+      run.usedMemory += seconds * Double(end.usage.memoryPeak)
       last = day * dayLength
     }
   }
