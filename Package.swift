@@ -25,6 +25,8 @@ let archives =
   ? ["-L", "\(Context.packageDirectory)/Sources/System/StaticLibraries", "-Xclang-linker", "-static-libgcc"]
   : []
 
+let pmixHeaders = ["x86_64", "aarch64"].map { "-isystem/usr/lib/\($0)-linux-gnu/pmix2/include" }
+
 // The standard library and Foundation are linked statically. A process then starts in 4 ms of CPU time instead of 7.
 // The order matters: each library comes before its dependencies.
 let selfContained: [LinkerSetting] = [
@@ -70,6 +72,9 @@ let package = Package(
   name: "reeve",
   products: [
     .executable(name: "reeve", targets: ["ReeveProgram"]),
+    .executable(name: "reeve-step", targets: ["ReeveStep"]),
+    .executable(name: "reeve-pmix", targets: ["ReevePMIx"]),
+    .executable(name: "reeve-relay", targets: ["ReeveRelay"]),
     .executable(name: "reeve-spawn", targets: ["ReeveSpawn"]),
     .executable(name: "reeve-driver", targets: ["ReeveDriver"]),
     .executable(name: "reeve-lab", targets: ["ReeveLab"]),
@@ -218,7 +223,7 @@ let package = Package(
       name: "ReeveAgent",
       dependencies: [
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveNode", "ReeveCloud", "ReeveStorage",
-        log, metrics,
+        log, metrics, swiftProtobuf,
       ] + grpc + nio,
       swiftSettings: strict
     ),
@@ -226,6 +231,26 @@ let package = Package(
       name: "ReeveSpawn",
       cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
       // The start files of Swift would need its whole runtime.
+      linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"])]
+    ),
+    .executableTarget(
+      name: "ReeveStep",
+      exclude: ["README.md"],
+      cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
+      linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"])]
+        + ["mbedtls", "mbedx509", "mbedcrypto"].map { .linkedLibrary($0) }
+    ),
+    // libpmix has no archive. Nodes need it only to start ranks of Open MPI without mpirun.
+    .executableTarget(
+      name: "ReevePMIx",
+      cSettings: [.unsafeFlags(["-Wall", "-Wextra"] + pmixHeaders)],
+      linkerSettings: [
+        .unsafeFlags(["-static-stdlib", "-nostartfiles", "-Xlinker", "--as-needed"]), .linkedLibrary("pmix"),
+      ]
+    ),
+    .executableTarget(
+      name: "ReeveRelay",
+      cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
       linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"])]
     ),
     // The driver is static, so that it also runs inside each container.
@@ -419,7 +444,9 @@ let folders = [
   "Sources/Scheduling": ["ReeveModel", "ReeveCore"],
   "Sources/Master": ["ReeveMaster", "ReeveReplication", "ReeveEtcd", "ReeveGateway"],
   "Sources/Rack": ["ReeveRack"],
-  "Sources/Node": ["ReeveAgent", "ReeveNode", "ReeveSpawn", "ReeveDriver"],
+  "Sources/Node": [
+    "ReeveAgent", "ReeveNode", "ReeveSpawn", "ReeveStep", "ReevePMIx", "ReeveRelay", "ReeveDriver",
+  ],
   "Sources/Clients": ["ReeveAPI", "ReeveClient", "ReeveFramework"],
   "Sources/CommandLine": ["ReeveCLI", "ReeveCommandClient", "ReeveProgram"],
   "Sources/Shared": [

@@ -1,7 +1,10 @@
 # The other scripts source this file. It checks the machine, installs Debian packages, and builds Reeve.
 
-default_suites=(style unit simulator cluster chaos etcd api libraries browser manual bubblewrap pools scripts)
-optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality frameworks genomics network screens)
+# Agents need these programs next to `reeve`.
+node_programs=(reeve-spawn reeve-driver reeve-step reeve-pmix reeve-relay)
+
+default_suites=(style unit simulator cluster chaos etcd api libraries browser manual bubblewrap pools scripts steps)
+optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality frameworks genomics network screens mpi)
 
 check_suite() { # NAME
   local name
@@ -49,6 +52,8 @@ need_build_tools() {
   need /usr/include/expat.h libexpat1-dev
   need /usr/include/sqlite3.h libsqlite3-dev
   need /usr/include/jansson.h libjansson-dev
+  need /usr/include/mbedtls/ssl.h libmbedtls-dev
+  [ -e /usr/include/pmix.h ] || need "/usr/lib/$(uname -m)-linux-gnu/pmix2/include/pmix.h" libpmix-dev
   # Agents pack checkpoints with it.
   need zstd zstd
 }

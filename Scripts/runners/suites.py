@@ -29,6 +29,7 @@ OPTIONAL = {
     "quality": "an idle machine for five minutes",
     "frameworks": "Spark, Ray, Snakemake and Jupyter",
     "screens": "Firefox and axe-core",
+    "mpi": "Open MPI, MPICH and root",
     "network": "nftables, Prometheus and root",
 }
 
@@ -47,7 +48,7 @@ SWIFT_PATTERNS = {
     # Their short timeouts expire if long synchronous tests occupy all threads of the process.
     "unit-calls": r"^Reeve(Cloud|Gateway|Master)Tests\.",
     "unit-files": r"^Reeve(Node|Replication)Tests\.",
-    "style-commands": r"^TidyTests\.(BadInput|Completion|Help|JobStep|LabProgram|Linking|LongCommandLine|Manual|"
+    "style-commands": r"^TidyTests\.(BadInput|Completion|Help|LabProgram|Linking|LongCommandLine|Manual|"
     r"ReferenceSchedule|Trace)Tests",
     "style": r"^TidyTests\.",
     "unit": ".",
@@ -125,7 +126,7 @@ def stages(mode):
         ],
         [
             [swift("cluster")],
-            [*chaos, pytest("etcd-cluster", jobs=1)],
+            [*chaos, pytest("etcd-cluster", jobs=1), pytest("steps", jobs=2)],
             [
                 swift("manual", width=2),
                 pytest("api", jobs=2),
@@ -143,6 +144,7 @@ def stages(mode):
         ],
         [[pytest("frameworks", jobs=2), swift("frameworks-manual", width=1)]],
         [[pytest("network")]],
+        [[pytest("mpi", jobs=1)]],
         long_chaos,
         [[pytest("browser", jobs=3), pytest("screens", jobs=2)]],
         # These tests measure times, so they run one at a time.

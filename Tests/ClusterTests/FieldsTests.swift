@@ -8,7 +8,8 @@ extension ClusterTests.ParallelTests {
       "signal",
       "priority", "cpus", "memory", "disk", "submitted", "started", "ended", "cpuSeconds", "memoryPeak",
       "readBytes", "writeBytes", "labels", "inputs", "outputs", "constraints", "placement",
-      "exclusive", "apart", "apartBy", "resources", "memoryMax", "reusedFrom", "powerCut",
+      "exclusive", "apart", "apartBy", "resources", "memoryMax", "reusedFrom", "powerCut", "nodes",
+      "sameRack",
     ]
     private let details: Set = [
       "time", "begin", "command", "value", "env", "secrets", "stdoutFile", "stderrFile", "after", "message",
@@ -16,7 +17,7 @@ extension ClusterTests.ParallelTests {
       "inheritedFrom",
       "cpusUsed", "memoryUsed", "processes", "cpusHistory", "memoryHistory",
       "progress", "progressMessage", "checkpointed", "checkpointBytes", "resumedFrom", "checkpointProblem",
-      "container",
+      "container", "perNode", "members",
     ]
     private let job: Set = [
       "id", "name", "user", "labels", "state", "submitted", "ended", "tasks", "pending", "running",
@@ -86,7 +87,7 @@ extension ClusterTests.ParallelTests {
           "name", "rack", "state", "drained", "drainEnds", "running", "attributes", "address", "problem",
           "resources", "resourcesFree", "cpusUsed", "memoryUsed", "diskAvailable", "load", "cpuPressure",
           "memoryPressure", "ioPressure", "bytesReceived", "bytesSent",
-          "dataFiles", "dataBytes", "dataCached", "dataLocal", "dataFetched", "dataServed",
+          "dataFiles", "dataBytes", "dataCached", "dataLocal", "dataFetched", "dataServed", "plannedFor",
         ])
         let nodes = try await cluster.reeve("nodes", "--json")
         #expect(try nodes.fieldNames() == [node, node, node])

@@ -48,7 +48,7 @@ import Testing
     let others: Set = [
       "--name", "--id", "--label", "--hold", "--allow-pending", "--connect-timeout", "--cluster",
       // These also apply to job files, or are for `run` only.
-      "--env-all", "--sandbox", "--keep", "--no-stdin", "--upload",
+      "--env-all", "--sandbox", "--keep", "--no-stdin", "--upload", "--pty",
       "--env", "--secret", "--priority", "--begin", "--after",
     ]
     let options = try Program.run(["run", "--help"]).output.split(separator: "\n").compactMap {

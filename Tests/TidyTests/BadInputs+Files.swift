@@ -35,7 +35,7 @@ extension BadInput {
       "isn't supported"
     ),
     .script("#!/bin/sh\n#SBATCH --mem=lots\n", 3, "line 2: #SBATCH --mem", "\"lots\"", "4G"),
-    .script("#!/bin/sh\n#SBATCH -N 4\n", 3, "line 2: #SBATCH -N", "needs 4 nodes", "--array"),
+    .script("#!/bin/sh\n#SBATCH -N 5000\n", 3, "line 2: #SBATCH -N", "needs 5000 nodes", "at most 4096"),
     .script("#!/bin/sh\n#SBATCH -t 1h\n", 3, "line 2: #SBATCH -t", "\"1h\"", "1:30:00"),
     .script("#!/bin/sh\n#SBATCH --array=9-0\n", 3, "line 2: #SBATCH --array", "is descending"),
     .script("#!/bin/sh\n#SBATCH -d expand:7\n", 3, "line 2: #SBATCH -d", "unsupported dependency"),

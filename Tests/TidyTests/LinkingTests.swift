@@ -33,7 +33,7 @@ import Testing
     #expect(newer.isEmpty, "bind these to an older version in CStartup, or build on Debian 12: \(newer)")
   }
 
-  @Test(arguments: ["reeve-spawn", "reeve-driver"])
+  @Test(arguments: ["reeve-spawn", "reeve-driver", "reeve-step", "reeve-relay"])
   func `a program in C needs no library at all`(program: String) throws {
     let headers = try readelf("--program-headers", program)
     #expect(headers.contains("LOAD") && !headers.contains("INTERP"), "\(headers)")

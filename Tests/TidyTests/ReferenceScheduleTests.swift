@@ -36,6 +36,22 @@ struct ReferenceScheduleTests {
     }
   }
 
+  @Test(arguments: [(logs[0], 100), (logs[1], 144)])
+  func `gangs wait at most 10 % longer than in the reference, and most get the fewest racks`(
+    log: String,
+    nodes: Int
+  ) throws {
+    let (file, limit) = ("traces/\(log).swf.gz", ["--max-jobs", "500"])
+    let expected =
+      try Self.reference(file, limit + ["--policies", "easy"])["policies"] as? [String: [String: Any]]
+    let reference = try #require(expected?["easy"]?["mean_wait_s"] as? Double)
+    let options = limit + ["--policy", "easy", "--nodes", "\(nodes)", "--racks", "4"]
+    let run = try #require(try Self.simulate(file, options).first)
+    let wait = try #require(run["mean_wait_s"] as? Double)
+    let share = try #require(run["in_fewest_racks"] as? Double)
+    #expect(wait <= 1.1 * reference && share >= 0.8)
+  }
+
   /// In these workflows, starting the first ready task costs more than 10 %.
   @Test(arguments: [
     "1000genome-chameleon-10ch-100k", "cycles-chameleon-1l-1c-12p", "seismology-chameleon-700p",

@@ -61,7 +61,7 @@ extension Constraint {
 }
 
 extension Demand {
-  /// Creates a demand. Set its other properties for ports, inputs, a container or preferred racks.
+  /// Creates a demand. Set its other properties for ports, inputs, a container, racks or several nodes.
   /// - Parameters:
   ///   - key: Your number for this demand, which its offers repeat. Each demand needs another one.
   ///   - resources: The size of one slice.

@@ -204,6 +204,8 @@ static void tell_offers(
         .expires_micros = micros(offer->ttl),
         .host = offer->host,
         .attributes = attributes,
+        .nodes = (const char *const *)offer->nodes,
+        .node_count = offer->n_nodes,
     };
   }
   callbacks->offers(r, offers, told->n_offers, context);

@@ -143,6 +143,9 @@ int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve
   task.command = (char **)job->argv;
   task.n_command = list_length(job->argv);
   set_resources(&task, job->resources);
+  if (job->nodes != 0) SET_OPTIONAL(&task, nodes, NODES, job->nodes);
+  if (job->per_node != 0) SET_OPTIONAL(&task, per_node, PER_NODE, job->per_node);
+  if (job->same_rack) SET_OPTIONAL(&task, same_rack, SAME_RACK, true);
   SET_OPTIONAL(&task, priority, PRIORITY, job->priority);
   SET_OPTIONAL(&task, directory, DIRECTORY, job->directory == NULL && job->upload == NULL ? directory : text(job->directory));
   if (find_umask(&task.umask)) task.optional_umask_case = REEVE__API__V1__TASK_SPEC__OPTIONAL_UMASK_UMASK;

@@ -109,6 +109,8 @@ struct reeve_offer {
   int64_t expires_micros;  ///< the lifetime of the offer, counted from when the master sent it
   const char *host;        ///< the host name or IP address of `node`. Empty: the offer is pooled
   const struct reeve_attribute *attributes;  ///< those of `node`. The list is empty if the offer is pooled
+  const char *const *nodes;  ///< the nodes of a slice on several nodes. The other fields describe the first
+  size_t node_count;         ///< 0: each slice has one node
 };
 
 /// Your tasks on one node that the cluster wants to end.
@@ -257,6 +259,8 @@ struct reeve_demand {
   const char *const *inputs;
   const char *image, *driver;  ///< those of the tasks, so that you get only nodes that can run them. NULL: none
   bool allow_pending;          ///< wait for a new node if a slice fits on none. By default, the master rejects the demand
+  int32_t nodes;               ///< the nodes of one slice, each with `shape`. With several, it takes one task. 0: one node
+  bool same_rack;              ///< these nodes must be in one rack
 };
 
 /// Declares the slices that the framework wants in addition to those it has accepted. Without demand there are no offers.
@@ -291,6 +295,7 @@ struct reeve_task {
   /// The container image, such as "python:3.13". Also set it in the demand. NULL: none.
   const char *image;
   const char *driver;  ///< the driver that runs the container, such as "docker". NULL: any that takes the image
+  int32_t per_node;    ///< the ranks on each node. 0: the command runs once, on the first node
 };
 
 /// Runs tasks in the slices of offers from one rack. Each slice holds one or several tasks. The accept uses up the

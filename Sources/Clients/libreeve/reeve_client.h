@@ -54,6 +54,9 @@ struct reeve_job {
   /// A directory of at most 100 MiB, instead of `directory`. Each task starts in a copy of it, without the files that Git
   /// ignores. You get `REEVE_FILE_ERROR` if a file can't be read.
   const char *upload;
+  int32_t nodes;     ///< the nodes on which each task runs at once. `resources` apply to each. 0: one node
+  int32_t per_node;  ///< the ranks on each node. 0: the command runs once, on the first node
+  bool same_rack;    ///< the nodes of a task must be in one rack
 };
 
 struct reeve_job_status {

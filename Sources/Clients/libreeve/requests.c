@@ -100,6 +100,8 @@ static Reeve__Api__V1__Demand *make_shape(const struct reeve_demand *demand) {
   shape->image = text(demand->image);
   shape->driver = text(demand->driver);
   shape->allow_pending = demand->allow_pending;
+  shape->nodes = demand->nodes;
+  shape->same_rack = demand->same_rack;
   shape->n_constraints = demand->constraint_count;
   shape->constraints = gpr_malloc((demand->constraint_count + 1) * sizeof *shape->constraints);
   for (size_t i = 0; i < demand->constraint_count; i++) {

@@ -68,6 +68,7 @@ static Reeve__Api__V1__TaskSpec *make_spec(const struct reeve_task *task) {
   spec->outputs = (char **)task->outputs;
   spec->n_outputs = list_length(task->outputs);
   set_resources(spec, task->resources);
+  if (task->per_node != 0) SET_OPTIONAL(spec, per_node, PER_NODE, task->per_node);
   if (task->priority != 0) SET_OPTIONAL(spec, priority, PRIORITY, task->priority);
   if (task->directory != NULL) SET_OPTIONAL(spec, directory, DIRECTORY, text(task->directory));
   if (task->image != NULL) SET_OPTIONAL(spec, image, IMAGE, text(task->image));

@@ -28,7 +28,6 @@ package enum CommandProcess {
   }
 
   private static func prepare(_ words: inout [String]) throws {
-    if let status = JobStep.perform(words) { exit(status) }
     // Workflow tasks skip the parser, because each of them is a process of this program.
     if let status = SyntheticTask.perform(words) { exit(status) }
     try LabProgram.start(for: words)

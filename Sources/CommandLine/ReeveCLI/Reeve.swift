@@ -25,7 +25,8 @@ package struct Reeve: ParsableCommand {
       CommandGroup(
         name: "Look at jobs",
         subcommands: [
-          Ps.self, Show.self, Logs.self, Explain.self, ListFiles.self, GetFiles.self, ShowUsage.self,
+          Ps.self, Show.self, Logs.self, Explain.self, Exec.self, ListFiles.self, GetFiles.self,
+          ShowUsage.self,
           Top.self, UI.self,
         ]
       ),

@@ -16,7 +16,7 @@ package let scenarios: [any Scenario] = [
   CoresScenario(), ScaleScenario(), LatencyScenario(), ChainScenario(), ForkJoinScenario(),
   SubmitScenario(), QueueScenario(), SpawnScenario(), ThroughputScenario(), GrowthScenario(), DagScenario(),
   MixedScenario(), ChaosScenario(), RestartScenario(), FailoverScenario(), SharingScenario(),
-  OffersScenario(), UsersScenario(), ShapesScenario(),
+  OffersScenario(), UsersScenario(), ShapesScenario(), GangScenario(),
   WatchScenario(), BucketTransferScenario(),
 ]
 

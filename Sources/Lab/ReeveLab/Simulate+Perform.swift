@@ -29,7 +29,8 @@ extension Simulate: Command {
       racks: try racks().first,
       jobs: jobs,
       trace: isTraced,
-      hasPools: hasPools
+      hasPools: hasPools,
+      hasGangs: hasGangs
     )
     if hasPowerCuts { options.hasPowerCuts = true }
     return options
@@ -60,6 +61,11 @@ extension Simulate: Command {
       "events: " + CoverageMark.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", ")
     )
     StandardOutput.line("faults: " + Fault.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", "))
+    if hasGangs {
+      StandardOutput.line(
+        "gangs: " + GangMark.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", ")
+      )
+    }
     guard hasPools else { return }
     StandardOutput.line(
       "pools: " + PoolMark.allCases.map { "\($0.name) \(tally[$0])" }.joined(separator: ", ")

@@ -130,6 +130,7 @@ package struct CoverageTally: Sendable, Equatable {
   private var occurrences = [Int](repeating: 0, count: CoverageMark.allCases.count)
   private var faults = [Int](repeating: 0, count: Fault.allCases.count)
   private var poolMarkCounts = [Int](repeating: 0, count: PoolMark.allCases.count)
+  private var gangMarkCounts = [Int](repeating: 0, count: GangMark.allCases.count)
 
   package init() {}
 
@@ -148,11 +149,17 @@ package struct CoverageTally: Sendable, Equatable {
     set { poolMarkCounts[mark.rawValue] = newValue }
   }
 
+  package subscript(_ mark: GangMark) -> Int {
+    get { gangMarkCounts[mark.rawValue] }
+    set { gangMarkCounts[mark.rawValue] = newValue }
+  }
+
   package var ended: Int { self[.succeeded] + self[.failed] + self[.cancelled] }
 
   package static func += (a: inout CoverageTally, b: CoverageTally) {
     for i in a.occurrences.indices { a.occurrences[i] += b.occurrences[i] }
     for i in a.faults.indices { a.faults[i] += b.faults[i] }
     for i in a.poolMarkCounts.indices { a.poolMarkCounts[i] += b.poolMarkCounts[i] }
+    for i in a.gangMarkCounts.indices { a.gangMarkCounts[i] += b.gangMarkCounts[i] }
   }
 }

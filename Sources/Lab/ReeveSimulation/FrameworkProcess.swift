@@ -86,6 +86,8 @@ extension Workload {
         template.resources = random.pick(nodes).total
         template.resources.disk = 0
         (template.constraints, template.placement) = ([], .none)
+        template.nodes = 1
+        widen(&template, probability: 0.5)
       }
       return FrameworkProcess(
         info,

@@ -16,6 +16,8 @@ package struct SimulationOptions: Sendable {
   package var faults: Bool
   /// Whether the cluster also gets machines from pools.
   package var hasPools: Bool
+  /// Whether some tasks run on several nodes.
+  package var hasGangs: Bool
   /// Whether a machine that dies loses the files that it hasn't synced.
   package var hasPowerCuts = false
   /// The number of the event before which the master dies, in addition to other faults.
@@ -31,6 +33,7 @@ package struct SimulationOptions: Sendable {
     checksEachStep: Bool = false,
     faults: Bool = true,
     hasPools: Bool = false,
+    hasGangs: Bool = false,
     masterDiesBefore: Int? = nil,
     bug: PlantedBug? = nil
   ) {
@@ -42,6 +45,7 @@ package struct SimulationOptions: Sendable {
     self.checksEachStep = checksEachStep
     self.faults = faults
     self.hasPools = hasPools
+    self.hasGangs = hasGangs || bug?.needsGangs == true
     self.masterDiesBefore = masterDiesBefore
     self.bug = bug
     hasPowerCuts = bug == .hidesPowerCut
@@ -71,6 +75,7 @@ package struct SimulationOptions: Sendable {
     if let racks { words += " --racks \(racks)" }
     if let jobs { words += " --jobs \(jobs)" }
     if hasPools { words += " --pools" }
+    if hasGangs { words += " --gangs" }
     if hasPowerCuts { words += " --power-cuts" }
     return words + " --trace"
   }

@@ -4,7 +4,7 @@ import ReeveModel
 extension Workload {
   /// Adds a client who fills nodes, and then submits tasks that don't fit. Most simulations have none.
   mutating func addContention(from start: Instant) {
-    guard nodes.count > 1, random.chance(0.3) else { return }
+    guard nodes.count > 1, random.chance(hasGangs ? 0.6 : 0.3) else { return }
     let preempts = random.chance(0.5)
     let backfills = !preempts || random.chance(0.5)
     let policy = PolicySetting(
@@ -14,7 +14,7 @@ extension Workload {
       preempts: preempts
     )
     clients.append([Client.PlannedRequest(request: .order(.policy(policy), []), time: start)])
-    let (filler, blocked) = preempts ? preemptionJobs() : passingJobs()
+    let (filler, blocked) = preempts ? preemptionJobs() : hasGangs ? plannedJobs() : passingJobs()
     var last = addPlannedRequest(.submit(filler), at: start, after: 0)
     for (index, job) in blocked.enumerated() {
       last = addPlannedRequest(.submit(job), at: start + .milliseconds(1_500 * Int64(index + 1)), after: last)
@@ -74,13 +74,16 @@ extension Workload {
       for _ in 0..<parts {
         var template = part(parts, of: node, priority: random.within(4...8))
         template.constraints = [AttributeConstraint("node", in: [node.name])]
+        if hasGangs, random.chance(0.2) { template.constraints = [] }
+        widen(&template, probability: 1)
         filler.append(template, [.endless])
       }
     }
     let urgent = (0..<random.within(2...5)).map { index in
       var job = JobSpec(id: JobID("urgent\(index)"), user: "u\(index % 3)")
       let node = random.pick(nodes)
-      let template = part(random.within(1...4), of: node, priority: random.within(7...10))
+      var template = part(random.within(1...4), of: node, priority: random.within(7...10))
+      widen(&template, probability: 0.6)
       job.append(template, behaviours(random.within(1...3)))
       return job
     }
@@ -108,7 +111,7 @@ extension Workload {
   }
 
   /// A task of which `count` fill the CPUs of a node. Some need a part of a GPU, too.
-  private mutating func part(_ count: Int, of node: Node, priority: Int) -> TaskTemplate {
+  mutating func part(_ count: Int, of node: Node, priority: Int) -> TaskTemplate {
     let resources = Resources(cpuMillis: node.total.cpuMillis / Int64(count), memory: 128 << 20)
     var template = TaskTemplate(command: ["work"], resources: resources)
     (template.priority, template.grace) = (Int32(priority), .milliseconds(500))
@@ -118,7 +121,7 @@ extension Workload {
     return template
   }
 
-  private mutating func behaviours(_ count: Int) -> [Behaviour] {
+  mutating func behaviours(_ count: Int) -> [Behaviour] {
     (0..<count).map { _ in Behaviour(milliseconds: Int64(random.within(1_000...3_000)), status: 0) }
   }
 
@@ -135,7 +138,7 @@ extension Workload {
 
 extension JobSpec {
   /// Adds a template, and a task of it for each behaviour.
-  fileprivate mutating func append(_ template: TaskTemplate, _ behaviours: [Behaviour]) {
+  mutating func append(_ template: TaskTemplate, _ behaviours: [Behaviour]) {
     mayWaitForNodes = true
     templates.append(template)
     for behaviour in behaviours {

@@ -148,7 +148,7 @@ extension Workload {
       disk: .max
     )
     // Each task fits into this limit by itself.
-    let limit = nodes.reduce(Resources.zero) { $0.maximum($1.total) }
+    let limit = nodes.reduce(Resources.zero) { $0.maximum($1.total) } * (hasGangs ? Self.gangNodesMax : 1)
     return RoleChange(
       name: random.pick(["default", "other", Role.batchName]),
       weight: Double(random.within(1...4)),
@@ -318,6 +318,7 @@ extension Workload {
     template.priority = random.pick([Limits.priority.lowerBound, Limits.priority.upperBound])
     template.timeLimit = random.pick([.microseconds(1), Limits.timeLimit])
     template.grace = random.pick([.zero, Limits.grace])
+    if hasGangs { template.nodes = random.pick([1, 2, Limits.gangNodes]) }
     return template
   }
 

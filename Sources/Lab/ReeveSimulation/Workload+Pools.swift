@@ -13,7 +13,7 @@ extension Workload {
       plannedRequests.append(Client.PlannedRequest(request: request, time: time, prerequisite: 0))
       return plannedRequests.count - 1
     }
-    let limit = PoolCommand.limit(machines: random.within(3...8), machineTime: nil)
+    let limit = PoolCommand.limit(machines: random.within(3...8) + (hasGangs ? 2 : 0), machineTime: nil)
     _ = add(.order(.pools(limit), []), at: start + random.span(.zero, .seconds(30)))
     if random.chance(0.2) {
       let index = add(.order(.pools(.remove("small")), []), at: start + random.span(.zero, .seconds(60)))
@@ -26,6 +26,7 @@ extension Workload {
       _ = add(.ask(.pools), at: time + .seconds(2))
     }
     clients.append(plannedRequests)
+    if hasGangs, random.chance(0.3) { addNarrowPool() }
     var cloud = SimulatedCloud()
     cloud.faultRate = random.pick([0, 0.1, 0.3])
     cloud.noticesLeft = random.pick([0, 2, 5])
@@ -40,6 +41,7 @@ extension Workload {
     pool.units = cpus > 4 ? [CustomResourceAmount("gpu", 2)] : []
     // The first pool never takes the whole limit of the cluster, because kept machines could block the second.
     pool.machinesMax = random.within(1...(cpus > 4 ? 4 : 2))
+    if hasGangs, cpus > 4 { pool.machinesMax += 1 }
     pool.idle = random.pick([.zero, .seconds(2), .seconds(10)])
     pool.finishWithin = random.pick([.seconds(2), .seconds(30), .seconds(300)])
     pool.joinWithin = random.span(.seconds(15), .seconds(30))
@@ -62,6 +64,7 @@ extension Workload {
     }
     if random.chance(0.3) { template.onNodeLoss = random.pick([.wait, .fail]) }
     if random.chance(0.3) { template.checkpoint = CheckpointRule(directory: "state", interval: .seconds(1)) }
+    if hasGangs, template.onNodeLoss != .wait, random.chance(0.6) { template.nodes = 2 }
     spec.templates = [template]
     fill(&spec, isEndless: false)
     addData(to: &spec)

@@ -16,14 +16,16 @@ struct Workload: Sendable {
   private(set) var nodes: [Node]
   var clients: [[Client.PlannedRequest]]
   var random: Generator
+  let hasGangs: Bool
   private let span: TimeSpan
   /// Arrays "a" and "b" of jobs, and their indices.
   private var arrayPairs: [(job: JobID, runs: [TaskArray.IndexRun])] = []
 
   init(_ options: SimulationOptions, _ chance: inout Generator) {
     let rackCount = options.racks ?? chance.within(1...3)
-    let nodeCount = options.nodes ?? chance.within(rackCount...max(rackCount, 8))
-    let jobCount = options.jobs ?? chance.within(4...24)
+    hasGangs = options.hasGangs
+    let nodeCount = options.nodes ?? chance.within(max(rackCount, hasGangs ? 3 : 1)...max(rackCount, 8))
+    let jobCount = options.jobs ?? chance.within(hasGangs ? 2...10 : 4...24)
     let isLabelled = chance.chance(0.7)
     let hasEqualRacks = chance.chance(0.5)
     racks = (0..<rackCount).map { "r\($0)" }
@@ -77,7 +79,7 @@ struct Workload: Sendable {
     submit.mayBeRefused =
       !spec.externalDependencies.isEmpty
       || spec.templates.contains { template in
-        !template.constraints.isEmpty || template.placement.claims
+        !template.constraints.isEmpty || template.placement.claims || template.isGang
           || nodes.contains { node in
             !template.resources.fits(in: node.total) || template.memoryMax ?? 0 > node.total.memory
           }
@@ -129,6 +131,7 @@ struct Workload: Sendable {
     if random.chance(0.15) {
       template.checkpoint = CheckpointRule(directory: "state", interval: .seconds(1))
     }
+    widen(&template, probability: 0.35)
     return template
   }
 

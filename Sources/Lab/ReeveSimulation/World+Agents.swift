@@ -54,6 +54,7 @@ extension World {
         node: NodeNumber(0),
         started: process.started
       ),
+      isMember: process.spawn.member != nil,
       resources: process.resources,
       memoryMax: process.spawn.template.memoryMax,
       units: isPlanted(.forgetsUnits) ? [] : process.spawn.units,
@@ -80,13 +81,16 @@ extension World {
     addTrace(.agent(agentIndex), 32, "its machine dies\(wiped ? ", and its disk with it" : "")")
     if agents[agentIndex].lifecycle.isUp { end(.agent(agentIndex), silently: true) }
     agents[agentIndex].core = nil
+    for process in agents[agentIndex].machine.running { disconnect(process, inOrder: false) }
     agents[agentIndex].machine.running.removeAll()
     agents[agentIndex].location = nil
     // The boot clock of a machine restarts with it.
     let boot = now + random.span(.zero, .seconds(30))
     agents[agentIndex].lifecycle.bootOffset = TimeSpan(microseconds: -boot.microseconds)
     if options.hasPowerCuts { cutPower(of: agentIndex) }
-    if wiped { agents[agentIndex].machine = SimulatedMachine() }
+    // With a reused serial number, an old event would end a new member without a cause.
+    let serial = options.hasGangs ? agents[agentIndex].machine.nextSerial : 0
+    if wiped { agents[agentIndex].machine = SimulatedMachine(nextSerial: serial) }
     observe(.nodeDied(agent: agentIndex, wiped: wiped))
     invariants.tally[.machineDied] += 1
   }

@@ -6,6 +6,7 @@ extension World {
   mutating func checkEnd() {
     for violation in invariants.ledger.unfinished { reportViolation("everything accepted ends", violation) }
     if invariants.ledger.shapeIndices.count >= 200 { invariants.tally[.hundredsOfShapes] += 1 }
+    if options.hasGangs { checkGangsAreGone() }
     var replayedCore = MasterCore()
     for entry in master.disk.durable { replayedCore.replay(entry) }
     for violation in master.core.violations() { reportViolation("the master's books balance", violation) }

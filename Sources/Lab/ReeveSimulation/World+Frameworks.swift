@@ -113,7 +113,7 @@ extension World {
   private mutating func declareDemand(_ frameworkIndex: Int) {
     let count = frameworks[frameworkIndex].names(.toDo).count
     let shape = frameworks[frameworkIndex].template.shape
-    let demand = ShapeDemand(
+    var demand = ShapeDemand(
       key: 1,
       resources: shape.resources,
       units: shape.placement.units,
@@ -122,6 +122,7 @@ extension World {
       inputs: frameworks[frameworkIndex].template.inputs,
       isPinned: frameworks[frameworkIndex].isPinned
     )
+    demand.nodes = shape.nodes
     sendRequest(.demand([demand]), frameworkIndex)
   }
 

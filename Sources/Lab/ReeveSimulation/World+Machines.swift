@@ -47,6 +47,9 @@ extension World {
       .born(agent: agentIndex, serial: serial),
       at: now + random.skewedSpan(.zero, .milliseconds(20))
     )
+    if let member = spawn.member, !process.failsByBlackHole {
+      return connect(member, process, on: agentIndex)
+    }
     let runTime =
       process.failsByBlackHole
       ? .milliseconds(1) : TimeSpan.milliseconds(Behaviour(arguments: spawn.arguments).milliseconds)
@@ -62,7 +65,7 @@ extension World {
   }
 
   /// Ends a process with its whole tree, by itself or because of a signal.
-  mutating func exit(_ agentIndex: Int, _ serial: Int) {
+  mutating func exit(_ agentIndex: Int, _ serial: Int, as reaction: PeerReaction? = nil) {
     guard let index = agents[agentIndex].machine.running.firstIndex(where: { $0.serial == serial }) else {
       return
     }
@@ -87,6 +90,8 @@ extension World {
       end.reason == .none
       ? TaskEnd.Detail(outputs: References.outputs(of: process.spawn))
       : TaskEnd.Detail(message: "as it was told to")
+    if let reaction, process.kill == .none { end.apply(reaction) }
+    disconnect(process, inOrder: process.lossReason == .none)
     agents[agentIndex].machine.ends.append(end)
     if options.hasPowerCuts { agents[agentIndex].machine.writes.unsynced.append(end.attempt) }
     addTrace(.agent(agentIndex), 41, "\(end.attempt) of task \(end.task) ends: \(end.reason)")
@@ -99,6 +104,7 @@ extension World {
   private func reason(of process: SimulatedMachine.Process, _ status: Int32) -> FailureReason {
     if process.kill != .none { return process.kill }
     if process.lossReason != .none { return process.lossReason }
+    if process.failsByBlackHole, process.spawn.member != nil { return .couldNotStart }
     // At its end, the task needs all the memory that it may have.
     if process.mayGrowMemory, !process.failsByBlackHole { return .outOfMemory }
     return status == 0 ? .none : .exitCode
@@ -132,6 +138,7 @@ extension World {
   mutating func kill(_ attempt: AttemptID, _ reason: FailureReason, _ grace: TimeSpan, on agentIndex: Int) {
     guard let index = agents[agentIndex].machine.running.firstIndex(where: { $0.spawn.attempt == attempt })
     else { return }
+    if reason == .timedOut, isPlanted(.overrunsPlan), scheduling.gangs.hasPromise { return }
     let serial = agents[agentIndex].machine.running[index].serial
     guard agents[agentIndex].machine.running[index].kill == .none else {
       return queue.schedule(.exit(agent: agentIndex, serial: serial), at: now + grace)
@@ -139,6 +146,8 @@ extension World {
     addTrace(.agent(agentIndex), 42, "signals \(attempt): \(reason)")
     agents[agentIndex].machine.running[index].kill = reason
     observe(.signalled(attempt, reason))
+    let isMember = agents[agentIndex].machine.running[index].spawn.member != nil
+    let grace = isMember ? min(grace, SimulatedGang.stopTimeMax) : grace
     queue.schedule(
       .exit(agent: agentIndex, serial: serial),
       at: now + random.skewedSpan(.milliseconds(1), grace)

@@ -18,8 +18,12 @@ struct World {
   var clients: [Client]
   var frameworks: [FrameworkProcess]
   var cloud = SimulatedCloud()
+  /// By the attempt of the first member.
+  var gangs: [AttemptID: SimulatedGang] = [:]
   var invariants: InvariantChecks
   var scheduling = SchedulingChecks()
+  /// The members for which a planted bug has passed on a kill command.
+  var killedMembers: Set<AttemptID> = []
   let trace: Trace
   var steps = 0
   private(set) var eventCount = 0
@@ -35,6 +39,7 @@ struct World {
     case synced(life: Int)
     case born(agent: Int, serial: Int)
     case exit(agent: Int, serial: Int)
+    case peerGone(agent: Int, serial: Int, PeerReaction)
     indirect case writesSynced(agent: Int, life: Int, WriteRecord, [AttemptID])
     case transferred(agent: Int, life: Int, DataItem, from: String)
     case fault(Fault)
@@ -65,6 +70,7 @@ struct World {
     racks = (workload.racks + workload.racks + spares).map(SimulatedRackProcess.init)
     agents = workload.nodes.map { AgentProcess($0) }
     if options.hasPools { cloud = workload.addPools() }
+    if options.hasGangs { workload.addLongGangs(until: faults.settlesAt) }
     workload.addContention(from: faults.settlesAt)
     workload.addLimitedUser(until: faults.settlesAt)
     clients = workload.clients.map(Client.init)
@@ -144,6 +150,7 @@ struct World {
     case .synced(let incarnation): if isAlive(.master, incarnation) { synced() }
     case .born(let agent, let serial): born(agent, serial)
     case .exit(let agent, let serial): exit(agent, serial)
+    case .peerGone(let agent, let serial, let reaction): exit(agent, serial, as: reaction)
     case .transferred(let agent, let incarnation, let item, let address):
       if isAlive(.agent(agent), incarnation) { transferred(item, from: address, to: agent) }
     case .writesSynced(let agent, let incarnation, let record, let attempts):

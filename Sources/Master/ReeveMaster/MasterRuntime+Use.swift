@@ -7,7 +7,7 @@ import ReeveWire
 
 // Queries to agents about running tasks.
 extension MasterRuntime {
-  /// The maximum number of running tasks whose current usage is requested.
+  /// The maximum number of running tasks, and of their further members, whose current usage is requested.
   private static let examinedMax = 100
   /// The maximum time that an answer waits for the usage. A call with a new tunnel takes four round trips.
   private static let usageTimeout = TimeSpan.seconds(4)
@@ -23,10 +23,14 @@ extension MasterRuntime {
     guard case .tasks(var views, let next) = answer else { return answer }
     let running = views.indices.filter { views[$0].state == .running && views[$0].details != nil }
     guard !running.isEmpty, running.count <= Self.examinedMax else { return answer }
-    let attempts = Dictionary(grouping: running, by: { views[$0].node }).mapValues {
+    var attempts = Dictionary(grouping: running, by: { views[$0].node }).mapValues {
       $0.map { views[$0].attempt }
     }
-    let usageByAttempt = await withTaskGroup(of: [AttemptUse].self) { group in
+    let members = running.flatMap { views[$0].details?.members.dropFirst() ?? [] }
+    for member in members where members.count <= Self.examinedMax && !member.isOver {
+      attempts[member.node, default: []].append(member.attempt)
+    }
+    let usageByAttempt = await withTaskGroup(of: [AttemptUse].self) { [attempts] group in
       for (node, attempts) in attempts {
         group.addTask { await self.readUse(of: attempts, on: node) }
       }
@@ -44,6 +48,7 @@ extension MasterRuntime {
       if usage.image == nil || usage.live != LiveUse() { views[i].details?.live = usage.live }
       if let resources = usage.resources { views[i].resources = resources }
     }
+    for i in running where views[i].nodes > 1 { views[i].addUsage(ofMembers: usageByAttempt) }
     return .tasks(views, next: next)
   }
 
@@ -74,5 +79,20 @@ extension MasterRuntime {
       }
     }
     return reply.value?.uses.compactMap { try? AttemptUse(wire: $0) } ?? []
+  }
+}
+
+extension TaskView {
+  /// Sets the usage of each member. The task gets their sum only if all are known.
+  fileprivate mutating func addUsage(ofMembers reports: [AttemptID: AttemptUse]) {
+    var (members, sum) = (details?.members ?? [], TaskEnd.Usage())
+    for i in members.indices {
+      if let report = reports[members[i].attempt] {
+        (members[i].usage, members[i].live) = (report.total, report.live)
+      }
+      sum.add(members[i].usage)
+    }
+    details?.members = members
+    usage = members.allSatisfy { $0.isOver || $0.live != nil } ? sum : TaskEnd.Usage()
   }
 }

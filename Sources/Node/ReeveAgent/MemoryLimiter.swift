@@ -9,6 +9,8 @@ import ReeveRuntime
 /// If the offer is lower than that of the previous agent, it applies only after the end of that agent's tasks.
 /// Otherwise they would be killed although they keep to their requests.
 struct MemoryLimiter: Sendable {
+  /// The attempts of the processes that `reeve exec` has started.
+  let guests = LockedDictionary<Int32, AttemptID>()
   private let offeredBytes: Int64
   /// The limit in bytes while `inheritedAttempts` run.
   private let transitionalLimitBytes: Int64
@@ -90,7 +92,9 @@ struct MemoryLimiter: Sendable {
     runningAttempts.all.compactMap { attempt, metadata in
       guard let pid = metadata.pid else { return nil }
       let limit = metadata.hasMemoryLimit ? metadata.resources.memory : nil
-      return WatchedTask(attempt: attempt.rawValue, pid: pid, limit: limit)
+      var task = WatchedTask(attempt: attempt.rawValue, pid: pid, limit: limit)
+      task.guests = guests.all.filter { $0.value == attempt }.map(\.key)
+      return task
     }
   }
 }

@@ -72,6 +72,7 @@ extension ProcessExecutor {
   private func end(of process: ProcessEnd, _ tag: AttemptMetadata, _ verdict: DriverVerdict?) -> TaskEnd {
     let attempt = AttemptID(process.attempt)
     var end = TaskEnd(process, tag: tag)
+    if tag.hasStepServer { steps.explain(&end, isMember: tag.memberRank != nil) }
     verdict?.explain(&end)
     if end.reason == .driverFailed, let verdict { drivers.monitor.checkSoon(verdict.imageUse.driver) }
     let mustFreeDisk = disk.review(&end, of: process, tag)
@@ -95,8 +96,9 @@ extension ProcessExecutor {
     if end.reason != .none {
       let hasOutput = process.stdoutBytes + process.stderrBytes > 0 || tag.outputFiles != .none
       let tails = hasOutput ? sandboxes.tails(of: attempt, tag) : ([], [])
-      let message = end.detail?.message ?? ""
+      let (message, isDisconnected) = (end.detail?.message ?? "", end.detail?.isDisconnected ?? false)
       end.detail = TaskEnd.Detail(message: message, stdoutTail: tails.0, stderrTail: tails.1)
+      end.detail?.isDisconnected = isDisconnected
     } else if !outputs.isEmpty {
       end.detail = TaskEnd.Detail(outputs: outputs)
     }

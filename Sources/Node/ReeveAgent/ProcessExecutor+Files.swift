@@ -3,6 +3,7 @@ import ReeveCore
 import ReeveModel
 import ReeveNode
 import ReeveRuntime
+import ReeveWire
 import Synchronization
 
 // Puts large files into sandboxes before the start of their attempts.
@@ -11,20 +12,22 @@ extension ProcessExecutor {
   /// - Returns: `false` if it has neither, and nothing was done.
   func prepareInBackground(_ spawn: AgentEffect.Spawn, on node: NodeNumber) -> Bool {
     let names = options.shares.isEmpty ? [] : spawn.inputs.filter { data.store.sharedPath(of: $0) != nil }
-    guard !names.isEmpty || !spawn.template.secrets.isEmpty else { return false }
+    guard !names.isEmpty || spawn.needsSecrets else { return false }
     restoring.withLock { $0[spawn.attempt] = FailureReason.none }
     preparations.withLock { tasks in
       tasks[spawn.attempt] = Task(executorPreference: FileThreads.shared) { [self] in
         do {
           defer { preparations.withLock { $0[spawn.attempt] = nil } }
           let secrets = try await options.membership.secrets(of: spawn)
+          var contact: GangContact?
+          if let member = spawn.member { contact = try await GangContact(of: member, key: secrets.gangKey) }
           if let path = names.first.flatMap(data.store.sharedPath) {
             let lostNames = try await PathThreads.shared.run(on: path, of: "") { [data] in
               data.store.dropChanged(names)
             }
             if !lostNames.isEmpty { post([.dataLost(lostNames)]) }
           }
-          if let request = try prepare(spawn, on: node, secrets: secrets) {
+          if let request = try prepare(spawn, on: node, secrets: secrets.variables, contact: contact) {
             return fillSandbox(of: spawn, on: node, for: request)
           }
           restoring.withLock { $0[spawn.attempt] = nil }

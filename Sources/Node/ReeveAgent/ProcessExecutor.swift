@@ -15,6 +15,7 @@ final class ProcessExecutor: Executor {
   let data: TaskData
   let live: RunningTasks
   let drivers: NodeDrivers
+  let steps: StepServers
   let disk: NodeDisk
   let environment: TaskEnvironment
   private let hasBash = access("/bin/bash", X_OK) == 0
@@ -42,6 +43,7 @@ final class ProcessExecutor: Executor {
     _ data: TaskData,
     _ runningTasks: RunningTasks,
     _ drivers: NodeDrivers,
+    _ steps: StepServers,
     _ log: Logger,
     post: @escaping @Sendable ([AgentEvent]) -> Void
   ) {
@@ -51,6 +53,7 @@ final class ProcessExecutor: Executor {
     self.data = data
     self.live = runningTasks
     self.drivers = drivers
+    self.steps = steps
     disk = NodeDisk(options, sandboxes, data, runningTasks, drivers, log)
     environment = TaskEnvironment(
       node: options.membership.node,
@@ -95,7 +98,12 @@ final class ProcessExecutor: Executor {
   /// Prepares the sandbox of an attempt. `secrets` are variables, as `NAME=value`.
   /// - Returns: `nil` if inputs are missing. The core then prepares the attempt again.
   /// - Throws: The reason why the attempt can't be started.
-  func prepare(_ spawn: AgentEffect.Spawn, on node: NodeNumber, secrets: [String] = []) throws
+  func prepare(
+    _ spawn: AgentEffect.Spawn,
+    on node: NodeNumber,
+    secrets: [String] = [],
+    contact: GangContact? = nil
+  ) throws
     -> SpawnRequest?
   {
     let account = try sandboxes.accounts.account(of: spawn.shared.user)
@@ -109,7 +117,15 @@ final class ProcessExecutor: Executor {
     }
     if hasFiles { try account?.takeOwnership(work) }
     var request = request(for: spawn, on: node, in: slot, as: account)
+    if spawn.template.hasTerminal {
+      try drivers.relay.addTerminal(
+        to: &request,
+        in: "\(options.data)/\(slot.temporary)",
+        driver: spawn.image?.driver
+      )
+    }
     request.environment = request.environment.overridden(by: secrets)
+    let stepMounts = try steps.apply(to: &request, of: spawn, contact)
     if let imageUse = spawn.image, let container = spawn.template.container {
       try ContainerLaunch(
         spawn: spawn,
@@ -118,6 +134,7 @@ final class ProcessExecutor: Executor {
         sandbox: work,
         temporary: "\(options.data)/\(slot.temporary)",
         shares: options.shares,
+        stepMounts: stepMounts,
         drivers: drivers
       )
       .apply(to: &request)
@@ -213,6 +230,7 @@ final class ProcessExecutor: Executor {
     data.forget(attempts)
     live.checkpoints.forget(attempts)
     drivers.attempts.forget(attempts)
+    steps.forget(attempts)
   }
 
   func fetch(_ item: DataItem, from address: String) { data.fetch(item, from: address) }
@@ -255,6 +273,7 @@ final class ProcessExecutor: Executor {
     tag.user = account?.name ?? ""
     tag.directory = directoryOnNode
     tag.image = spawn.image
+    (tag.memberRank, tag.hasStepServer) = (spawn.member?.rank, spawn.needsStepServer)
     tag.locality = spawn.locality
     if let imageUse = spawn.image, DriverSettings.usesEngine(imageUse.driver) {
       tag.engineUser = account?.user ?? geteuid()

@@ -30,7 +30,8 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
   let (store, sandboxes, live, drivers) = (opened.data.store, opened.sandboxes, opened.live, opened.drivers)
   drivers.monitor.start()
   defer { drivers.stop() }
-  let processes = ProcessExecutor(supervisor, options, sandboxes, opened.data, live, drivers, log) {
+  let (data, steps) = (opened.data, opened.steps)
+  let processes = ProcessExecutor(supervisor, options, sandboxes, data, live, drivers, steps, log) {
     loop.post($0)
   }
   let runtime = AgentRuntime(
@@ -96,6 +97,8 @@ private struct OpenedNode {
   let data: TaskData
   let live: RunningTasks
   let drivers: NodeDrivers
+  let steps: StepServers
+  let exec: NodeExecService
   let writes: WriteSyncer
   let acceptor = ConnectionAcceptor()
 
@@ -147,6 +150,9 @@ private struct OpenedNode {
       log: log,
       post: post
     )
+    steps = StepServers(in: options.data, supervisorState)
+    let entering = supervisorState.isOutdated ? nil : supervisor
+    exec = NodeExecService(supervisor: entering, live: live, drivers: drivers, directory: options.data)
     let results = supervisorState.ended.map { AttemptID($0.attempt) }
     writes = try WriteSyncer(directory: options.data, results: results, log: log, post: post)
     try writes.open()
@@ -208,7 +214,7 @@ extension AgentOptions {
     return makeListener(
       at: reach.address,
       as: membership.certificate,
-      services: [files]
+      services: [files, node.exec]
         + (node.live.copies.map { [CheckpointService(copies: $0)] } ?? []),
       check: PeerCheck(agentVariables: log),
       acceptor: node.acceptor
@@ -315,6 +321,7 @@ private struct Recovered {
             node: tag.node,
             started: WallTime(microseconds: Int64(clamping: process.startedMicros))
           ),
+          isMember: tag.memberRank != nil,
           resources: tag.resources,
           memoryMax: tag.memoryMax,
           units: tag.units,

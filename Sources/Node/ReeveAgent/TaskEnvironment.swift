@@ -11,6 +11,7 @@ struct TaskEnvironment {
   /// Variables that replace inherited ones.
   private let overridingVariables: [String]
   private let directory: String
+  private let nodeCPUs: Int64
   let shortPath: ShortSlotsPath
   private let slurm: SlurmCommands
   /// The GPUs of the machine. `nil`: there are none.
@@ -25,11 +26,17 @@ struct TaskEnvironment {
     var variables: [String]
     /// Whether the variables say how many threads programs start.
     var hasThreads: Bool
+    /// The variables that turn off the binding of Open MPI, unless they are inherited.
+    var unbinding: [String]
   }
 
   /// Programs with OpenMP, and many libraries for linear algebra, start as many threads as this says. By
   /// default, it is one for each CPU of the machine.
   private static let threadCountVariable = "OMP_NUM_THREADS"
+  /// By default, Open MPI 4 and 5 pin the ranks of each task to the machine's first CPUs.
+  private static let bindingVariables = [
+    "OMPI_MCA_hwloc_base_binding_policy", "PRTE_MCA_hwloc_default_binding_policy",
+  ]
 
   /// The variables that tasks get from the agent, if they are set.
   private static func agentVariables(_ names: [String]) -> [String] {
@@ -65,6 +72,7 @@ struct TaskEnvironment {
       ["REEVE_NODE=\(node)", "REEVE_LOGIN_SOCKET=\(TaskLogins.path(in: directory))"]
       + (socket.map { ["REEVE_SOCKET=\($0)"] } ?? [])
     self.directory = directory
+    nodeCPUs = cpuMillis / 1_000
     shortPath = ShortSlotsPath(in: directory)
     slurm = SlurmCommands(in: directory, cpuMillis: cpuMillis)
     // The operator may know of GPUs that aren't found.
@@ -98,9 +106,11 @@ struct TaskEnvironment {
       "TMPDIR=\(temporary)",
     ]
     // A task with a node for itself may use all of its CPUs.
-    if !inherited.hasThreads, !template.placement.isExclusive {
-      variables.append("\(Self.threadCountVariable)=\(cores)")
+    let (isExclusive, ranks) = (template.placement.isExclusive, Int64(template.ranksPerNode ?? 1))
+    if !inherited.hasThreads, !isExclusive || ranks > 1 {
+      variables.append("\(Self.threadCountVariable)=\(max(1, (isExclusive ? nodeCPUs : cores) / ranks))")
     }
+    if !isExclusive { variables += inherited.unbinding }
     if let index = spawn.index { variables.append("REEVE_ARRAY_INDEX=\(index)") }
     if let value = spawn.value { variables.append("REEVE_ARRAY_VALUE=\(value)") }
     if let rule = template.checkpoint {
@@ -109,13 +119,17 @@ struct TaskEnvironment {
     let taskVariables = placeholders.expand(variables: template.environment).map {
       "\($0.name)=\($0.value)"
     }
-    let isForSlurm = template.environment.contains { $0.name == SlurmCommands.mark }
+    let isForSlurm = template.isForSlurm
     // Scripts bring their own `SLURM_SUBMIT_DIR`, unless they work on uploaded files.
     if isForSlurm { variables = variables.overridden(by: slurm.variables + ["SLURM_SUBMIT_DIR=\(sandbox)"]) }
     let mergedVariables = variables.overridden(by: customResourceVariables(of: spawn)).overridden(
       by: taskVariables
     )
-    return isForSlurm ? slurm.prependingToPath(by: mergedVariables) : mergedVariables
+    guard isForSlurm else { return mergedVariables }
+    return slurm.prependingToPath(
+      by: spawn.member == nil
+        ? mergedVariables : SlurmCommands.withNumericJobID(mergedVariables, of: spawn.task)
+    )
   }
 
   /// The variables of the process that submitted the task, with those that all tasks have.
@@ -133,7 +147,10 @@ struct TaskEnvironment {
       inherited: inherited,
       account: account,
       variables: defaultVariables.overridden(by: texts).overridden(by: identity + overridingVariables),
-      hasThreads: inherited.contains { $0.name == Self.threadCountVariable }
+      hasThreads: inherited.contains { $0.name == Self.threadCountVariable },
+      unbinding: Self.bindingVariables.filter { name in !inherited.contains { $0.name == name } }.map {
+        "\($0)=none"
+      }
     )
     cachedVariables.value = sharedVariables
     return sharedVariables

@@ -168,6 +168,7 @@ const struct driver apptainer_driver = {
     .check = check,
     .fetch = fetch,
     .run = run,
+    .exec = launcher_exec,
     .clean = clean,
     .list = list,
     .remove = remove_image,

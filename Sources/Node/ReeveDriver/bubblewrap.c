@@ -67,6 +67,7 @@ const struct driver bubblewrap_driver = {
     .check = check,
     .fetch = fetch,
     .run = run,
+    .exec = launcher_exec,
     .clean = launcher_clean,
     .remove = remove_image,
 };

@@ -143,6 +143,7 @@ const struct driver charliecloud_driver = {
     .check = check,
     .fetch = fetch,
     .run = run,
+    .exec = launcher_exec,
     .clean = launcher_clean,
     .remove = remove_image,
 };

@@ -11,9 +11,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../ReeveSpawn/unix_sockets.h"
 #include "failure.h"
 #include "settings.h"
-#include "tools.h"
 
 // MARK: In the driver
 
@@ -32,6 +32,10 @@ int plan_finish(FILE *plan, char *const *command) {
   for (; *command != NULL; command++) plan_add(plan, PLAN_ARGUMENT, *command);
   if (fseek(plan, 0, SEEK_SET) != 0) fail(REASON_DRIVER, "cannot write a file in memory: %s", strerror(errno));
   return fileno(plan);
+}
+
+bool command_send(int connection, int plan) {
+  return socket_send(connection, "", 1, (int[]){STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO, plan}, 4);
 }
 
 noreturn void command_fail(struct report failure, const char *program) {
@@ -72,10 +76,19 @@ noreturn void command_give_up(int channel, enum report_kind kind) {
   _exit(EXIT_DRIVER_FAILED);
 }
 
+int command_receive(int connection) {
+  int files[PASSED_FILES_MAX];
+  if (socket_receive(connection, &(char){0}, 1, files) != 4) _exit(EXIT_DRIVER_FAILED);
+  for (int stream = STDIN_FILENO; stream <= STDERR_FILENO; stream++) dup2(files[stream], stream);
+  return files[3];
+}
+
 struct words command_prepare(int plan, int channel) {
   struct words command = {0};
-  size_t size;
-  char *steps = read_to_end(plan, &size);
+  // The plan is mapped, because guests share its position with the command.
+  off_t size = lseek(plan, 0, SEEK_END);
+  char *steps = mmap(NULL, (size_t)size, PROT_READ | PROT_WRITE, MAP_PRIVATE, plan, 0);
+  if (steps == MAP_FAILED) command_give_up(channel, REPORT_NO_SETUP);
   for (char *step = steps; step < steps + size; step = strchr(step, 0) + 1) {
     char *text = step + 1;
     if (*step == PLAN_ARGUMENT) words_add(&command, text);

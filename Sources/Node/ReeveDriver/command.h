@@ -35,6 +35,9 @@ void plan_add(FILE *plan, enum plan_step step, const char *text);
 /// Adds the command, which ends with NULL. Returns the descriptor of the plan.
 int plan_finish(FILE *plan, char *const *command);
 
+/// Sends this process's standard streams and a plan. False, with errno: that failed.
+bool command_send(int connection, int plan);
+
 /// Explains why `program` hasn't started, and exits as a shell would.
 noreturn void command_fail(struct report failure, const char *program);
 
@@ -52,6 +55,9 @@ void command_report(int channel, enum report_kind kind, int value);
 
 /// Reports a failure with `errno`, and exits.
 noreturn void command_give_up(int channel, enum report_kind kind);
+
+/// Takes over the streams of `command_send`, and returns the plan.
+int command_receive(int connection);
 
 /// Follows a plan, and returns its command. Signals get their default actions, but stay blocked.
 struct words command_prepare(int plan, int channel);

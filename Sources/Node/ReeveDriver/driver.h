@@ -11,6 +11,8 @@ struct driver {
   int (*fetch)(const char *image);
   /// Runs a task. `image` may be empty. `command` ends with NULL, and may have no other element.
   int (*run)(const char *image, char **command);
+  /// Runs another command in the container of `run`, whose variables it gets too. NULL: not supported.
+  int (*exec)(char **command);
   /// Removes all remains of an attempt. It succeeds if there are none.
   int (*clean)(const char *attempt);
   /// Prints the attempts of this node that have remains, one in each line. NULL: not supported.

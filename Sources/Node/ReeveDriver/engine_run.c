@@ -25,6 +25,7 @@
 #include "engine_specification.h"
 #include "engine_usage.h"
 #include "entrypoint.h"
+#include "exec.h"
 #include "failure.h"
 #include "relay.h"
 #include "start_directory.h"
@@ -163,7 +164,7 @@ static bool prepare_process(pid_t pid, const struct task_user *user, const struc
 }
 
 static void start_command(int connection, int plan, const char *program) {
-  if (!entrypoint_send_command(connection, plan)) {
+  if (!command_send(connection, plan)) {
     fail(REASON_DRIVER, "cannot send the command to the container: %s; retry the task", strerror(errno));
   }
   struct report failure;
@@ -178,17 +179,19 @@ static void remove_container(void) {
 
 // MARK: End
 
-/// Passes signals on until the command has ended, and returns its wait status.
-static int await_command(int connection, const sigset_t *blocked) {
+/// Passes signals and guests on until the command has ended, and returns its wait status.
+static int await_command(int connection, int guests, int plan, const sigset_t *blocked) {
   command_show_handler();
   int signals = signalfd(-1, blocked, SFD_CLOEXEC);
   if (signals < 0) fail(REASON_DRIVER, "cannot wait for signals: %s", strerror(errno));
   for (;;) {
-    struct pollfd files[] = {{connection, POLLIN, 0}, {signals, POLLIN, 0}};
-    int ready = poll(files, 2, detached_processes == NULL ? -1 : SAMPLE_MS);
+    struct pollfd files[] = {{connection, POLLIN, 0}, {signals, POLLIN, 0}, {guests, POLLIN, 0}};
+    int ready = poll(files, 3, detached_processes == NULL ? -1 : SAMPLE_MS);
     if (ready == 0) engine_usage_sample(detached_processes);
     if (ready <= 0) continue;
     if (files[0].revents != 0) break;
+    if (files[2].revents != 0) relay_send_guest(connection, guests, plan);
+    if (files[1].revents == 0) continue;
     struct signalfd_siginfo received;
     if (read(signals, &received, sizeof received) != sizeof received || received.ssi_signo == SIGCHLD) continue;
     relay_send(connection, &received);
@@ -229,10 +232,11 @@ int engine_run(const char *image, char **given_command) {
   unlink(socket_file);
   // A task that was stopped meanwhile doesn't start its command.
   engine_pause(0);
-  start_command(child.connection, write_plan(description, command), command.items[0]);
+  int plan = write_plan(description, command), guests = exec_listen();
+  start_command(child.connection, plan, command.items[0]);
 
   failure_undo_with(NULL);
-  int status = await_command(first.connection, &all);
+  int status = await_command(first.connection, guests, plan, &all);
   if (setting_number("DISK") > 0) engine_report_final_size(attempt);
   if (!is_memory_watched && setting_number("MEMORY") > 0 && engine_ran_out_of_memory(first.pid)) {
     failure_note(REASON_MEMORY, "the container exceeded its memory limit");
@@ -240,3 +244,15 @@ int engine_run(const char *image, char **given_command) {
   }
   command_end_like(status);
 }
+
+// MARK: Guests
+
+/// The supervisor has started this process with the task's limits, which the guest now gets like the command.
+static void prepare_guest(pid_t pid) {
+  struct task_user user = setting_user();
+  int process = open(formatted("/proc/%d", (int)pid), O_PATH | O_DIRECTORY | O_CLOEXEC);
+  if (is_other_user(&user)) engine_check_rights(process, &user);
+  if (process >= 0) engine_join_groups(process, pid);
+}
+
+int engine_exec(char **command) { exec_run(command, prepare_guest); }

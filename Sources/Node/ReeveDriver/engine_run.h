@@ -3,3 +3,6 @@
 
 /// Returns the exit code of the command. If a signal kills the command, this process ends with the same signal.
 int engine_run(const char *image, char **command);
+
+/// The verb `exec`.
+int engine_exec(char **command);

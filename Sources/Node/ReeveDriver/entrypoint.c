@@ -13,26 +13,6 @@
 #include "failure.h"
 #include "relay.h"
 
-// The three standard streams, and the plan of the command.
-#define FILE_COUNT 4
-#define PLAN_INDEX 3
-
-union file_message {
-  struct cmsghdr header;
-  char bytes[CMSG_SPACE(FILE_COUNT * sizeof(int))];
-};
-
-// MARK: In the driver
-
-bool entrypoint_send_command(int connection, int plan) {
-  int files[FILE_COUNT] = {STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO, plan};
-  union file_message control = {.header = {.cmsg_len = CMSG_LEN(sizeof files), .cmsg_level = SOL_SOCKET, .cmsg_type = SCM_RIGHTS}};
-  memcpy(CMSG_DATA(&control.header), files, sizeof files);
-  struct iovec part = {"", 1};
-  struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof control};
-  return sendmsg(connection, &message, MSG_NOSIGNAL) == 1;
-}
-
 // MARK: The command
 
 static int connect_to_driver(void) {
@@ -42,24 +22,10 @@ static int connect_to_driver(void) {
   return connection;
 }
 
-/// Takes over the streams, and returns the plan.
-static int receive_files(int connection) {
-  union file_message control = {0};
-  struct iovec part = {&(char){0}, 1};
-  struct msghdr message = {.msg_iov = &part, .msg_iovlen = 1, .msg_control = &control, .msg_controllen = sizeof control};
-  int files[FILE_COUNT];
-  if (recvmsg(connection, &message, MSG_CMSG_CLOEXEC) != 1 || control.header.cmsg_len != CMSG_LEN(sizeof files)) {
-    _exit(EXIT_DRIVER_FAILED);
-  }
-  memcpy(files, CMSG_DATA(&control.header), sizeof files);
-  for (int stream = STDIN_FILENO; stream <= STDERR_FILENO; stream++) dup2(files[stream], stream);
-  return files[PLAN_INDEX];
-}
-
 static noreturn void become_command(void) {
   setsid();
   int connection = connect_to_driver();
-  command_start(command_prepare(receive_files(connection), connection), connection);
+  command_start(command_prepare(command_receive(connection), connection), connection);
 }
 
 // MARK: The first process
@@ -78,7 +44,7 @@ int entrypoint_main(void) {
   // The task can't trace this process then.
   prctl(PR_SET_DUMPABLE, 0);
   struct entrypoint_end end = {0};
-  if (!relay_serve(connection, command, &end.status)) return 0;
+  if (!relay_serve(connection, command, NULL, &end.status)) return 0;
   kill(-1, SIGKILL);
   while (wait(NULL) > 0) continue;
   getrusage(RUSAGE_CHILDREN, &end.used);

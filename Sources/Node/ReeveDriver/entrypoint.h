@@ -9,7 +9,6 @@
 //    can't enter the working directory or start the program, it sends a `report`.
 #pragma once
 
-#include <stdbool.h>
 #include <sys/resource.h>
 
 #define ENTRYPOINT_DIRECTORY "/.reeve-driver"
@@ -24,6 +23,3 @@ struct entrypoint_end {
 
 /// The main function inside the container.
 int entrypoint_main(void);
-
-/// Sends this process's standard streams and the plan of a command over the second connection. False, with errno: that failed.
-bool entrypoint_send_command(int connection, int plan);

@@ -19,6 +19,7 @@
 
 #include "../ReeveSpawn/process_tree.h"
 #include "command.h"
+#include "exec.h"
 #include "failure.h"
 #include "mount_failure.h"
 #include "relay.h"
@@ -44,12 +45,14 @@ static bool drop_privileges(void) {
   return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 && syscall(SYS_capset, &header, none) == 0;
 }
 
-static noreturn void start_command(int starting) {
+static void forget_default_locale(void) {
   // Apptainer sets this value if the image has none. It mustn't hide the user's locale.
   if (getenv("LANG") != NULL && strcmp(getenv("LANG"), "C") == 0) unsetenv("LANG");
+}
+
+static noreturn void start_command(int starting) {
   struct words command = command_prepare(PLAN, CHANNEL);
   if (!drop_privileges() || dup2(TASK_STDERR, STDERR_FILENO) < 0) command_give_up(CHANNEL, REPORT_NO_SETUP);
-  for (int file = CHANNEL; file <= PROGRAM; file++) fcntl(file, F_SETFD, FD_CLOEXEC);
   // Until the driver answers, a signal ends it. From then on, only the command reacts to signals.
   command_report(CHANNEL, REPORT_READY, 0);
   char answer;
@@ -60,6 +63,8 @@ static noreturn void start_command(int starting) {
 
 int launcher_inside(void) {
   if (fcntl(CHANNEL, F_GETFD) < 0) fail(REASON_DRIVER, "the engine has closed the descriptors of the driver");
+  for (int file = CHANNEL; file <= PROGRAM; file++) fcntl(file, F_SETFD, FD_CLOEXEC);
+  forget_default_locale();
   block_signals();
   signal(SIGCHLD, SIG_DFL);
   prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
@@ -69,7 +74,9 @@ int launcher_inside(void) {
   if (command == 0) start_command(starting[1]);
   // The first message on the channel is for the child, which closes the pipe when it has read it.
   close(starting[1]);
-  if (read(starting[0], &(char){0}, 1) != 0 || !relay_serve(CHANNEL, command, &status)) command_give_up(CHANNEL, REPORT_NO_SETUP);
+  if (read(starting[0], &(char){0}, 1) != 0 || !relay_serve(CHANNEL, command, drop_privileges, &status)) {
+    command_give_up(CHANNEL, REPORT_NO_SETUP);
+  }
   command_report(CHANNEL, REPORT_END, status);
   return 0;
 }
@@ -126,17 +133,18 @@ static void report_helpers(void) {
 }
 
 /// Serves the container until it reports an end or a failure. `REPORT_READY`: the engine has ended without either.
-static struct report await_end(int channel) {
+static struct report await_end(int channel, int plan) {
   struct report last = {REPORT_READY, 0};
   if (recv(channel, &last, sizeof last, 0) != sizeof last || last.kind != REPORT_READY) return last;
   report_helpers();
   sigset_t all;
   sigfillset(&all);
   block_signals();
-  struct pollfd files[] = {{channel, POLLIN, 0}, {signalfd(-1, &all, SFD_CLOEXEC), POLLIN, 0}};
+  struct pollfd files[] = {{channel, POLLIN, 0}, {signalfd(-1, &all, SFD_CLOEXEC), POLLIN, 0}, {exec_listen(), POLLIN, 0}};
   send(channel, "", 1, MSG_NOSIGNAL);
-  while (files[0].revents == 0 && (poll(files, 2, -1) >= 0 || errno == EINTR)) {
+  while (files[0].revents == 0 && (poll(files, 3, -1) >= 0 || errno == EINTR)) {
     if (files[1].revents != 0) forward_signal(files[1].fd, channel);
+    if (files[2].revents != 0) relay_send_guest(channel, files[2].fd, plan);
   }
   // If the container has left signals unread, the kernel reports that first.
   while (recv(channel, &last, sizeof last, 0) < 0 && errno == ECONNRESET) continue;
@@ -165,7 +173,7 @@ noreturn void launcher_run(struct launch launch, char **command) {
     start_engine(&launch, channel[1], plan, messages);
   }
   close(channel[1]);
-  struct report end = await_end(channel[0]);
+  struct report end = await_end(channel[0], plan);
   int status = 0;
   waitpid(engine, &status, 0);
   if (end.kind == REPORT_END) command_end_like(end.value);
@@ -182,6 +190,8 @@ void launcher_try(char *const *command) {
   if (result.has_succeeded) return;
   fail(REASON_DRIVER, "%s can't start containers: %s: allow user namespaces on this node", command[0], result.message);
 }
+
+int launcher_exec(char **command) { exec_run(command, NULL); }
 
 int launcher_clean(const char *attempt) {
   (void)attempt;

@@ -31,5 +31,8 @@ int launcher_inside(void);
 /// Fails with an explanation if the last word of `command` can't run in a container. For the verb `check`.
 void launcher_try(char *const *command);
 
+/// The verb `exec`. A guest is in the task's control group already, because it descends from the driver.
+int launcher_exec(char **command);
+
 /// The verb `clean` for engines whose containers end with their processes. The supervisor kills those.
 int launcher_clean(const char *attempt);

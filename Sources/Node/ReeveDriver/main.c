@@ -35,6 +35,7 @@ static void usage(FILE *to) {
       "  check                   print the version of the driver's tool\n"
       "  fetch IMAGE             bring an image to this node, and print its digest\n"
       "  run IMAGE [COMMAND...]  run a task\n"
+      "  exec ATTEMPT COMMAND... run a command in the container of a task\n"
       "  clean ATTEMPT           remove the remains of an attempt\n"
       "  list                    print the attempts that have remains\n"
       "  size ATTEMPT            print the bytes that an attempt has written outside its mounts\n"
@@ -71,6 +72,7 @@ static int perform(const struct driver *driver, const char *command, int count, 
   if (strcmp(command, "check") == 0 && count == 0) return driver->check();
   if (strcmp(command, "fetch") == 0 && count == 1) return driver->fetch(arguments[0]);
   if (strcmp(command, "run") == 0 && count >= 1) return driver->run(arguments[0], arguments + 1);
+  if (strcmp(command, "exec") == 0 && count >= 2) return driver->exec == NULL ? EXIT_NOT_SUPPORTED : driver->exec(arguments + 1);
   if (strcmp(command, "clean") == 0 && count == 1) return driver->clean(checked_attempt(arguments[0]));
   if (strcmp(command, "list") == 0 && count == 0) return driver->list == NULL ? EXIT_NOT_SUPPORTED : driver->list();
   if (strcmp(command, "size") == 0 && count == 1) {

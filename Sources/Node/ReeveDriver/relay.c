@@ -2,10 +2,14 @@
 #include "relay.h"
 
 #include <poll.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 
 #include "../ReeveSpawn/process_tree.h"
+#include "../ReeveSpawn/unix_sockets.h"
+#include "command.h"
+#include "exec.h"
 
 struct relayed_signal {
   int number;
@@ -20,22 +24,63 @@ void relay_send(int channel, const struct signalfd_siginfo *received) {
   send(channel, &relayed, sizeof relayed, MSG_NOSIGNAL | MSG_DONTWAIT);
 }
 
+void relay_send_guest(int channel, int listener, int plan) {
+  int connection = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
+  if (connection < 0) return;
+  socket_send(channel, &(struct relayed_signal){0}, sizeof(struct relayed_signal), (int[]){connection, plan}, 2);
+  close(connection);
+}
+
 // MARK: In the container
 
 static bool has_wrapped_handler;
+static struct process_tree tree;
+static struct guest {
+  pid_t pid;
+  int connection;
+} guests[GUESTS_MAX];
+static int guest_count;
+
+static void start_guest(int connection, int plan, bool (*confine)(void)) {
+  pid_t pid = guest_count < GUESTS_MAX ? fork() : -1;
+  if (pid == 0 && confine != NULL && !confine()) command_give_up(connection, REPORT_NO_SETUP);
+  if (pid == 0) exec_become(connection, plan);
+  if (pid > 0) guests[guest_count++] = (struct guest){pid, connection};
+  else close(connection);
+}
+
+static void end_guest(pid_t pid, int status) {
+  for (int i = 0; i < guest_count; i++) {
+    if (guests[i].pid != pid) continue;
+    command_report(guests[i].connection, REPORT_END, status);
+    close(guests[i].connection);
+    guests[i] = guests[--guest_count];
+  }
+}
+
+/// Kills the guests of the current snapshot. They get no report, which tells their drivers that the task has ended.
+static void kill_guests(void) {
+  for (; guest_count > 0; guest_count--) {
+    tree_deselect(&tree, guests[guest_count - 1].pid, SIGKILL);
+    close(guests[guest_count - 1].connection);
+  }
+}
 
 static void signal_descendants(struct relayed_signal relayed, pid_t command) {
-  static struct process_tree tree;
   tree_read(&tree);
   pid_t own = getpid();
   TREE_EACH(process, &tree) process->is_selected = process->parent == own;
   tree_select_descendants(&tree);
+  if (relayed.purpose == PURPOSE_STOP) kill_guests();
+  for (int i = 0; i < guest_count; i++) tree_deselect(&tree, guests[i].pid, 0);
   if (relayed.purpose == PURPOSE_STOP) has_wrapped_handler |= tree_has_wrapped_handler(&tree, command);
   if (relayed.purpose == PURPOSE_WARNING) tree_warn(&tree, relayed.number);
   else tree_signal_groups(&tree, relayed.number, 0);
 }
 
-bool relay_serve(int channel, pid_t command, int *status) {
+bool relay_serve(int channel, pid_t command, bool (*confine)(void), int *status) {
+  // srun knows by this name that its ranks have got a signal already.
+  prctl(PR_SET_NAME, "reeve-inside");
   sigset_t all;
   sigfillset(&all);
   int signals = signalfd(-1, &all, SFD_CLOEXEC);
@@ -45,7 +90,14 @@ bool relay_serve(int channel, pid_t command, int *status) {
     if (poll(files, 2, -1) < 0) continue;
     if (files[0].revents != 0) {
       struct relayed_signal relayed;
-      if (recv(channel, &relayed, sizeof relayed, 0) != sizeof relayed) return false;
+      int passed[PASSED_FILES_MAX], count = socket_receive(channel, &relayed, sizeof relayed, passed);
+      if (count < 0) return false;
+      if (count == 2) {
+        if (is_stopping) close(passed[0]);
+        else start_guest(passed[0], passed[1], confine);
+        close(passed[1]);
+        continue;
+      }
       is_stopping |= relayed.purpose == PURPOSE_STOP;
       if (relayed.purpose != PURPOSE_NONE) signal_descendants(relayed, command);
       // If the command is in the driver's process group, it has got the signal already, and this call finds no group.
@@ -57,9 +109,12 @@ bool relay_serve(int channel, pid_t command, int *status) {
     if (received.ssi_signo != SIGCHLD && getpid() == 1 && !has_ended) kill(-command, (int)received.ssi_signo);
     pid_t pid;
     for (int found; (pid = waitpid(-1, &found, WNOHANG)) > 0;) {
+      end_guest(pid, found);
       if (pid != command || has_ended) continue;
       *status = has_wrapped_handler ? status_after_handler(found) : found;
       has_ended = true;
+      if (guest_count > 0) tree_read(&tree);
+      kill_guests();
     }
     if (has_ended && (!is_stopping || pid < 0)) return true;
   }

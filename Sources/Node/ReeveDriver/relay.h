@@ -11,9 +11,13 @@
 
 void relay_send(int channel, const struct signalfd_siginfo *received);
 
+/// Accepts a connection of the verb `exec`, and passes it on with the task's plan. See exec.h.
+void relay_send_guest(int channel, int listener, int plan);
+
 // MARK: In the container
 
-/// Delivers signals until the command has ended. After a stop, it also waits for all other descendants.
+/// Delivers signals and starts guests until the command has ended. After a stop, it also waits for all other descendants.
 ///
 /// All signals must be blocked. `*status` gets the command's wait status. False: the driver is gone, or a call has failed.
-bool relay_serve(int channel, pid_t command, int *status);
+/// `confine` takes from a guest all rights that the command lacks, and returns whether it has. NULL: there are none.
+bool relay_serve(int channel, pid_t command, bool (*confine)(void), int *status);

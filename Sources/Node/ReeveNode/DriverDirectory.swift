@@ -15,7 +15,8 @@ package struct DriverDirectory: Sendable {
   package init(in directory: String) throws(FileError) {
     path = "\(directory)/drivers"
     nodes = String(directory[..<(directory.lastIndex(of: "/") ?? directory.startIndex)])
-    for directory in [path, sockets, "\(path)/attempts", "\(path)/usage", "\(path)/caches"] {
+    for directory in [path, sockets, "\(path)/attempts", "\(path)/usage", "\(path)/caches", "\(path)/states"]
+    {
       try Files.makePassage(directory)
     }
   }
@@ -29,12 +30,20 @@ package struct DriverDirectory: Sendable {
 
   /// Creates the directory for a driver's images, which belongs to the account that runs the driver.
   package func cache(of driver: String, for account: Account?) throws(FileError) -> String {
-    let cache = "\(path)/caches/\(driver).\(account?.user ?? geteuid())"
-    try Files.makeDirectory(cache)
-    if let account, lchown(cache, account.user, account.groups[0]) != 0 {
-      throw FileError(action: "change the owner of \(cache) to \(account.name)", errno: errno)
+    try makeDirectory("\(path)/caches/\(driver).\(account?.user ?? geteuid())", for: account)
+  }
+
+  /// Creates the directory in which a driver's `run` leaves files for its `exec`. No container mounts it.
+  package func makeStateDirectory(of attempt: String, for account: Account?) throws(FileError) -> String {
+    try makeDirectory("\(path)/states/\(attempt)", for: account)
+  }
+
+  private func makeDirectory(_ directory: String, for account: Account?) throws(FileError) -> String {
+    try Files.makeDirectory(directory)
+    if let account, lchown(directory, account.user, account.groups[0]) != 0 {
+      throw FileError(action: "change the owner of \(directory) to \(account.name)", errno: errno)
     }
-    return cache
+    return directory
   }
 
   /// The names of the files of all attempts.
@@ -79,8 +88,9 @@ package struct DriverDirectory: Sendable {
     return Array(bytes[..<count])
   }
 
-  /// Removes the file of an attempt, and its usage file.
+  /// Removes the file of an attempt, its usage file and its state.
   package func removeAttemptFile(_ name: String, of attempt: String) {
+    DirectoryRemoval.remove("\(path)/states/\(attempt)", in: "\(path)/states")
     unlink("\(path)/usage/\(attempt)")
     unlink("\(path)/attempts/\(name)")
   }

@@ -5,6 +5,8 @@ package struct WatchedTask: Equatable, Sendable {
   package var attempt: UInt64
   /// The first process, which leads the session of all others.
   package var pid: Int32
+  /// The processes of `reeve exec`, which lead their own sessions.
+  package var guests: [Int32] = []
   /// The memory that the task has requested, in bytes. `nil`: it has no limit of its own.
   package var limit: Int64?
   /// The memory that its processes use, in bytes.
@@ -26,6 +28,8 @@ package struct MemoryWatch: Sendable {
 
   /// Control groups have no lower limit, either, because programs need some memory to start.
   private static let limitMin: Int64 = 8 << 20
+  /// The bound is for cycles, which reused IDs can cause.
+  private static let sessionDepthMax = 4
 
   /// - Parameters:
   ///   - offered: the memory that the node offers, in bytes.
@@ -74,14 +78,27 @@ package struct MemoryWatch: Sendable {
 
   private func measured(_ tasks: [WatchedTask], exactly: Bool) -> [WatchedTask] {
     var tasks = tasks
-    let indices = Dictionary(tasks.indices.map { (tasks[$0].pid, $0) }) { first, _ in first }
+    var indices = Dictionary(tasks.indices.map { (tasks[$0].pid, $0) }) { first, _ in first }
+    for i in tasks.indices { for guest in tasks[i].guests where indices[guest] == nil { indices[guest] = i } }
     for name in (try? Files.list("\(root)/proc")) ?? [] {
-      guard let pid = Int32(name), let session = ProcessStatus(of: pid, root: root)?.session,
-        let i = indices[session]
-      else { continue }
+      guard let pid = Int32(name), let i = taskIndex(of: pid, bySession: indices) else { continue }
       tasks[i].used += (exactly ? proportionalBytes(of: pid) : nil) ?? resident(of: pid)
     }
     return tasks
+  }
+
+  /// Follows the parents of session leaders, because a terminal has a session of its own.
+  private func taskIndex(of pid: Int32, bySession indices: [Int32: Int]) -> Int? {
+    var member = pid
+    for _ in 0..<Self.sessionDepthMax {
+      guard let session = ProcessStatus(of: member, root: root)?.session else { break }
+      if let index = indices[session] { return index }
+      guard session > 1, let parent = ProcessStatus(of: session, root: root)?.parent, parent > 1 else {
+        break
+      }
+      member = parent
+    }
+    return nil
   }
 
   private func resident(of pid: Int32) -> Int64 {

@@ -193,6 +193,17 @@ package final class Supervisor: Sendable {
     connection.send(writer.bytes)
   }
 
+  /// Starts a program with the rights of a running attempt. The supervisor answers on a socket in the node's directory.
+  package func enter(_ attempt: UInt64, _ arguments: [String], socket name: String) {
+    var writer = SupervisorFrameWriter()
+    writer.frame(.enter) { frame in
+      frame.put(attempt)
+      frame.put(name)
+      frame.put(arguments)
+    }
+    connection.send(writer.bytes)
+  }
+
   /// Requests the resource usage of all running attempts. The answer is `measured`.
   package func measure() {
     var writer = SupervisorFrameWriter()

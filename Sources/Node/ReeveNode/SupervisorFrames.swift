@@ -1,7 +1,7 @@
 /// The kinds of frames, as numbered in the supervisor's `protocol.h`.
 enum FrameKind: UInt8 {
   case hello = 1
-  case spawn, kill, forget, shutdown, signal, measure, change, ping, endInput
+  case spawn, kill, forget, shutdown, signal, measure, change, ping, endInput, enter
   case borrow = 20
   case `return`
   case welcome = 65
@@ -20,7 +20,7 @@ enum LimitKey: UInt8 {
 
 let supervisorProtocolVersion: UInt32 = 2
 /// The `SUPERVISOR_REVISION` of `protocol.h`.
-let supervisorRevision: UInt32 = 3
+let supervisorRevision: UInt32 = 4
 let longestFrame = 4 << 20
 
 /// Encodes frames for the supervisor.

@@ -9,6 +9,7 @@
 
 #include "deferred.h"
 #include "descriptors.h"
+#include "guests.h"
 #include "ledger.h"
 #include "loans.h"
 #include "log.h"
@@ -104,18 +105,36 @@ static void take_output_files(struct reader *r, struct command *command) {
   command->bytes += command->output_file.length + command->error_file.length + 2;
 }
 
+static bool take_command(struct reader *r, struct command *command) {
+  command->frame = (struct text){r->at, (uint32_t)(r->end - r->at)};
+  command->attempt = take_u64(r);
+  command->slot = take_name(r, PATH_BYTES_MAX);
+  command->directory = take_name(r, PATH_BYTES_MAX);
+  if (r->bad || command->slot.length == 0) return false;
+  if (!take_strings(r, &command->arguments, &command->argument_count, &command->bytes)) return false;
+  if (!take_strings(r, &command->environment, &command->environment_count, &command->bytes)) return false;
+  command->tag = take_string(r, TAG_MAX);
+  take_limits(r, command);
+  take_output_files(r, command);
+  return !r->bad && command->argument_count > 0;
+}
+
 /// `kill_reason`: see `tasks_spawn`.
 static bool spawn(struct reader *r, const uint8_t *kill_reason) {
-  struct command command = {.attempt = take_u64(r), .slot = take_name(r, PATH_BYTES_MAX)};
-  command.directory = take_name(r, PATH_BYTES_MAX);
-  if (r->bad || command.slot.length == 0) return false;
-  if (!take_strings(r, &command.arguments, &command.argument_count, &command.bytes)) return false;
-  if (!take_strings(r, &command.environment, &command.environment_count, &command.bytes)) return false;
-  command.tag = take_string(r, TAG_MAX);
-  take_limits(r, &command);
-  take_output_files(r, &command);
-  if (r->bad || command.argument_count == 0) return false;
+  struct command command = {0};
+  if (!take_command(r, &command)) return false;
   tasks_spawn(&command, kill_reason, &agent_out);
+  return true;
+}
+
+static bool enter(struct reader *r) {
+  struct task *task = table_find(take_u64(r));
+  struct text socket_name = take_name(r, SOCKET_NAME_MAX);
+  struct command command = {0};
+  bool is_known = task != NULL && task->spawn.length > 0
+                  && take_command(&(struct reader){task->spawn.bytes, task->spawn.bytes + task->spawn.length, false}, &command);
+  if (!take_strings(r, &command.arguments, &command.argument_count, &command.bytes) || command.argument_count == 0) return false;
+  guests_start(task, is_known ? &command : NULL, socket_name);
   return true;
 }
 
@@ -209,6 +228,7 @@ static bool handle(uint8_t kind, struct reader *r) {
     case FRAME_SHUTDOWN: return shut_down(r);
     case FRAME_CHANGE: return change(r);
     case FRAME_END_INPUT: return end_input(r);
+    case FRAME_ENTER: return enter(r);
     case FRAME_BORROW: return lend(r);
     case FRAME_RETURN: loans_take_back(take_u64(r)); return !r->bad;
     case FRAME_MEASURE: usage_put_all(&agent_out); return true;

@@ -14,6 +14,7 @@
 #include "files.h"
 #include "groups.h"
 #include "guard.h"
+#include "guests.h"
 #include "launch.h"
 #include "log.h"
 #include "process_tree.h"
@@ -159,6 +160,7 @@ static bool continue_flush(struct task *task) {
 }
 
 static bool is_gone(struct task *task) {
+  if (task->guest_count > 0) return false;
   if (task->flush_until_ms != 0 && continue_flush(task)) return false;
   if (task->is_spared && continue_grace(task)) return false;
   // Don't wait for the leftovers of a missing process, because other parents may reap them at any time.
@@ -174,7 +176,7 @@ static bool is_gone(struct task *task) {
 /// Sets the reason after an OOM kill. Such a task has failed, regardless of its shell's exit code.
 static void look_for_killing(struct task *task) {
   enum killing killing = task->group == NULL ? KILLED_NONE : group_killing(task->group);
-  if (killing == KILLED_NONE || task->reason != 0) return;
+  if (killing == KILLED_NONE || (task->reason != 0 && task->reason != REASON_GANG_STOPPED)) return;
   task->reason = killing == KILLED_AT_LIMIT ? REASON_OUT_OF_MEMORY : REASON_MACHINE_FULL;
   task->tell_at_ms = 0;
 }
@@ -205,6 +207,8 @@ static void finish(struct task *task, struct buffer *out) {
   uint8_t step = 0;
   int error = task->launch == NULL ? 0 : launch_finish(task->launch, &step);
   task->launch = NULL;
+  free((void *)task->spawn.bytes);
+  task->spawn = (struct text){0};
   struct slot *slot = task->slot;
   struct text killed = victim_of(task);
   usage_complete(task);
@@ -294,8 +298,14 @@ static void reap(const siginfo_t *info) {
   pid_t pid = info->si_pid;
   struct task *task = table_find_pid(pid);
   bool is_main = task != NULL && task->state == TASK_RUNNING;
-  if (is_main) {
-    // This comes first, because the zombie still reserves the id of its process group.
+  bool is_guest = guests_task(pid) != NULL;
+  if (is_guest) {
+    task = guests_task(pid);
+    kill(-pid, SIGKILL);
+    kill_strays(pid);
+  } else if (is_main) {
+    processes_kill_guests(task);
+    // This precedes the reaping, because the zombie still reserves the id of its process group.
     kill_or_spare_rest(task, info->si_code == CLD_KILLED && info->si_status == SIGTERM);
     bool has_succeeded = info->si_code == CLD_EXITED && info->si_status == 0;
     if (has_succeeded) task->answers_term = may_have_answered(task);
@@ -305,6 +315,7 @@ static void reap(const siginfo_t *info) {
   struct reaped reaped;
   if (!guard_reap(info, &reaped)) return;
   if (task != NULL) usage_add(task, &reaped.used);
+  if (is_guest) guests_end(pid, reaped.status);
   if (is_main) note_exit(task, reaped.status);
 }
 

@@ -170,12 +170,11 @@ static void child_join(struct launch *l) {
 
 /// Enters the slot's `work`. In another namespace, its descriptor would lead to a mount that the task can't reach.
 static void child_enter_slot(struct launch *l) {
-  if (l->around.namespace < 0) {
-    child_fail(l, bare_call(SYS_fchdir, l->around.work, 0, 0, 0, 0), STEP_DIRECTORY);
-    return;
-  }
-  child_fail(l, bare_call(SYS_setns, l->around.namespace, CLONE_NEWNS, 0, 0, 0), STEP_FORK);
-  child_fail(l, bare_call(SYS_chdir, (long)l->work, 0, 0, 0, 0), STEP_SLOT);
+  if (l->around.namespace >= 0) child_fail(l, bare_call(SYS_setns, l->around.namespace, CLONE_NEWNS, 0, 0, 0), STEP_FORK);
+  // A running task may have changed the mounts, so a guest follows paths only with the task's rights.
+  if (l->around.is_guest) return;
+  if (l->around.namespace < 0) child_fail(l, bare_call(SYS_fchdir, l->around.work, 0, 0, 0, 0), STEP_DIRECTORY);
+  else child_fail(l, bare_call(SYS_chdir, (long)l->work, 0, 0, 0, 0), STEP_SLOT);
 }
 
 /// Mounts a private /tmp. The task still sees new mounts of the host, but its own mounts stay invisible to others.
@@ -279,6 +278,8 @@ static int child_run(void *pointer) {
   const struct account *who = &l->around.account;
   if (who->group_count > 0 && who->is_for_files) child_borrow(l, who);
   if (who->group_count > 0 && !who->is_for_files) child_become(l, who);
+  bool starts_in_slot = l->directory == NULL || *l->directory != '/';
+  if (l->around.is_guest && starts_in_slot) child_fail(l, bare_call(SYS_chdir, (long)l->work, 0, 0, 0, 0), STEP_DIRECTORY);
   if (l->directory != NULL) child_fail(l, bare_call(SYS_chdir, (long)l->directory, 0, 0, 0, 0), STEP_DIRECTORY);
   if (l->umask_plus_one != 0) bare_call(SYS_umask, l->umask_plus_one - 1, 0, 0, 0, 0);
   child_redirect(l, l->output_file, 1);
@@ -293,7 +294,8 @@ static int child_run(void *pointer) {
 }
 
 static pid_t child_make(struct launch *l) {
-  if (plainly) {
+  // A guest joins a control group that may be full. The OOM killer would kill all processes that share its memory.
+  if (plainly || l->around.is_guest) {
     pid_t pid = fork();
     if (pid == 0) *l->around.birth = getpid();
     if (pid == 0) child_run(l);

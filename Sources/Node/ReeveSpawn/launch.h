@@ -25,6 +25,7 @@ struct account {
 /// The fields of a SPAWN frame. The strings point into the receive buffer.
 struct command {
   uint64_t attempt;
+  struct text frame;                     // the whole body
   struct text slot, directory, tag;
   struct limits limits;
   uint64_t time_ms, output;              // 0: no limit
@@ -56,6 +57,7 @@ void launch_prepare(bool fork_plainly);
 struct surroundings {
   int work, input, output, error;  // no input: -1
   int namespace;     // its mount namespace; -1: that of the supervisor
+  bool is_guest;     // it needs no `work`, and shares no memory with the supervisor. See guests.h
   bool has_group;
   int doors[HIERARCHIES_MAX];  // see `hierarchy_door`
   struct account account;

@@ -48,6 +48,13 @@ void oom_scores_reset(struct task *task) {
   set_score(task, own);
 }
 
+void oom_scores_copy(const struct task *task, pid_t guest) {
+  char path[40], score[16];
+  snprintf(path, sizeof path, "/proc/%d/oom_score_adj", (int)task->pid);
+  read_file(AT_FDCWD, path, score, sizeof score);
+  write_score(guest, score);
+}
+
 uint64_t oom_scores_next_tick(void) { return next_ms; }
 
 void oom_scores_tick(uint64_t now) {

@@ -39,6 +39,8 @@ struct process_tree {
 
 #define TREE_EACH(process, tree) \
   for (struct tree_process *process = (tree)->items; process < (tree)->items + (tree)->count; process++)
+// The commands of `reeve exec` in one task. Each costs the supervisor and the agent some descriptors.
+#define GUESTS_MAX 16
 #define SIGNAL_BIT(number) (UINT64_C(1) << ((number) - 1))
 
 /// Reads a file of /proc/PID. The text is empty if the process is gone.
@@ -104,6 +106,20 @@ static inline void tree_select_descendants(struct process_tree *tree) {
   }
 }
 
+/// Removes a child of this process and its descendants from the selection, and sends them a signal. 0: none.
+static inline void tree_deselect(struct process_tree *tree, pid_t root, int number) {
+  // This comes first, so that the child can't report the deaths of the others.
+  kill(root, number);
+  TREE_EACH(process, tree) {
+    const struct tree_process *above = process;
+    // The bound is for cycles, which reused pids can cause.
+    for (size_t depth = 0; above != NULL && above->pid != root; depth++) above = depth < tree->count ? tree_find(tree, above->parent) : NULL;
+    if (above == NULL) continue;
+    process->is_selected = false;
+    kill(process->pid, number);
+  }
+}
+
 // MARK: Signalling
 
 /// Signals each process group of the selection once, except for `skipped` and the caller's. Clears the selection.
@@ -151,6 +167,10 @@ static inline enum reaction process_reaction(pid_t pid, int number) {
 static inline bool tree_has_wrapped_handler(const struct process_tree *tree, pid_t wrapper) {
   TREE_EACH(process, tree) {
     if (!process->is_selected || process->pid == wrapper) continue;
+    char name[32];
+    process_read(process->pid, "comm", name, sizeof name);
+    // The processes of the step server only pass the signal on.
+    if (strcmp(name, "reeve-step\n") == 0) continue;
     enum reaction reaction = process_reaction(process->pid, SIGTERM);
     if (reaction != REACTION_NONE && reaction != REACTION_UNKNOWN) return true;
   }

@@ -4,6 +4,7 @@
 #include <errno.h>
 
 #include "guard.h"
+#include "guests.h"
 #include "log.h"
 #include "members.h"
 #include "process_tree.h"
@@ -39,6 +40,14 @@ static void select_processes(struct task *task) {
   }
   if (task->group != NULL) members_each(group_name(task->group), select_orphan, NULL);
   tree_select_descendants(&tree);
+  guests_deselect(task, &tree, 0);
+}
+
+void processes_kill_guests(struct task *task) {
+  if (task->guest_count == 0) return;
+  tree_read(&tree);
+  is_current = true;
+  guests_deselect(task, &tree, SIGKILL);
 }
 
 /// Selects the processes, and remembers their sessions.
@@ -71,6 +80,7 @@ static bool runs_driver(const struct task *task) {
 }
 
 void processes_stop(struct task *task) {
+  processes_kill_guests(task);
   track_processes(task);
   task->is_stopped_by_driver = runs_driver(task) && sigqueue(task->pid, SIGTERM, (union sigval){.sival_int = PURPOSE_STOP}) == 0;
   if (task->is_stopped_by_driver) return;

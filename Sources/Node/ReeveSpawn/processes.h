@@ -9,7 +9,10 @@
 /// Discards the snapshot of /proc. Call it before a series of the other functions, which share one snapshot.
 void processes_expire(void);
 
-/// Sends SIGTERM to all processes.
+/// Kills the guests and their descendants. See guests.h.
+void processes_kill_guests(struct task *task);
+
+/// Kills the guests, and sends SIGTERM to all other processes.
 void processes_stop(struct task *task);
 
 /// Signals the processes that handle the signal.

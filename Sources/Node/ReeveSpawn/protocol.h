@@ -28,6 +28,10 @@
 //             Also applies the listed limits of memory, cores, processes, pins and time.
 //             A limit stays unchanged if the kernel refuses the new value, such as less memory than is in use.
 //   END_INPUT u64 attempt. Closes the pipe that is the attempt's standard input.
+//   ENTER     u64 attempt, string name of a socket in DIR, list of string argv. Starts a guest: see guests.h.
+//             The supervisor connects to the socket twice: for standard input and output, and then for standard error.
+//             The first connection begins with an i32: the guest's pid, or an `enter_failure`.
+//             The last line on the second one explains a failure.
 //   BORROW    u64 ticket, list of limits as in SPAWN. Requests LENT. A shutdown waits until the group is returned.
 //   RETURN    u64 ticket. Kills the processes of a lent group and removes it. So does the end of the connection.
 //   SHUTDOWN  u32 longest grace in ms. Kills every task as KILL does, with its LIMIT_GRACE and REASON_SHUTDOWN.
@@ -61,7 +65,7 @@
 
 #define PROTOCOL_VERSION 2u
 // Rises with each release that changes the supervisor. An agent replaces an idle supervisor with a lower revision.
-#define SUPERVISOR_REVISION 3u
+#define SUPERVISOR_REVISION 4u
 
 enum frame_kind {
   FRAME_HELLO = 1,
@@ -74,6 +78,7 @@ enum frame_kind {
   FRAME_CHANGE = 8,
   FRAME_PING = 9,
   FRAME_END_INPUT = 10,
+  FRAME_ENTER = 11,
   FRAME_BORROW = 20,
   FRAME_RETURN = 21,
 
@@ -105,6 +110,8 @@ enum limit {
   LIMIT_UMASK = 41,       // the task's umask plus 1. None: that of the supervisor
 };
 
+enum enter_failure { ENTER_REFUSED = 0, ENTER_TOO_EARLY = -1 };
+
 enum failed_step { STEP_SLOT = 1, STEP_DIRECTORY = 2, STEP_EXEC = 3, STEP_FORK = 4, STEP_OUTPUT = 5 };
 
 // The reasons that the supervisor sets itself. The agent defines all others.
@@ -113,10 +120,13 @@ enum failed_step { STEP_SLOT = 1, STEP_DIRECTORY = 2, STEP_EXEC = 3, STEP_FORK =
 #define REASON_UNKNOWN 253u        // the result is unknown, because the supervisor was killed or the machine went down
 #define REASON_MACHINE_FULL 252u   // the kernel killed a process, because the machine or its container ran out of memory
 #define REASON_OUTPUT_LOST 251u    // the last output couldn't be written to the slot
+// The agent's reason for a member whose gang ends. An OOM kill replaces it, because that may have caused the end.
+#define REASON_GANG_STOPPED 15u
 
 // A longer frame is an error, because Linux by default refuses more than 2 MiB of arguments and environment.
 #define FRAME_MAX (4u << 20)
 #define TAG_MAX (64u << 10)
 #define PATH_BYTES_MAX 4000u
+#define SOCKET_NAME_MAX 64u
 #define STRINGS_MAX 65536u
 #define GROUPS_MAX 256u

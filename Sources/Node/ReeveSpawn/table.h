@@ -58,6 +58,8 @@ struct task {
   struct output output;
   uint64_t output_due_ms;        // its last output counts as lost after this time; 0: no write has failed
   struct shared_memory *shm;     // NULL: it has none of its own, or an earlier supervisor has provided it
+  struct text spawn;             // a copy of its SPAWN frame while it runs; never on disk, because it has secrets
+  uint32_t guest_count;          // see guests.h
   struct launch *launch;
   struct slot *slot;
   struct group *group;           // NULL: the task has no control group

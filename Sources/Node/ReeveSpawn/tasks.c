@@ -174,6 +174,7 @@ void tasks_spawn(const struct command *command, const uint8_t *kill_reason, stru
     return;
   }
   task->pid = result.pid;
+  task->spawn = (struct text){memcpy(must_allocate(command->frame.length), command->frame.bytes, command->frame.length), command->frame.length};
   watch(task);
   // A task without any limits keeps its score, because the agent then leaves memory entirely to the kernel.
   if (command->limits.memory == 0 && command->limits.cpu > 0) oom_scores_expect(task);

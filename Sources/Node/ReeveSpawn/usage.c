@@ -9,11 +9,15 @@
 
 #include "files.h"
 #include "groups.h"
+#include "guests.h"
 #include "hierarchies.h"
 #include "log.h"
 #include "members.h"
 #include "protocol.h"
 #include "strays.h"
+
+// Sessions within sessions, as of a terminal. The bound is for cycles, which reused pids can cause.
+#define SESSION_DEPTH_MAX 4
 
 void usage_add(struct task *task, const struct rusage *found) {
   struct usage *usage = &task->usage;
@@ -64,9 +68,14 @@ static void look_at_group(struct task *task) {
   if (hierarchy_of(CONTROL_CPU_TIME) != NULL) task->now.cpu_us = group_cpu(task->group);
 }
 
-/// Adds a process to the task of its session, if that task has no control group.
+/// Adds a process to the task that has started its session, if that task has no control group.
 static void look_at_process(pid_t pid) {
-  struct task *task = table_find_pid(getsid(pid));
+  struct task *task = NULL;
+  for (pid_t member = pid, depth = 0; member > 1 && depth < SESSION_DEPTH_MAX; depth++) {
+    pid_t session = getsid(member);
+    if (session <= 1 || (task = table_find_pid(session)) != NULL || (task = guests_task(session)) != NULL) break;
+    member = process_look(session).parent;
+  }
   if (task != NULL && task->group == NULL) add_process(pid, &task->now);
 }
 

@@ -4,6 +4,12 @@ package enum JournalEntry: Hashable, Sendable {
   case jobSubmitted(SubmittedJob)
   /// The tasks get consecutive attempts from `first` on. The rack owns them until it returns them.
   case assigned(RackNumber, first: AttemptID, tasks: [TaskNumber])
+  /// The members of a gang get consecutive attempts from `first` on. That is also the attempt of the task.
+  case gangAssigned(TaskNumber, first: AttemptID, nodes: [NodeNumber])
+  /// After the last member of a gang, `started` follows for its task.
+  case membersStarted([TaskStart])
+  /// Members that ended, were lost or were returned. After the last one, an entry for their task follows.
+  case membersEnded([TaskEnd])
   /// Attempts that a rack returned before they started.
   case returned([TaskAttempt])
   /// Attempts on lost nodes.

@@ -9,6 +9,8 @@ package enum SnapshotPart: Hashable, Sendable {
   case jobs([SnapshotJob])
   /// Tasks with an attempt, in the order of their numbers.
   case active([NumberedTask<ActiveTask>])
+  /// The members of a task in `active`.
+  case gang(TaskNumber, GangRecord)
   /// Retry states of unfinished tasks, in the order of their numbers.
   case setbacks([NumberedTask<RetryState>])
   /// Tasks that wait for a lost node, in the order of their numbers.

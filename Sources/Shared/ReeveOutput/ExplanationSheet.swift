@@ -34,6 +34,7 @@ package struct ExplanationSheet: Sendable {
         )
       ),
       Field("racks", .list(explanation.racks.map { .object(Self.fields(of: $0)) })),
+      Field("plannedStart", .time(explanation.plannedStartTime.wall)),
     ]
   }
 

@@ -7,7 +7,8 @@ package struct Listing<R: Row>: Sendable {
   private let now: WallTime
   private var table: Table
   private var count = 0
-  private var hasOptionalColumn = false
+  /// The indices of the optional columns that the table has.
+  private var optionalIndices: [Int] = []
 
   /// - Parameters:
   ///   - format: the output format.
@@ -56,13 +57,14 @@ package struct Listing<R: Row>: Sendable {
 
   private mutating func tablePage(_ rows: [R]) -> String {
     if rows.isEmpty { return "" }
-    if count == 0, rows.contains(where: { !$0.optionalCell.isEmpty }) {
-      hasOptionalColumn = true
-      table = Table(Self.columns(of: format) + [Table.Column(R.optionalColumn)])
+    if count == 0 {
+      optionalIndices = R.optionalColumns.indices.filter { i in rows.contains { !$0.optionalCells[i].isEmpty }
+      }
+      table = Table(Self.columns(of: format) + optionalIndices.map { Table.Column(R.optionalColumns[$0]) })
     }
     var cells = rows.map { $0.cells(wide: format == .wide, at: now) }
-    if hasOptionalColumn {
-      for i in rows.indices { cells[i].append(Cell.word(rows[i].optionalCell)) }
+    for column in optionalIndices {
+      for i in rows.indices { cells[i].append(Cell.word(rows[i].optionalCells[column])) }
     }
     return table.page(cells, colouredColumn: colours ? R.stateColumn : nil)
   }

@@ -15,15 +15,15 @@ package protocol Row: Sendable {
   /// The index of the cell with the state, which can be coloured.
   static var stateColumn: Int { get }
   var state: String { get }
-  /// The title of a last column, which a table has only if a row of its first page fills it.
-  static var optionalColumn: String { get }
-  /// Empty: the row doesn't need that column.
-  var optionalCell: String { get }
+  /// The titles of the last columns. A table has each only if a row of its first page fills it.
+  static var optionalColumns: [String] { get }
+  /// An empty cell: the row doesn't need that column.
+  var optionalCells: [String] { get }
 }
 
 extension Row {
-  package static var optionalColumn: String { "" }
-  package var optionalCell: String { "" }
+  package static var optionalColumns: [String] { [] }
+  package var optionalCells: [String] { [] }
 
   package func cells(wide: Bool, at now: WallTime) -> [String] {
     wide ? cells(at: now) + wideCells(at: now) : cells(at: now)

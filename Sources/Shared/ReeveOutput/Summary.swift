@@ -8,6 +8,7 @@ package struct Summary: Sendable {
 
   /// More lines of output would push the state off a small terminal.
   private static let tailLines = 10
+  private static let memberLines = 8
 
   package var text: String { Sheet.text(fields) }
 
@@ -57,10 +58,11 @@ package struct Summary: Sendable {
     let command = details.command
     fields.append(Field("command", .strings(ScriptCall.words(in: command) ?? command)))
     if details.hasContainer { addContainer(of: details) }
-    add("node", task.node.isEmpty || task.rack.isEmpty ? task.node : "\(task.node) (\(task.rack))")
+    addNodes(of: task)
     addRequest(of: task)
     if job.taskCounts.total == 1 { addLocality(of: job) }
-    add("used", Self.use(of: task))
+    // The live usage of a task on several nodes is that of the first.
+    add("used", Self.use(task.usage, live: task.nodeCount > 1 ? .init() : details.liveUsage))
     add("ran with", details.attempts.last.map(Self.imageWords) ?? "")
     addAttempts(of: task)
     addCheckpoint(details.checkpoint)
@@ -87,6 +89,31 @@ package struct Summary: Sendable {
       ? shownState : "\(shownState) for \(Cell.length(from: task.startTime.wall, to: .none, now: now))"
   }
 
+  private mutating func addNodes(of task: Reeve_Api_V1_Task) {
+    let members = task.details.members
+    guard !members.isEmpty else {
+      return add("node", task.node.isEmpty || task.rack.isEmpty ? task.node : "\(task.node) (\(task.rack))")
+    }
+    func isAtFault(_ rank: Int) -> Bool {
+      // The first member has the exit code of any rank.
+      ![.unspecified, .gangStopped, .exitCode].contains(members[rank].attempt.reason)
+    }
+    let ranks = members.indices.filter(isAtFault) + members.indices.filter { !isAtFault($0) }
+    var lines = ranks.prefix(Self.memberLines).sorted().map { rank -> String in
+      let (member, attempt) = (members[rank], members[rank].attempt)
+      let state =
+        isAtFault(rank) ? attempt.failureWords : attempt.ended || attempt.hasStartTime ? "" : "starting"
+      let parts = [
+        "\(rank): \(attempt.node) (\(attempt.rack))", state, Self.use(member.usage, live: member.liveUsage),
+      ]
+      return parts.filter { !$0.isEmpty }.joined(separator: ", ")
+    }
+    if members.count > lines.count {
+      lines.append("and \(Amounts.count(members.count - lines.count)) more, which -o wide lists")
+    }
+    add("nodes", lines.joined(separator: "\n"))
+  }
+
   private mutating func addContainer(of details: Reeve_Api_V1_TaskDetails) {
     add("image", details.image + (details.pull == .missing ? "" : " (pull: \(details.pull.shown))"))
     add("driver", details.driver)
@@ -101,7 +128,9 @@ package struct Summary: Sendable {
     if resources.diskBytes > 0 { parts.append("\(Amounts.size(resources.diskBytes)) disk") }
     parts += task.details.units.map(\.words)
     if task.details.exclusive { parts.append("a whole node") }
-    add("resources", parts.joined(separator: ", "))
+    let nodes = "\(task.nodeCount) nodes\(details.sameRack ? " in one rack" : ""), each with "
+    add("resources", (task.nodeCount > 1 ? nodes : "") + parts.joined(separator: ", "))
+    add("ranks", details.perNode > 0 ? "\(details.perNode) per node" : "")
     add("time limit", details.hasTimeLimit ? Amounts.span(details.timeLimit.span) : "")
     // The container implies one constraint, which the user hasn't written.
     let container = ContainerSpec(image: details.image, driver: details.driver.isEmpty ? nil : details.driver)
@@ -127,12 +156,11 @@ package struct Summary: Sendable {
     return shownNames.joined(separator: ", ") + overflowText
   }
 
-  private static func use(of task: Reeve_Api_V1_Task) -> String {
-    let liveUsage = task.details.liveUsage
+  private static func use(_ usage: Reeve_Api_V1_TaskUsage, live liveUsage: Reeve_Api_V1_LiveUsage) -> String {
     if let cpus = liveUsage.cpus.last?.millis, let memory = liveUsage.memoryBytes.last {
       return "\(Amounts.cpuCount(cpus)), \(Amounts.size(memory)) memory"
     }
-    let (time, peak) = (task.usage.cpuTime.span, task.usage.peakMemoryBytes)
+    let (time, peak) = (usage.cpuTime.span, usage.peakMemoryBytes)
     guard time != .zero || peak > 0 else { return "" }
     return "\(Amounts.span(time)) CPU time, \(Amounts.size(peak)) peak memory"
   }

@@ -58,6 +58,22 @@ extension Address {
     return isKnown ? text(of: name) : nil
   }
 
+  /// The IP addresses of a host, with those of IPv4 first. With `usesNames`, it may wait for a name server.
+  package static func ipAddresses(of host: String, usesNames: Bool) -> [String] {
+    var hints = addrinfo()
+    hints.ai_socktype = Int32(SOCK_STREAM.rawValue)
+    hints.ai_flags = usesNames ? 0 : AI_NUMERICHOST
+    var list: UnsafeMutablePointer<addrinfo>?
+    guard getaddrinfo(host, nil, &hints, &list) == 0, let list else { return [] }
+    defer { freeaddrinfo(list) }
+    let entries = sequence(first: list, next: { $0.pointee.ai_next }).map { $0.pointee }
+    return entries.sorted { $0.ai_family < $1.ai_family }.compactMap { entry in
+      var name = [CChar](repeating: 0, count: 128)
+      let status = getnameinfo(entry.ai_addr, entry.ai_addrlen, &name, 128, nil, 0, NI_NUMERICHOST)
+      return status == 0 ? text(of: name) : nil
+    }
+  }
+
   /// The host name of this machine.
   package static var machineName: String {
     var name = [CChar](repeating: 0, count: 65)

@@ -14,6 +14,8 @@ const texts = {
   memory: ['Memory', '64MiB', 'For example 512MiB or 2GiB.'],
   disk: ['Disk', 'none', 'For example 10GiB.'],
   gpus: ['GPUs', '0', 'For example 2 or 0.25.'],
+  nodes: ['Nodes', '1', 'The task runs on all at once. Resources apply to each.'],
+  perNode: ['Ranks per node', 'none', 'Without ranks, the command runs once, on the first node.'],
   time: ['Time limit', 'none', 'For example 90s, 10m or 2h.'],
   priority: ['Priority', '0', 'A larger number is more urgent.'],
   retries: ['Retries', '0', 'Further attempts after a failure.'],

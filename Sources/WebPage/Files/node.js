@@ -62,6 +62,7 @@ function drawNode(holder, node, renew) {
     ),
     h(
       'dl',
+      node.plannedFor && fact('Planned for', named(node.plannedFor)),
       usage && fact('Load', decimal(usage.load)),
       waits && fact('Tasks wait for', waits),
       Object.keys(node.attributes).length > 0 && fact('Attributes', pairs(node.attributes)),

@@ -30,6 +30,8 @@ const settings = {
   memory: bytes('memoryBytes'),
   disk: bytes('diskBytes'),
   gpus: number('gpus'),
+  nodes: number('nodes'),
+  perNode: number('perNode'),
   time: ['timeLimit', (limit) => span(parseFloat(limit)), (input) => parsed(input, parseSpan, '10m')?.toFixed(3).concat('s')],
   priority: number('priority'),
   retries: ['retry', (retry) => retry.limit, (input, old) => ({ ...old, limit: parsed(input, Number, '2') })],

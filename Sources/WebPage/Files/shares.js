@@ -115,10 +115,12 @@ function amountsText({ cpus, memoryBytes, diskBytes, customResources }) {
 }
 
 // Formats a demand or an offer.
-function slicesText({ count: number, resources: { cpus, memoryBytes, diskBytes }, gpus, customResources, constraints = [] }) {
+function slicesText({ count: number, nodeCount, resources, gpus, customResources, constraints = [] }) {
+  const { cpus, memoryBytes, diskBytes } = resources;
   const custom = { ...(gpus && { gpu: gpus }), ...customResources };
   return [
     `${count(number)} × `,
+    nodeCount > 1 && `${count(nodeCount, 'node')} with `,
     amountsText({ cpus, memoryBytes: memoryBytes || null, diskBytes: diskBytes || null, customResources: custom }),
     constraints.map(({ attribute, negated, values }) => named(`, ${attribute}${negated ? '!=' : '='}${values}`)),
   ];

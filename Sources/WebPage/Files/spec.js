@@ -86,7 +86,7 @@ export function commandOf(words) {
   const at = flag + (words[flag + 1] === '--' ? 2 : 1);
   if (flag < 0 || at >= words.length) return h('pre', line(words));
   // A shell writes a script with `#!` to a file. Its arguments are the name, the text and the interpreter.
-  if (words[at].includes('$REEVE_SANDBOX/.reeve-$0') && at + 3 < words.length) {
+  if (words[at].includes('$REEVE_SANDBOX/.reeve-$') && at + 3 < words.length) {
     return script(words[at + 2], words.slice(at + 3).toSpliced(words[at].includes('a=$3') ? 2 : 1, 0, 'SCRIPT'));
   }
   const isScript = /(^|\/)((ba|da|k|z)?sh|python[\d.]*)$/.test(words[0]);

@@ -10,10 +10,11 @@ import { resubmit } from './resubmit.js';
 // Except for `job` and `name`, these are the keys of a task in a job file.
 const common = 'command job name array cpus memory disk gpus time priority retries after directory env secrets'.split(' ');
 const container = ['image', 'driver', 'mounts', 'network', 'pull'];
+const gang = ['nodes', 'perNode'];
 const lists = ['after', 'mounts', 'secrets'];
-const numbers = ['cpus', 'gpus', 'priority', 'retries'];
+const numbers = ['cpus', 'gpus', 'priority', 'retries', ...gang];
 // The options of `reeve submit` that aren't named like their field.
-const options = { job: 'id', mounts: 'mount', secrets: 'secret' };
+const options = { job: 'id', mounts: 'mount', secrets: 'secret', perNode: 'per-node' };
 
 const example = `name: nightly
 tasks:
@@ -29,8 +30,9 @@ export default function show(page) {
   const query = () => new URLSearchParams(location.search);
   if (query().has('from')) return resubmit(page, query().get('from'));
   const fields = (names) => h('div.fields', names.map((name) => field(name)));
+  const folded = (title, names) => h('details.card', h('summary', title), fields(names));
   const one = jobForm(
-    [h('div.card', fields(common)), h('details.card', h('summary', 'Container'), fields(container))],
+    [h('div.card', fields(common)), folded('Container', container), folded('Several nodes', gang)],
     () => ({ jobFile: jobFileOf(one) }),
     ({ field }) => (/^job_(file\.)?id$/.test(field) ? 'job' : /^job_file\.(?:tasks\[0\]\.)?(\w+)/.exec(field)?.[1]),
   );

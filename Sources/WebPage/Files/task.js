@@ -13,6 +13,9 @@ import { commandOf, variables } from './spec.js';
 import { cancellations, reasonText, titleOf } from './states.js';
 import { frameworkTaskActions, hasEnded, taskActions, taskBadge, taskLink } from './tasks.js';
 
+// More rows would take longer than a frame.
+const membersMax = 200;
+
 export default async function show(page, jobId, taskId) {
   const [ids, name] = [{ jobId, taskId }, `${jobId}/${taskId}`];
   page.title(name);
@@ -22,8 +25,9 @@ export default async function show(page, jobId, taskId) {
   const details = h('section.card.settings');
   const [output, files] = [new Output(page, ids), sandboxOf(page, ids)];
   const plots = h('section.plots', { hidden: true, 'aria-label': 'Usage' });
-  const cpus = new Plot(page, 'CPUs, last minute', usage('requested'), decimal);
-  const memory = new Plot(page, 'Memory, last minute', usage('requested'), size);
+  const scope = `${task.nodeCount > 1 ? ' of the first node' : ''}, last minute`;
+  const cpus = new Plot(page, `CPUs${scope}`, usage('requested'), decimal);
+  const memory = new Plot(page, `Memory${scope}`, usage('requested'), size);
   plots.append(cpus.element, memory.element);
 
   const explain = async () => {
@@ -72,6 +76,7 @@ function numbered({ attemptCount, details: { attempts } }) {
 function drawHead(holder, task, job) {
   const duration = between(task.startTime, task.endTime);
   const end = ending(task);
+  const others = task.nodeCount > 1 && ` and ${count(task.nodeCount - 1, 'other node')}`;
   const { message, failureHint, rerunMessage } = task.details;
   const [jobId, taskId] = task.reusedFrom.split('/');
   draw(
@@ -85,7 +90,7 @@ function drawHead(holder, task, job) {
     ),
     h(
       'p.quiet',
-      task.node && ['on ', link(task.node, 'nodes', task.node), ' · '],
+      task.node && ['on ', link(task.node, 'nodes', task.node), others, ' · '],
       task.startTime ? `${task.endTime ? 'took' : 'for'} ${duration}` : ['submitted ', time(task.createTime)],
       hasEnded(task) && !['', 'exit-code', 'signal'].includes(task.reason) && ` · ${reasonText(task.reason)}`,
       end && ` · ${end}`,
@@ -143,12 +148,14 @@ function drawDetails(holder, task) {
       containerFacts(details),
       fact(
         'Requested',
+        task.nodeCount > 1 && `${count(task.nodeCount, 'node')}${details.sameRack ? ' in one rack' : ''}, each with `,
         `${count(resources.cpus, 'CPU')}, ${size(resources.memoryBytes)} of memory`,
         resources.diskBytes > 0 && `, ${size(resources.diskBytes)} of disk`,
         details.gpus > 0 && `, ${count(details.gpus, 'GPU')}`,
         Object.entries(details.customResources).map(([name, amount]) => name !== 'gpu' && `, ${name}=${amount}`),
         details.timeLimit && `, time limit ${span(details.timeLimit)}`,
       ),
+      details.perNode > 0 && fact('Ranks', `${count(details.perNode)} per node`),
       task.startTime && usage && fact(
         'Used',
         `${span(usage.cpuTime)} of CPU time, up to ${size(usage.peakMemoryBytes)} of memory, `,
@@ -168,12 +175,14 @@ function drawDetails(holder, task) {
       details.secrets.length > 0 && fact('Secrets', details.secrets.join(', ')),
       Object.keys(results).length > 0 && fact('Results', pairs(results)),
     ),
+    details.members.length > 0 && [h('h2', 'Nodes'), members(details.members)],
     details.attempts.length > 0 && [h('h2', 'Attempts'), attempts(numbered(task))],
   );
 }
 
 function outcomeOf({ ended, startTime, reason }) {
   if (!ended) return startTime ? 'running' : 'assigned';
+  if (reason === 'gang-stopped') return 'stopped';
   if (cancellations.includes(reason)) return 'cancelled';
   return { '': 'completed', 'node-lost': 'lost', preempted: reason, interrupted: reason }[reason] ?? 'failed';
 }
@@ -196,4 +205,23 @@ function attempts(history) {
       h('span.quiet', one.attemptId),
     ]),
   );
+}
+
+function members(all) {
+  const isAtFault = ({ reason }) => !['', 'gang-stopped'].includes(reason);
+  const ranked = all.map((member, rank) => ({ ...member, rank }));
+  const shown = ranked.sort((a, b) => isAtFault(b.attempt) - isAtFault(a.attempt)).slice(0, membersMax);
+  const row = ({ rank, attempt, usage, liveUsage }) => [
+    String(rank),
+    link(attempt.node, 'nodes', attempt.node),
+    link(attempt.rack, 'nodes', { rack: attempt.rack }),
+    [outcomeOf(attempt), isAtFault(attempt) && ` (${reasonText(attempt.reason)})`],
+    liveUsage?.cpus.length ? decimal(liveUsage.cpus[0]) : '–',
+    usage ? sortsBy(usage.cpuTime, span(usage.cpuTime)) : '–',
+    usage ? sortsBy(usage.peakMemoryBytes, size(usage.peakMemoryBytes)) : '–',
+  ];
+  return [
+    table(['Node rank', 'Node', 'Rack', 'Outcome', '#CPUs busy', '#CPU time', '#Peak memory'], shown.map(row)),
+    all.length > shown.length && h('p.quiet', `These are ${membersMax} of ${count(all.length, 'node')}.`),
+  ];
 }

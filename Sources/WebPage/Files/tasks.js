@@ -63,12 +63,13 @@ export function endingOf(task) {
   return hasEnded(task) && task.reason ? reasonText(task.reason) : '–';
 }
 
-function requested({ resources, details }) {
+function requested({ resources, details, nodeCount }) {
   const gpus = details?.gpus ? `, ${count(details.gpus, 'GPU')}` : '';
-  return `${count(resources.cpus, 'CPU')}, ${size(resources.memoryBytes)}${gpus}`;
+  const nodes = nodeCount > 1 ? `${count(nodeCount)} × ` : '';
+  return `${nodes}${count(resources.cpus, 'CPU')}, ${size(resources.memoryBytes)}${gpus}`;
 }
 
-const nodeCell = ({ node }) => (node ? link(node, 'nodes', node) : '–');
+const nodeCell = ({ node, nodeCount }) => (node ? link(nodeCount > 1 ? `${node}+${nodeCount - 1}` : node, 'nodes', node) : '–');
 const peakCell = ({ usage }) => (usage?.peakMemoryBytes ? size(usage.peakMemoryBytes) : '–');
 
 const columns = [

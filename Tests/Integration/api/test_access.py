@@ -64,6 +64,7 @@ CALLS = {
     "UpdateTasks": (OWNER, {**SELECTED, "priority": 2}, ""),
     "WriteUpload": (OTHER, {"sha256": "0" * 64, "size_bytes": 1}, ""),
     "WriteStdin": (OWNER, {"job_id": "busy", "task_id": "task"}, ""),
+    "Exec": (OWNER, {"start": {"job_id": "busy", "task_id": "task", "command": ["true"]}}, ""),
     "ListFiles": (OWNER, DONE_TASK, ""),
     "ReadFiles": (OWNER, {**DONE_TASK, "paths": ["a"]}, ""),
     "GetNode": (VIEWER, {"node": "node-0"}, ""),

@@ -16,6 +16,7 @@ import machine
 import pytest
 from machine import AS_USER, GID, HOME, TEAM, UID, USER, WITH_DAEMON
 from support import BASE, PATIENCE_SECONDS, Cluster, output_of, processes, wait_for
+from terminal import Terminal
 
 pytestmark = pytest.mark.isolated
 
@@ -190,6 +191,20 @@ class TaskTest:
             os.kill(pid, signal.SIGKILL)
 
 
+class TestRanks(TaskTest):
+    @shared_code
+    def test_ranks_on_two_nodes_run_in_the_image(self):
+        self.submit("test ! -e /etc/debian_version && [ $RANK = 0 ] || id -u", "--nodes", "2", "--per-node", "1")
+        self.expect_output(f"1: {UID}\n")
+
+    @pytest.mark.long
+    def test_srun_runs_in_the_image(self):
+        for nodes in "12":
+            (self.work / "job.sh").write_text(f"#!/bin/sh\n#SBATCH -N{nodes} -n2\nsrun -l id -u | sort\n")
+            self.submit(None, "job.sh", job=f"srun-{nodes}")
+            self.expect_output(f"0: {UID}\n1: {UID}\n", f"srun-{nodes}")
+
+
 @pytest.mark.without_cluster
 class TestContract(TaskTest):
     def test_reeve_driver_test_passes(self):
@@ -301,6 +316,40 @@ class TestCommands(TaskTest):
         self.submit(script, "--network", "none", job="no-network")
         self.expect_output("{}")
         self.expect_output("unreachable\n", "no-network")
+
+
+class TestEntering(TaskTest):
+    @needs_reasons
+    def test_exec_equals_the_task(self):
+        facts = (
+            "grep -E '^(Uid|Gid|Groups|Cap|NoNewPrivs|Seccomp|Umask|Cpus_allowed)' /proc/self/status; ls /proc/self/fd; pwd;"
+            "cat /etc/image-name /proc/self/cgroup; for each in /proc/self/ns/*; do readlink $each; done; env | grep -v ^SHLVL | sort"
+        )
+        self.submit(f"({facts}) >facts; {PAUSE}", "--memory", "64MiB", "--network", "none")
+        self.await_file()
+        self.node_of_task()
+        assert cluster.reeve("exec", self.job, "--", "sh", "-c", facts) == (self.work / "facts").read_text()
+        guest = self.start("reeve", "exec", self.job, "--", "sh", "-c", "echo ready; sleep 1000")
+        assert guest.stdout.readline() == "ready\n"
+        (self.work / "continue").touch()
+        assert self.finish(guest).returncode == 125
+        self.expect_output("")
+
+    @needs_reasons
+    def test_terminal(self):
+        command = ["reeve", "run", "--pty", "--id", self.job, "--driver", DRIVER, "--image", image, "--", "sh"]
+        terminal = Terminal(*command, cwd=self.work, env=dict(os.environ, HOME=HOME), **AS_USER)
+        assert terminal.ask("test -t 0 && cat /etc/image-name </dev/tty") == "busybox"
+        terminal.type("exit 3\n")
+        assert terminal.finish() == 3
+
+    @only_with("example")
+    def test_a_driver_without_exec_is_not_bypassed(self):
+        self.submit(PAUSE)
+        self.await_file()
+        self.node_of_task()
+        ended = self.try_reeve("exec", self.job, "--", "echo", "on the node")
+        assert (ended.returncode, ended.stdout) == (3, "") and "lacks the command exec" in ended.stderr, ended
 
 
 @pytest.mark.long

@@ -36,10 +36,10 @@ class Host(support.Cluster):
         self.subnet = f"{self.prefix}.0/24"
         self.directory.mkdir(parents=True)
         HOME.mkdir(exist_ok=True)
-        machine = super().start("boot", *support.UNSHARE, "--uts", "bash", "-ec", BOOT, name)
+        machine = super().start("boot", *support.UNSHARE, "--uts", "--ipc", "bash", "-ec", BOOT, name)
         support.wait_for(lambda: f"{name}: {self.log('boot')}", (self.directory / "booted").exists)
         self.init = child_of(machine)
-        self.enter = ["nsenter", f"--target={self.init}", "--mount", "--net", "--pid", "--uts", f"--wdns={HOME}"]
+        self.enter = ["nsenter", f"--target={self.init}", "--mount", "--net", "--pid", "--uts", "--ipc", f"--wdns={HOME}"]
         shell(f"""
             sysctl -w net.ipv4.ip_forward=1 net.ipv4.conf.all.rp_filter=0 net.ipv4.conf.default.rp_filter=0
             ip link add name {name} up type veth peer name eth0 netns {self.init}

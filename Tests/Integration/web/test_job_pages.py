@@ -285,6 +285,14 @@ def test_job_of_a_framework_has_its_progress(browser):
     browser.check("job-framework")
 
 
+def test_task_on_several_nodes_lists_them(browser, api_cluster):
+    api_cluster.reeve("run", "-n", "--id", "ranks", "--nodes", "2", "--per-node", "1", "--cpus", "0.1", "--", "true")
+    browser.open("/jobs/ranks/tasks/true")
+    for text in ["and 1 other node", "2 nodes, each with", "1 per node", "rack-0", "rack-1"]:
+        browser.see(text)
+    browser.check("task-nodes")
+
+
 def test_power_cut_is_a_warning(browser):
     """A test can't cut the power, so the mark is added to the answers of the cluster."""
     browser.run("""

@@ -90,6 +90,7 @@ struct LivingCluster {
     _ role: String = Role.defaultName,
     wants count: Int,
     of shape: Resources,
+    nodes: Int = 1,
     for runTimes: [TimeSpan] = [.seconds(1)],
     hoards: Bool = false
   ) {
@@ -99,7 +100,8 @@ struct LivingCluster {
     inbox.append(
       .frameworkSubscribed(session, FrameworkInfo(id: JobID(id), role: role, failover: .seconds(60)))
     )
-    let demand = ShapeDemand(key: 1, resources: shape, count: count)
+    var demand = ShapeDemand(key: 1, resources: shape, count: count)
+    demand.nodes = nodes
     inbox.append(.frameworkSaid(session, request(), .demand([demand])))
     settle()
   }

@@ -36,7 +36,7 @@ import Testing
        "array": {"indices": "1-5:2", "values": ["x", "y", "z"], "maxParallel": 2},
        "dependencies": [{"taskId": "1", "condition": "DEPENDENCY_CONDITION_ENDED", "each": true},
                         {"jobId": "earlier", "taskId": "t", "condition": "DEPENDENCY_CONDITION_FAILED"}]},
-      {"shellCommand": "ls | wc", "array": {"count": 3}},
+      {"shellCommand": "ls | wc", "array": {"count": 3}, "nodes": 4, "sameRack": true, "perNode": 2},
       {"command": ["join"], "dependencies": [{"taskId": "tile.3"}, {"taskId": "1"}]}]}
     """
 
@@ -56,7 +56,7 @@ import Testing
        "checkpoint": {"directory": "state", "every": "5m", "warning": "HUP@5s"}, "constraints": ["zone!=a,b"],
        "placement": "spread", "exclusive": true, "apart": "web", "apartBy": "rack",
        "image": "python:3.13", "driver": "podman", "mounts": ["/data:/mnt:ro"], "network": "none", "pull": "never"},
-      {"command": "ls | wc", "array": "0-2", "sandbox": true},
+      {"command": "ls | wc", "array": "0-2", "sandbox": true, "nodes": 4, "sameRack": true, "perNode": 2},
       {"command": ["join"], "after": ["tile.3", "1"]}]}
     """
 
@@ -85,8 +85,13 @@ import Testing
   }
 
   @Test func `a message can set every property of a template`() throws {
-    let full = Mirror(reflecting: try build(Self.fullMessage).templates[0]).children
-    for (own, standard) in zip(full, Mirror(reflecting: TaskTemplate()).children) {
+    // A task on several nodes can't have all other settings.
+    let templates = try build(Self.fullMessage).templates
+    var (all, gang) = (templates[0], templates[1])
+    (all.nodes, all.sameRack, all.ranksPerNode) = (gang.nodes, gang.sameRack, gang.ranksPerNode)
+    let full = Mirror(reflecting: all).children
+    for (own, standard) in zip(full, Mirror(reflecting: TaskTemplate()).children)
+    where own.label != "hasTerminal" {
       #expect("\(own.value)" != "\(standard.value)", "TaskSpec can't set \(own.label ?? "")")
     }
   }

@@ -53,7 +53,7 @@ import Testing
     let expected = """
       {"jobId": "render", "taskId": "tile.0", "arrayIndex": 0, "state": "TASK_STATE_FAILED", "held": true,
        "reason": "FAILURE_REASON_SIGNAL", "signal": 9, "node": "n1", "rack": "r1", "attemptId": "1.17",
-       "attemptCount": 2, "priority": -3, "resources": {"cpus": 1.5, "memoryBytes": 10, "diskBytes": 11},
+       "nodeCount": 1, "attemptCount": 2, "priority": -3, "resources": {"cpus": 1.5, "memoryBytes": 10, "diskBytes": 11},
        "labels": {"team": "blue"}, "createTime": "1970-01-01T00:00:01Z", "startTime": "1970-01-01T00:00:02Z",
        "endTime": "1970-01-01T00:00:03Z", "awaitsNode": true,
        "usage": {"cpuTime": "5s", "peakMemoryBytes": 6, "readBytes": 7, "writeBytes": 8},

@@ -11,7 +11,7 @@ import Testing
       AccessAction.allCases.filter { Caller(user: "ann", access: access).may($0, owner: owner) }
     }
     #expect(allowed(.viewer, owner: "ann") == [.view])
-    #expect(allowed(.user, owner: "ann") == [.view, .readJob, .submit, .manageJob])
+    #expect(allowed(.user, owner: "ann") == [.view, .readJob, .submit, .manageJob, .enterJob])
     #expect(allowed(.user, owner: "bob") == [.view, .submit])
     #expect(allowed(.operator, owner: "bob") == AccessAction.allCases)
     #expect(!Caller(user: "", access: .user).ownsAllJobs)

@@ -32,6 +32,12 @@ import Testing
     return Set(results)
   }
 
+  @Test func `a rank selects its lines, and its label is removed`() {
+    var format = LogLines.Format()
+    format.rank = 1
+    #expect(shown("0: a\n1: b\n11: c\n 1: d\n0: 1: e\n1: f", by: LogLines(format)) == ["b\nd\nf\n"])
+  }
+
   @Test func `the output of a single task is unchanged`() throws {
     #expect(shown("a\n\u{0}b\r\nno newline", by: try lines()) == ["a\n\u{0}b\r\nno newline"])
   }

@@ -25,7 +25,7 @@ import Testing
     let names =
       "id job name index state phase reason node rack attempts exitCode signal priority cpus memory disk "
       + "submitted started ended cpuSeconds memoryPeak readBytes writeBytes labels inputs outputs constraints "
-      + "placement exclusive apart apartBy resources memoryMax reusedFrom powerCut"
+      + "placement exclusive apart apartBy resources memoryMax reusedFrom powerCut nodes sameRack"
     #expect(TaskRow(.init(task)).fields.map(\.name).joined(separator: " ") == names)
     #expect(
       JSON.line(.object(TaskRow(.init(task), labels: ["team": "x"]).fields))
@@ -35,7 +35,8 @@ import Testing
         + #""started":"1970-01-01T00:00:01.000Z","ended":"1970-01-01T00:00:03.500Z","cpuSeconds":null,"#
         + #""memoryPeak":null,"readBytes":null,"writeBytes":null,"#
         + #""labels":{"team":"x"},"inputs":[],"outputs":[],"constraints":[],"#
-        + #""placement":null,"exclusive":null,"apart":null,"apartBy":null,"resources":{},"memoryMax":null,"reusedFrom":null,"powerCut":null}"#
+        + #""placement":null,"exclusive":null,"apart":null,"apartBy":null,"resources":{},"memoryMax":null,"reusedFrom":null,"powerCut":null,"#
+        + #""nodes":1,"sameRack":null}"#
     )
   }
 
@@ -195,7 +196,9 @@ import Testing
             "resources": {},
             "memoryMax": null,
             "reusedFrom": null,
-            "powerCut": null
+            "powerCut": null,
+            "nodes": 1,
+            "sameRack": null
           }
         ]
 

@@ -29,6 +29,22 @@ import Testing
     #expect(Summary(.init(job)).text.contains(" 4KiB from other racks or storage\n"))
   }
 
+  @Test func `a wide task shows the member at fault among its first nodes`() {
+    var task = TaskView(number: TaskNumber(1), name: "mpi", job: JobID("pack"), state: .failed)
+    (task.nodes, task.node) = (20, "n0")
+    task.details = TaskView.Details(command: ["mpi"], environment: [], after: [], end: nil)
+    task.details?.members = (0..<20).map { rank in
+      var result = MemberResult(node: NodeNumber(1))
+      result.reason = rank == 17 ? .outOfMemory : .gangStopped
+      return MemberView(result, attempt: .none, node: "n\(rank)", rack: "east", isOver: true)
+    }
+    let text = Summary(.init(task), of: .init(job), at: Self.time(3)).text
+    for part in ["0: n0 (east)\n", "17: n17 (east), out of memory\n", "and 12 more", "20 nodes, each with"] {
+      #expect(text.contains(part), "\(text)")
+    }
+    #expect(TaskRow(.init(task)).cells(at: Self.time(3))[2] == "n0+19")
+  }
+
   @Test func `a failed task shows its state first, each attempt, and its last lines without escapes`() {
     var task = TaskView(number: TaskNumber(1), name: "gzip.8", job: JobID("pack"), state: .failed)
     (task.reason, task.status, task.attempts, task.node, task.rack) = (.exitCode, 2, 2, "n1", "east")

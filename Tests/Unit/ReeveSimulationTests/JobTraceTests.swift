@@ -71,7 +71,7 @@ import Testing
   }
 
   /// Uses two nodes with four cores each. By the sum of their cores, all jobs would fit.
-  @Test func `the parts of a job must fit on nodes, by cores and by memory`() throws {
+  @Test func `the members of a job must fit on nodes, by cores and by memory`() throws {
     func waits(nodes: Int, memory: Int64? = nil, _ jobs: (cores: Int, memory: Int64)...) throws -> [Int] {
       var trace = JobTrace()
       for (i, job) in jobs.enumerated() {
@@ -91,12 +91,28 @@ import Testing
     #expect(try waits(nodes: 1, (3, 0), (3, 0), (2, 0)) == [0, 0, 0])
     #expect(try waits(nodes: 2, (3, 0), (3, 0), (2, 0)) == [0, 0, 10])
     #expect(try waits(nodes: 2, (8, 0), (1, 0)) == [0, 10])
-    #expect(try waits(nodes: 2, (6, 0), (2, 0)) == [0, 0])
-    // The wide job waits until its second part has started.
+    #expect(try waits(nodes: 2, (6, 0), (1, 0), (2, 0)) == [0, 0, 10])
+    // The wide job waits until both nodes are free.
     #expect(try waits(nodes: 2, (1, 0), (8, 0)) == [0, 10])
     // Each node has memory for only three cores with 2 GiB each.
     #expect(try waits(nodes: 2, memory: 6 << 30, (3, 2 << 30), (3, 2 << 30), (1, 1 << 30)) == [0, 0, 10])
     #expect(try waits(nodes: 2, memory: 6 << 30, (8, 2 << 30), (1, 0)) == [0])
+  }
+
+  @Test(arguments: 1...5 as ClosedRange<UInt64>)
+  func `gangs on whole nodes start like jobs on one large node`(seed: UInt64) throws {
+    var (trace, random) = (JobTrace(), SeededRandom(seed))
+    for i in 0..<60 {
+      let run = TimeSpan.seconds(Int64(1 + random.next() % 5_000))
+      let cores = 1 + Int(random.next() % (i.isMultiple(of: 3) ? 12 : 3))
+      trace.jobs.append(
+        JobTrace.LoggedJob(number: i, submit: .seconds(Int64(i) * 601), run: run, cores: cores)
+      )
+    }
+    let policy = try PolicySetting(compared: "easy")
+    let reference = try LogWorkload(trace, cores: 12).run(racks: 1, policy: policy)
+    let result = try LogWorkload(trace, cores: 12, nodes: 12).run(racks: 3, policy: policy)
+    #expect(result.waits == reference.waits)
   }
 
   @Test(arguments: [("ff", [0, 26, 0, 4]), ("easy", [0, 9, 0, 17])])

@@ -38,7 +38,8 @@ import Testing
   static let worlds = [
     Worlds(name: "tiny", nodes: 1, racks: 1, jobs: 4, checksEachStep: true, seeds: seeds(150)),
     Worlds(name: "two racks", nodes: 3, racks: 2, jobs: 10, checksEachStep: true, seeds: seeds(150)),
-    Worlds(name: "any", seeds: seeds(900), isNarrow: false),
+    // Shorter runs leave a tenth of their time to the worlds with gangs.
+    Worlds(name: "any", seeds: seeds(isFull ? 900 : 810), isNarrow: false),
     Worlds(name: "large", nodes: 24, racks: 4, jobs: 80, seeds: seeds(20)),
   ]
 
@@ -72,6 +73,20 @@ import Testing
     for mark in PoolMark.allCases { #expect(summary.tally[mark] > 0, "\(mark.name) in \(seeds.count) seeds") }
   }
 
+  @Test func `every invariant holds with gangs, and all their events occur`() async {
+    let worlds =
+      Self.seeds(100).map {
+        SimulationOptions(seed: $0, checksEachStep: $0.isMultiple(of: 10), hasGangs: true)
+      }
+      + Self.seeds(15).map { SimulationOptions(seed: $0, nodes: 2, jobs: 3, hasPools: true, hasGangs: true) }
+    let summary = await simulate(worlds)
+    for result in summary.failures { Issue.record("\(result.command): \(result.findings)") }
+    guard Self.isFull else { return }
+    for mark in GangMark.allCases {
+      #expect(summary.tally[mark] > 0, "\(mark.name) in \(worlds.count) seeds")
+    }
+  }
+
   @Test func `no task runs on files that a power cut has destroyed`() async {
     let worlds = Self.seeds(30).map { seed in
       var options = SimulationOptions(seed: seed, nodes: 2, jobs: 8)
@@ -83,7 +98,14 @@ import Testing
 
   @Test func `a seed with pools gives the same world each time`() {
     for seed in 1...3 as ClosedRange<UInt64> {
-      let options = SimulationOptions(seed: seed, nodes: 2, jobs: 6, trace: true, hasPools: true)
+      let options = SimulationOptions(
+        seed: seed,
+        nodes: 2,
+        jobs: 6,
+        trace: true,
+        hasPools: true,
+        hasGangs: seed == 3
+      )
       #expect(simulate(options).traceHash == simulate(options).traceHash)
     }
   }

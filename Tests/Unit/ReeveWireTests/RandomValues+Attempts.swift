@@ -25,6 +25,29 @@ extension RandomValues {
     return past
   }
 
+  mutating func memberResult() -> MemberResult {
+    var result = MemberResult(node: node())
+    (result.started, result.ended, result.reason, result.status) = (wall(), wall(), reason(), i32())
+    result.usage = TaskEnd.Usage(
+      cpu: .microseconds(amount()),
+      memoryPeak: amount(),
+      readBytes: amount(),
+      writeBytes: amount()
+    )
+    return result
+  }
+
+  mutating func gangRecord() -> GangRecord {
+    var record = GangRecord(first: AttemptID(bits(60)), nodes: list(2...5) { $0.node() })
+    for rank in record.members.indices.reversed() where bool() {
+      record.members[rank].started = wall()
+      var memberEnd = end()
+      memberEnd.attempt = record.members[rank].attempt
+      if bool() { record.recordEnd(memberEnd) }
+    }
+    return record
+  }
+
   mutating func attemptMetadata() -> AttemptMetadata {
     let template = template()
     var metadata = AttemptMetadata(
@@ -45,9 +68,45 @@ extension RandomValues {
     )
     metadata.hasMemoryLimit = bool()
     metadata.user = word()
+    (metadata.memberRank, metadata.hasStepServer) = (some { $0.count(($0.isFull ? 1 : 0)...9) }, bool())
     metadata.image = pastAttempt().image
     metadata.engineUser = some { $0.u32() }
     metadata.locality = some { $0.locality() }
     return metadata
+  }
+
+  mutating func launches() -> LaunchBatch {
+    var batch = LaunchBatch()
+    for _ in 0..<(isFull ? 3 : count(0...20)) {
+      var spec = JobSpec(id: job())
+      spec.append(name: word(), template: 0, arguments: list(0...4) { $0.word() }, after: [])
+      if let index = some({ UInt32($0.bits(31)) }) {
+        let values = PackedStrings(bool() ? [name()] : [])
+        spec.arrays = [TaskArray(entry: 0, runs: [.init(first: index, count: 1)], values: values)]
+      }
+      let launch = LaunchBatch.Launch(
+        attempt: attempt(),
+        task: task(),
+        template: TemplateNumber(u32()),
+        priority: i32()
+      )
+      _ = batch.append([launch], from: 0, of: spec, TaskLayout(of: spec))
+      let referred = list(0...2) {
+        ReferredOutput(name: $0.word(), value: $0.word(), problem: $0.word())
+      }
+      batch.referLast(to: referred)
+      if bool() { batch.add(GangLaunch(first: launch.attempt, addresses: [word(), word()])) }
+    }
+    let templates = list(0...3) {
+      NumberedTemplate(
+        number: TemplateNumber($0.u32()),
+        job: $0.job(),
+        role: RoleNumber($0.u32()),
+        user: $0.word(),
+        template: $0.template()
+      )
+    }
+    for template in templates { batch.carry(template) }
+    return batch
   }
 }

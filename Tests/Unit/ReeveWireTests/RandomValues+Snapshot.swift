@@ -3,7 +3,7 @@ import ReeveModel
 extension RandomValues {
   static let snapshotPartKinds = [
     "head", "jobs", "active", "setbacks", "awaited", "unacknowledged", "outputs", "cancellations", "pools",
-    "writes",
+    "writes", "gang",
   ]
 
   mutating func snapshotPart(_ kind: String) -> SnapshotPart {
@@ -14,6 +14,7 @@ extension RandomValues {
     case "setbacks": .setbacks(list { NumberedTask(task: $0.task(), value: $0.setback()) })
     case "outputs": .outputs(list { NumberedTask(task: $0.task(), value: $0.outputs()) })
     case "cancellations": .cancellations(list { $0.commandRecord() })
+    case "gang": .gang(task(), gangRecord())
     case "pools": .pools(poolSnapshot())
     case "writes":
       .writes(
@@ -202,7 +203,7 @@ extension RandomValues {
     head.credentials = list { $0.credential() }
     (head.nextJob, head.nextTask) = (JobNumber(u32()), TaskNumber(bits(50)))
     (head.nextTemplate, head.nextFramework) = (TemplateNumber(u32()), FrameworkNumber(u32()))
-    head.removed.forgottenSets[JobID("forgotten" as String)] = head.nextJob
+    head.removed.forgottenSets[job()] = head.nextJob
     (head.removed.jobs, head.removed.dependencyFailures, head.removed.tasks[.failed]) = (1, 2, 3)
     head.lostOutputs = lostOutputs()
     head.ledger.add(usageSum(), on: 3, user: "ann", role: "batch", labels: [])

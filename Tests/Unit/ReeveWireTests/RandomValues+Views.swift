@@ -19,7 +19,7 @@ extension RandomValues {
     return record
   }
 
-  static let factKinds = 0..<52
+  static let factKinds = 0..<55
   mutating func fact(_ kind: Int) -> JournalEntry {
     switch kind {
     case 0: .termBegan(term())
@@ -74,6 +74,9 @@ extension RandomValues {
     case 49: .jobUnarchived(archivedJob())
     case 50: .jobsForgotten(list { JobNumber($0.u32()) })
     case 51: .limitChanged(.user(userRecord()))
+    case 52: .gangAssigned(task(), first: AttemptID(bits(60)), nodes: list(2...5) { $0.node() })
+    case 53: .membersStarted(list { $0.start() })
+    case 54: .membersEnded(list { $0.end() })
     default: .roleForgotten(word())
     }
   }
@@ -82,6 +85,7 @@ extension RandomValues {
     var detail = TaskEnd.Detail(message: name(), stdoutTail: bytes(), stderrTail: bytes(), outputs: outputs())
     detail.image = some { ImageUse(driver: "driver-\($0.bits(8))", digest: "sha256:\($0.bits(32))") }
     detail.inputDigest = bits(64)
+    (detail.members, detail.isDisconnected) = (list(0...2) { $0.memberResult() }, bool())
     return detail
   }
 

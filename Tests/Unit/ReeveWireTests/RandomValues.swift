@@ -99,12 +99,16 @@ extension RandomValues {
       secrets: list { $0.word() },
       inheritedEnvironment: list { $0.variable() },
       umask: some { UInt32($0.bits(9)) },
+      hasTerminal: bool(),
       standardInput: standardInput(),
       resources: resources(),
       memoryLimit: some { max(1, $0.amount()) },
       memoryMax: some { max(1, $0.amount()) },
       constraints: list { $0.constraint() },
       placement: placement(),
+      nodes: some { 2 + Int($0.amount() % 100) } ?? 1,
+      sameRack: bool(),
+      ranksPerNode: some { 1 + Int($0.amount() % 100) },
       timeLimit: some { TimeSpan(microseconds: max(1, $0.amount())) },
       deadline: some { TimeSpan(microseconds: max(1, $0.amount())) },
       beginTime: some { WallTime(microseconds: max(1, $0.amount())) },
@@ -242,40 +246,6 @@ extension RandomValues {
     return end
   }
 
-  mutating func launches() -> LaunchBatch {
-    var batch = LaunchBatch()
-    for _ in 0..<(isFull ? 3 : count(0...20)) {
-      var spec = JobSpec(id: job())
-      spec.append(name: word(), template: 0, arguments: list(0...4) { $0.word() }, after: [])
-      if let index = some({ UInt32($0.bits(31)) }) {
-        let values = PackedStrings(bool() ? [name()] : [])
-        spec.arrays = [TaskArray(entry: 0, runs: [.init(first: index, count: 1)], values: values)]
-      }
-      let launch = LaunchBatch.Launch(
-        attempt: attempt(),
-        task: task(),
-        template: TemplateNumber(u32()),
-        priority: i32()
-      )
-      _ = batch.append([launch], from: 0, of: spec, TaskLayout(of: spec))
-      let referred = list(0...2) {
-        ReferredOutput(name: $0.word(), value: $0.word(), problem: $0.word())
-      }
-      batch.referLast(to: referred)
-    }
-    let templates = list(0...3) {
-      NumberedTemplate(
-        number: TemplateNumber($0.u32()),
-        job: $0.job(),
-        role: RoleNumber($0.u32()),
-        user: $0.word(),
-        template: $0.template()
-      )
-    }
-    for template in templates { batch.carry(template) }
-    return batch
-  }
-
   mutating func rosterNode() -> RegisteredNode {
     RegisteredNode(number: node(), name: word(), lowestGeneration: bool() ? generation() : .none)
   }
@@ -376,7 +346,8 @@ extension RandomValues {
       AttemptFacts(
         attempt: random.attempt(),
         role: RoleNumber(random.u32()),
-        priority: random.i32()
+        priority: random.i32(),
+        nodes: UInt16(random.count(1...9))
       )
     }
     orders.dropsTemplates = bool()

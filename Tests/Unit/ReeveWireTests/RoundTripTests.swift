@@ -8,9 +8,10 @@ import Testing
 struct RoundTripTests {
   /// Fields that clients get in another form: a failed dependency as a message, the image with each attempt,
   /// fetches as the phase of each task, the locality as counts of the job, and writes as marks of tasks.
+  /// Racks never get the shapes of gangs.
   private static let unsentInViews = [
     ".failedDependency", ".details.end.image", ".status.awaitingDriver", ".details.end.locality",
-    ".status.writes",
+    ".status.writes", ".shapes[].shape.sameRack",
   ]
 
   @Test(arguments: Form.all)

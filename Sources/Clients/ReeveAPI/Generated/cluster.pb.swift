@@ -1342,6 +1342,9 @@ public nonisolated struct Reeve_Api_V1_DemandStatus: Sendable {
   /// The other custom resources of one slice.
   public var customResources: Dictionary<String,Int64> = [:]
 
+  /// The number of nodes of one slice, at least 1.
+  public var nodeCount: Int32 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1406,6 +1409,9 @@ public nonisolated struct Reeve_Api_V1_OpenOffer: Sendable {
 
   /// The other custom resources of one slice.
   public var customResources: Dictionary<String,Int64> = [:]
+
+  /// The number of nodes of one slice, at least 1. `rack` is that of the first.
+  public var nodeCount: Int32 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2729,7 +2735,7 @@ nonisolated extension Reeve_Api_V1_OfferCounts: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_Api_V1_DemandStatus: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DemandStatus"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}resources\0\u{1}constraints\0\u{1}count\0\u{3}offered_count\0\u{3}decline_count\0\u{3}remaining_delay\0\u{1}gpus\0\u{3}custom_resources\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}resources\0\u{1}constraints\0\u{1}count\0\u{3}offered_count\0\u{3}decline_count\0\u{3}remaining_delay\0\u{1}gpus\0\u{3}custom_resources\0\u{3}node_count\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2746,6 +2752,7 @@ nonisolated extension Reeve_Api_V1_DemandStatus: SwiftProtobuf.Message, SwiftPro
       case 7: try { try decoder.decodeSingularMessageField(value: &self._remainingDelay) }()
       case 8: try { try decoder.decodeSingularDoubleField(value: &self.gpus) }()
       case 9: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &self.customResources) }()
+      case 10: try { try decoder.decodeSingularInt32Field(value: &self.nodeCount) }()
       default: break
       }
     }
@@ -2783,6 +2790,9 @@ nonisolated extension Reeve_Api_V1_DemandStatus: SwiftProtobuf.Message, SwiftPro
     if !self.customResources.isEmpty {
       try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: self.customResources, fieldNumber: 9)
     }
+    if self.nodeCount != 0 {
+      try visitor.visitSingularInt32Field(value: self.nodeCount, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2796,6 +2806,7 @@ nonisolated extension Reeve_Api_V1_DemandStatus: SwiftProtobuf.Message, SwiftPro
     if lhs._remainingDelay != rhs._remainingDelay {return false}
     if lhs.gpus != rhs.gpus {return false}
     if lhs.customResources != rhs.customResources {return false}
+    if lhs.nodeCount != rhs.nodeCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2803,7 +2814,7 @@ nonisolated extension Reeve_Api_V1_DemandStatus: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_Api_V1_OpenOffer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".OpenOffer"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}offer_id\0\u{3}framework_id\0\u{1}role\0\u{1}rack\0\u{1}resources\0\u{1}count\0\u{1}age\0\u{1}ttl\0\u{1}gpus\0\u{3}custom_resources\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}offer_id\0\u{3}framework_id\0\u{1}role\0\u{1}rack\0\u{1}resources\0\u{1}count\0\u{1}age\0\u{1}ttl\0\u{1}gpus\0\u{3}custom_resources\0\u{3}node_count\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2821,6 +2832,7 @@ nonisolated extension Reeve_Api_V1_OpenOffer: SwiftProtobuf.Message, SwiftProtob
       case 8: try { try decoder.decodeSingularMessageField(value: &self._ttl) }()
       case 9: try { try decoder.decodeSingularDoubleField(value: &self.gpus) }()
       case 10: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &self.customResources) }()
+      case 11: try { try decoder.decodeSingularInt32Field(value: &self.nodeCount) }()
       default: break
       }
     }
@@ -2861,6 +2873,9 @@ nonisolated extension Reeve_Api_V1_OpenOffer: SwiftProtobuf.Message, SwiftProtob
     if !self.customResources.isEmpty {
       try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: self.customResources, fieldNumber: 10)
     }
+    if self.nodeCount != 0 {
+      try visitor.visitSingularInt32Field(value: self.nodeCount, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2875,6 +2890,7 @@ nonisolated extension Reeve_Api_V1_OpenOffer: SwiftProtobuf.Message, SwiftProtob
     if lhs._ttl != rhs._ttl {return false}
     if lhs.gpus != rhs.gpus {return false}
     if lhs.customResources != rhs.customResources {return false}
+    if lhs.nodeCount != rhs.nodeCount {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -72,12 +72,26 @@ public enum Reeve_Api_V1_FileService: Sendable {
                 type: .serverStreaming
             )
         }
+        /// Namespace for "Exec" metadata.
+        public enum Exec: Sendable {
+            /// Request type for "Exec".
+            public typealias Input = Reeve_Api_V1_ExecRequest
+            /// Response type for "Exec".
+            public typealias Output = Reeve_Api_V1_ExecResponse
+            /// Descriptor for "Exec".
+            public static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.api.v1.FileService"),
+                method: "Exec",
+                type: .bidirectionalStreaming
+            )
+        }
         /// Descriptors for all methods in the "reeve.api.v1.FileService" service.
         public static let descriptors: [GRPCCore.MethodDescriptor] = [
             WriteUpload.descriptor,
             WriteStdin.descriptor,
             ListFiles.descriptor,
-            ReadFiles.descriptor
+            ReadFiles.descriptor,
+            Exec.descriptor
         ]
     }
 }
@@ -99,10 +113,10 @@ extension Reeve_Api_V1_FileService {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Sends files and standard input to tasks, and reads the files that tasks have written.
+    /// > Sends files and standard input to tasks, reads the files that tasks have written, and runs commands in tasks.
     /// > 
-    /// > Only the owner of a job and operators can reach its tasks. All calls are safe to repeat. If the nodes can't store
-    /// > or read the files, you get FAILED_PRECONDITION with the code `unavailable`, because another master wouldn't help.
+    /// > Only the owner of a job and operators can reach its tasks. All calls but Exec are safe to repeat. If the nodes can't
+    /// > do the work, you get FAILED_PRECONDITION with the code `unavailable`, because another master wouldn't help.
     public protocol ClientProtocol: Sendable {
         /// Call the "WriteUpload" method.
         ///
@@ -203,6 +217,32 @@ extension Reeve_Api_V1_FileService {
             options: GRPCCore.CallOptions,
             onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_ReadFilesResponse>) async throws -> Result
         ) async throws -> Result where Result: Sendable
+
+        /// Call the "Exec" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Runs a command in a running task, with the task's user, limits, variables and container. Each call is audited.
+        /// > 
+        /// > Send `start` first. The last response is `exit`. If the call breaks, the command gets SIGHUP. You get
+        /// > FAILED_PRECONDITION if the task doesn't run, or ends before the command.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Reeve_Api_V1_ExecRequest` messages.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ExecRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ExecResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func exec<Result>(
+            request: GRPCCore.StreamingClientRequest<Reeve_Api_V1_ExecRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ExecRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ExecResponse>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_ExecResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
     }
 
     /// Generated client for the "reeve.api.v1.FileService" service.
@@ -213,10 +253,10 @@ extension Reeve_Api_V1_FileService {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > Sends files and standard input to tasks, and reads the files that tasks have written.
+    /// > Sends files and standard input to tasks, reads the files that tasks have written, and runs commands in tasks.
     /// > 
-    /// > Only the owner of a job and operators can reach its tasks. All calls are safe to repeat. If the nodes can't store
-    /// > or read the files, you get FAILED_PRECONDITION with the code `unavailable`, because another master wouldn't help.
+    /// > Only the owner of a job and operators can reach its tasks. All calls but Exec are safe to repeat. If the nodes can't
+    /// > do the work, you get FAILED_PRECONDITION with the code `unavailable`, because another master wouldn't help.
     public struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
         private let client: GRPCCore.GRPCClient<Transport>
 
@@ -367,6 +407,41 @@ extension Reeve_Api_V1_FileService {
                 onResponse: handleResponse
             )
         }
+
+        /// Call the "Exec" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Runs a command in a running task, with the task's user, limits, variables and container. Each call is audited.
+        /// > 
+        /// > Send `start` first. The last response is `exit`. If the call breaks, the command gets SIGHUP. You get
+        /// > FAILED_PRECONDITION if the task doesn't run, or ends before the command.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Reeve_Api_V1_ExecRequest` messages.
+        ///   - serializer: A serializer for `Reeve_Api_V1_ExecRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_Api_V1_ExecResponse` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        public func exec<Result>(
+            request: GRPCCore.StreamingClientRequest<Reeve_Api_V1_ExecRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_Api_V1_ExecRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_Api_V1_ExecResponse>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_ExecResponse>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.bidirectionalStreaming(
+                request: request,
+                descriptor: Reeve_Api_V1_FileService.Method.Exec.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
     }
 }
 
@@ -488,6 +563,36 @@ extension Reeve_Api_V1_FileService.ClientProtocol {
             request: request,
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ReadFilesRequest>(),
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ReadFilesResponse>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Exec" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Runs a command in a running task, with the task's user, limits, variables and container. Each call is audited.
+    /// > 
+    /// > Send `start` first. The last response is `exit`. If the call breaks, the command gets SIGHUP. You get
+    /// > FAILED_PRECONDITION if the task doesn't run, or ends before the command.
+    ///
+    /// - Parameters:
+    ///   - request: A streaming request producing `Reeve_Api_V1_ExecRequest` messages.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func exec<Result>(
+        request: GRPCCore.StreamingClientRequest<Reeve_Api_V1_ExecRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_ExecResponse>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.exec(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_Api_V1_ExecRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_Api_V1_ExecResponse>(),
             options: options,
             onResponse: handleResponse
         )
@@ -627,6 +732,41 @@ extension Reeve_Api_V1_FileService.ClientProtocol {
             metadata: metadata
         )
         return try await self.readFiles(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
+    /// Call the "Exec" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Runs a command in a running task, with the task's user, limits, variables and container. Each call is audited.
+    /// > 
+    /// > Send `start` first. The last response is `exit`. If the call breaks, the command gets SIGHUP. You get
+    /// > FAILED_PRECONDITION if the task doesn't run, or ends before the command.
+    ///
+    /// - Parameters:
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - producer: A closure producing request messages to send to the server. Returning
+    ///       from the closure closes the request stream.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    public func exec<Result>(
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        requestProducer producer: @Sendable @escaping (GRPCCore.RPCWriter<Reeve_Api_V1_ExecRequest>) async throws -> Void,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_Api_V1_ExecResponse>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.StreamingClientRequest<Reeve_Api_V1_ExecRequest>(
+            metadata: metadata,
+            producer: producer
+        )
+        return try await self.exec(
             request: request,
             options: options,
             onResponse: handleResponse

@@ -311,6 +311,235 @@ public nonisolated struct Reeve_Api_V1_ReadFilesResponse: Sendable {
   public init() {}
 }
 
+/// One message to FileService.Exec. The end of these messages also ends standard input.
+public nonisolated struct Reeve_Api_V1_ExecRequest: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The content of the message.
+  public var message: Reeve_Api_V1_ExecRequest.OneOf_Message? = nil
+
+  /// The first message.
+  public var start: Reeve_Api_V1_ExecStart {
+    get {
+      if case .start(let v)? = message {return v}
+      return Reeve_Api_V1_ExecStart()
+    }
+    set {message = .start(newValue)}
+  }
+
+  /// The next bytes of standard input, at most 64 KiB. Send at most 256 KiB beyond those that `stdin_taken_bytes` has
+  /// confirmed. Otherwise, later messages wait until the command reads.
+  public var stdin: Data {
+    get {
+      if case .stdin(let v)? = message {return v}
+      return Data()
+    }
+    set {message = .stdin(newValue)}
+  }
+
+  /// Must be true. Ends standard input. A terminal gets its character for that, usually Ctrl-D.
+  public var closeStdin: Bool {
+    get {
+      if case .closeStdin(let v)? = message {return v}
+      return false
+    }
+    set {message = .closeStdin(newValue)}
+  }
+
+  /// The new size of the terminal.
+  public var resize: Reeve_Api_V1_TerminalSize {
+    get {
+      if case .resize(let v)? = message {return v}
+      return Reeve_Api_V1_TerminalSize()
+    }
+    set {message = .resize(newValue)}
+  }
+
+  /// The number of a signal for the command's process group, from 1 to 64.
+  public var signal: Int32 {
+    get {
+      if case .signal(let v)? = message {return v}
+      return 0
+    }
+    set {message = .signal(newValue)}
+  }
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  /// Required. The content of the message.
+  public nonisolated enum OneOf_Message: Equatable, Sendable {
+    /// The first message.
+    case start(Reeve_Api_V1_ExecStart)
+    /// The next bytes of standard input, at most 64 KiB. Send at most 256 KiB beyond those that `stdin_taken_bytes` has
+    /// confirmed. Otherwise, later messages wait until the command reads.
+    case stdin(Data)
+    /// Must be true. Ends standard input. A terminal gets its character for that, usually Ctrl-D.
+    case closeStdin(Bool)
+    /// The new size of the terminal.
+    case resize(Reeve_Api_V1_TerminalSize)
+    /// The number of a signal for the command's process group, from 1 to 64.
+    case signal(Int32)
+
+  }
+
+  public init() {}
+}
+
+/// The task and the command of FileService.Exec.
+public nonisolated struct Reeve_Api_V1_ExecStart: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Required. The ID of the job.
+  public var jobID: String = String()
+
+  /// Required. The ID of one task.
+  public var taskID: String = String()
+
+  /// The attempt that must be running, such as "1.17". Default: any attempt.
+  public var attemptID: String = String()
+
+  /// For a task on several nodes: the node, counted from 0. Default: 0.
+  public var nodeRank: Int32 = 0
+
+  /// The program and its arguments, at most 128 KiB in all. Required, unless you set `attach`.
+  public var command: [String] = []
+
+  /// Runs the command in a terminal of this size. All output then arrives as `stdout`. Default: no terminal.
+  public var terminal: Reeve_Api_V1_TerminalSize {
+    get {_terminal ?? Reeve_Api_V1_TerminalSize()}
+    set {_terminal = newValue}
+  }
+  /// Returns true if `terminal` has been explicitly set.
+  public var hasTerminal: Bool {self._terminal != nil}
+  /// Clears the value of `terminal`. Subsequent reads from it will return its default value.
+  public mutating func clearTerminal() {self._terminal = nil}
+
+  /// With `terminal`: the value of the variable TERM, at most 256 bytes. Default: that of the task.
+  public var terminalType: String = String()
+
+  /// If true, you take over the terminal of a task from `reeve run --pty`. It needs `terminal`, and no `command`. If the
+  /// call breaks, you have 60 seconds to attach again.
+  public var attach: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _terminal: Reeve_Api_V1_TerminalSize? = nil
+}
+
+/// The size of a terminal.
+public nonisolated struct Reeve_Api_V1_TerminalSize: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The number of lines, at most 65,535. Default: 0, which means unknown.
+  public var rows: Int32 = 0
+
+  /// The number of characters in a line, at most 65,535. Default: 0, which means unknown.
+  public var columns: Int32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// One message of FileService.Exec.
+public nonisolated struct Reeve_Api_V1_ExecResponse: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The content of the message.
+  public var message: Reeve_Api_V1_ExecResponse.OneOf_Message? = nil
+
+  /// The first message. It is true, and says that the node has accepted the command.
+  public var started: Bool {
+    get {
+      if case .started(let v)? = message {return v}
+      return false
+    }
+    set {message = .started(newValue)}
+  }
+
+  /// The next bytes of standard output, or of the terminal.
+  public var stdout: Data {
+    get {
+      if case .stdout(let v)? = message {return v}
+      return Data()
+    }
+    set {message = .stdout(newValue)}
+  }
+
+  /// The next bytes of standard error.
+  public var stderr: Data {
+    get {
+      if case .stderr(let v)? = message {return v}
+      return Data()
+    }
+    set {message = .stderr(newValue)}
+  }
+
+  /// The number of further bytes of standard input that have left the node's buffer.
+  public var stdinTakenBytes: Int32 {
+    get {
+      if case .stdinTakenBytes(let v)? = message {return v}
+      return 0
+    }
+    set {message = .stdinTakenBytes(newValue)}
+  }
+
+  /// The last message.
+  public var exit: Reeve_Api_V1_ExecExit {
+    get {
+      if case .exit(let v)? = message {return v}
+      return Reeve_Api_V1_ExecExit()
+    }
+    set {message = .exit(newValue)}
+  }
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  /// The content of the message.
+  public nonisolated enum OneOf_Message: Equatable, Sendable {
+    /// The first message. It is true, and says that the node has accepted the command.
+    case started(Bool)
+    /// The next bytes of standard output, or of the terminal.
+    case stdout(Data)
+    /// The next bytes of standard error.
+    case stderr(Data)
+    /// The number of further bytes of standard input that have left the node's buffer.
+    case stdinTakenBytes(Int32)
+    /// The last message.
+    case exit(Reeve_Api_V1_ExecExit)
+
+  }
+
+  public init() {}
+}
+
+/// The end of a command of FileService.Exec.
+public nonisolated struct Reeve_Api_V1_ExecExit: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The exit code, or 128 plus `signal`. It is 127 if the program is missing, and 126 if it can't be started.
+  public var exitCode: Int32 = 0
+
+  /// The signal that has ended the command. 0: none.
+  public var signal: Int32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "reeve.api.v1"
@@ -738,6 +967,346 @@ nonisolated extension Reeve_Api_V1_ReadFilesResponse: SwiftProtobuf.Message, Swi
     if lhs.data != rhs.data {return false}
     if lhs.last != rhs.last {return false}
     if lhs.problem != rhs.problem {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ExecRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ExecRequest"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}start\0\u{1}stdin\0\u{3}close_stdin\0\u{1}resize\0\u{1}signal\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: Reeve_Api_V1_ExecStart?
+        var hadOneofValue = false
+        if let current = self.message {
+          hadOneofValue = true
+          if case .start(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.message = .start(v)
+        }
+      }()
+      case 2: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.message != nil {try decoder.handleConflictingOneOf()}
+          self.message = .stdin(v)
+        }
+      }()
+      case 3: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.message != nil {try decoder.handleConflictingOneOf()}
+          self.message = .closeStdin(v)
+        }
+      }()
+      case 4: try {
+        var v: Reeve_Api_V1_TerminalSize?
+        var hadOneofValue = false
+        if let current = self.message {
+          hadOneofValue = true
+          if case .resize(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.message = .resize(v)
+        }
+      }()
+      case 5: try {
+        var v: Int32?
+        try decoder.decodeSingularInt32Field(value: &v)
+        if let v = v {
+          if self.message != nil {try decoder.handleConflictingOneOf()}
+          self.message = .signal(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.message {
+    case .start?: try {
+      guard case .start(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    }()
+    case .stdin?: try {
+      guard case .stdin(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
+    }()
+    case .closeStdin?: try {
+      guard case .closeStdin(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+    }()
+    case .resize?: try {
+      guard case .resize(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
+    case .signal?: try {
+      guard case .signal(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularInt32Field(value: v, fieldNumber: 5)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ExecRequest, rhs: Reeve_Api_V1_ExecRequest) -> Bool {
+    if lhs.message != rhs.message {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ExecStart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ExecStart"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}attempt_id\0\u{3}node_rank\0\u{1}command\0\u{1}terminal\0\u{3}terminal_type\0\u{1}attach\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.jobID) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.attemptID) }()
+      case 4: try { try decoder.decodeSingularInt32Field(value: &self.nodeRank) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.command) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._terminal) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.terminalType) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.attach) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.jobID.isEmpty {
+      try visitor.visitSingularStringField(value: self.jobID, fieldNumber: 1)
+    }
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 2)
+    }
+    if !self.attemptID.isEmpty {
+      try visitor.visitSingularStringField(value: self.attemptID, fieldNumber: 3)
+    }
+    if self.nodeRank != 0 {
+      try visitor.visitSingularInt32Field(value: self.nodeRank, fieldNumber: 4)
+    }
+    if !self.command.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.command, fieldNumber: 5)
+    }
+    try { if let v = self._terminal {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    if !self.terminalType.isEmpty {
+      try visitor.visitSingularStringField(value: self.terminalType, fieldNumber: 7)
+    }
+    if self.attach != false {
+      try visitor.visitSingularBoolField(value: self.attach, fieldNumber: 8)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ExecStart, rhs: Reeve_Api_V1_ExecStart) -> Bool {
+    if lhs.jobID != rhs.jobID {return false}
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs.attemptID != rhs.attemptID {return false}
+    if lhs.nodeRank != rhs.nodeRank {return false}
+    if lhs.command != rhs.command {return false}
+    if lhs._terminal != rhs._terminal {return false}
+    if lhs.terminalType != rhs.terminalType {return false}
+    if lhs.attach != rhs.attach {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_TerminalSize: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".TerminalSize"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}rows\0\u{1}columns\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt32Field(value: &self.rows) }()
+      case 2: try { try decoder.decodeSingularInt32Field(value: &self.columns) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.rows != 0 {
+      try visitor.visitSingularInt32Field(value: self.rows, fieldNumber: 1)
+    }
+    if self.columns != 0 {
+      try visitor.visitSingularInt32Field(value: self.columns, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_TerminalSize, rhs: Reeve_Api_V1_TerminalSize) -> Bool {
+    if lhs.rows != rhs.rows {return false}
+    if lhs.columns != rhs.columns {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ExecResponse: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ExecResponse"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}started\0\u{1}stdout\0\u{1}stderr\0\u{3}stdin_taken_bytes\0\u{1}exit\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: Bool?
+        try decoder.decodeSingularBoolField(value: &v)
+        if let v = v {
+          if self.message != nil {try decoder.handleConflictingOneOf()}
+          self.message = .started(v)
+        }
+      }()
+      case 2: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.message != nil {try decoder.handleConflictingOneOf()}
+          self.message = .stdout(v)
+        }
+      }()
+      case 3: try {
+        var v: Data?
+        try decoder.decodeSingularBytesField(value: &v)
+        if let v = v {
+          if self.message != nil {try decoder.handleConflictingOneOf()}
+          self.message = .stderr(v)
+        }
+      }()
+      case 4: try {
+        var v: Int32?
+        try decoder.decodeSingularInt32Field(value: &v)
+        if let v = v {
+          if self.message != nil {try decoder.handleConflictingOneOf()}
+          self.message = .stdinTakenBytes(v)
+        }
+      }()
+      case 5: try {
+        var v: Reeve_Api_V1_ExecExit?
+        var hadOneofValue = false
+        if let current = self.message {
+          hadOneofValue = true
+          if case .exit(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.message = .exit(v)
+        }
+      }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.message {
+    case .started?: try {
+      guard case .started(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularBoolField(value: v, fieldNumber: 1)
+    }()
+    case .stdout?: try {
+      guard case .stdout(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 2)
+    }()
+    case .stderr?: try {
+      guard case .stderr(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularBytesField(value: v, fieldNumber: 3)
+    }()
+    case .stdinTakenBytes?: try {
+      guard case .stdinTakenBytes(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularInt32Field(value: v, fieldNumber: 4)
+    }()
+    case .exit?: try {
+      guard case .exit(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
+    case nil: break
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ExecResponse, rhs: Reeve_Api_V1_ExecResponse) -> Bool {
+    if lhs.message != rhs.message {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_ExecExit: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ExecExit"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}exit_code\0\u{1}signal\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularInt32Field(value: &self.exitCode) }()
+      case 2: try { try decoder.decodeSingularInt32Field(value: &self.signal) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.exitCode != 0 {
+      try visitor.visitSingularInt32Field(value: self.exitCode, fieldNumber: 1)
+    }
+    if self.signal != 0 {
+      try visitor.visitSingularInt32Field(value: self.signal, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_ExecExit, rhs: Reeve_Api_V1_ExecExit) -> Bool {
+    if lhs.exitCode != rhs.exitCode {return false}
+    if lhs.signal != rhs.signal {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -529,74 +529,119 @@ public nonisolated struct Reeve_Api_V1_SetDemand: Sendable {
 }
 
 /// A number of slices of one size. A slice is a piece of one node, and holds one or more tasks.
-public nonisolated struct Reeve_Api_V1_Demand: Sendable {
+public nonisolated struct Reeve_Api_V1_Demand: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Your number for this demand, which its offers repeat. Each demand needs another one.
-  public var key: UInt32 = 0
+  public var key: UInt32 {
+    get {_storage._key}
+    set {_uniqueStorage()._key = newValue}
+  }
 
   /// Required. The size of one slice, with at least 0.001 CPUs. The memory is 0, or at least 1 MiB.
   public var resources: Reeve_Api_V1_Resources {
-    get {_resources ?? Reeve_Api_V1_Resources()}
-    set {_resources = newValue}
+    get {_storage._resources ?? Reeve_Api_V1_Resources()}
+    set {_uniqueStorage()._resources = newValue}
   }
   /// Returns true if `resources` has been explicitly set.
-  public var hasResources: Bool {self._resources != nil}
+  public var hasResources: Bool {_storage._resources != nil}
   /// Clears the value of `resources`. Subsequent reads from it will return its default value.
-  public mutating func clearResources() {self._resources = nil}
+  public mutating func clearResources() {_uniqueStorage()._resources = nil}
 
   /// The number of slices, 0 or more. Your open offers have at most 16,384 slices together, and 1,024 pinned ones.
-  public var count: Int32 = 0
+  public var count: Int32 {
+    get {_storage._count}
+    set {_uniqueStorage()._count = newValue}
+  }
 
   /// Conditions that the node must meet, at most 16. The tasks in these slices inherit them.
-  public var constraints: [Reeve_Api_V1_Constraint] = []
+  public var constraints: [Reeve_Api_V1_Constraint] {
+    get {_storage._constraints}
+    set {_uniqueStorage()._constraints = newValue}
+  }
 
   /// The names of at most 64 racks that you prefer. Empty: no preference.
-  public var preferredRacks: [String] = []
+  public var preferredRacks: [String] {
+    get {_storage._preferredRacks}
+    set {_uniqueStorage()._preferredRacks = newValue}
+  }
 
   /// How long you get only offers of `preferred_racks`, or of nodes with `inputs`, up to 3,650 days. Default: 0.
   public var preferenceTimeout: SwiftProtobuf.Google_Protobuf_Duration {
-    get {_preferenceTimeout ?? SwiftProtobuf.Google_Protobuf_Duration()}
-    set {_preferenceTimeout = newValue}
+    get {_storage._preferenceTimeout ?? SwiftProtobuf.Google_Protobuf_Duration()}
+    set {_uniqueStorage()._preferenceTimeout = newValue}
   }
   /// Returns true if `preferenceTimeout` has been explicitly set.
-  public var hasPreferenceTimeout: Bool {self._preferenceTimeout != nil}
+  public var hasPreferenceTimeout: Bool {_storage._preferenceTimeout != nil}
   /// Clears the value of `preferenceTimeout`. Subsequent reads from it will return its default value.
-  public mutating func clearPreferenceTimeout() {self._preferenceTimeout = nil}
+  public mutating func clearPreferenceTimeout() {_uniqueStorage()._preferenceTimeout = nil}
 
   /// If true, each offer names its node. If false, the rack scheduler chooses the node later, which is faster.
-  public var pinned: Bool = false
+  public var pinned: Bool {
+    get {_storage._pinned}
+    set {_uniqueStorage()._pinned = newValue}
+  }
 
   /// The GPUs of one slice: a whole number, or a fraction of one GPU in steps of 0.001. Default: 0.
-  public var gpus: Double = 0
+  public var gpus: Double {
+    get {_storage._gpus}
+    set {_uniqueStorage()._gpus = newValue}
+  }
 
   /// The other custom resources of one slice, such as {"port": 2}. At most 16 kinds, each 1 to 1,000,000.
   /// Nodes have ports only if their agent has `--resource port=[20000-20099]`. The agent chooses the numbers, and the
   /// task finds them in a variable such as REEVE_PORT.
-  public var customResources: Dictionary<String,Int64> = [:]
+  public var customResources: Dictionary<String,Int64> {
+    get {_storage._customResources}
+    set {_uniqueStorage()._customResources = newValue}
+  }
 
   /// Files that the tasks will read, as in `TaskSpec.inputs` but without placeholders. At most 64.
   /// The nodes with most of their bytes are offered first, and the slices are pinned. Tasks still list their own inputs.
-  public var inputs: [String] = []
+  public var inputs: [String] {
+    get {_storage._inputs}
+    set {_uniqueStorage()._inputs = newValue}
+  }
 
   /// The `image` that the tasks will have, so that you get only nodes that can run it. Default: none.
-  public var image: String = String()
+  public var image: String {
+    get {_storage._image}
+    set {_uniqueStorage()._image = newValue}
+  }
 
   /// The `driver` that the tasks will have, so that you get only nodes that have it. Default: none.
-  public var driver: String = String()
+  public var driver: String {
+    get {_storage._driver}
+    set {_uniqueStorage()._driver = newValue}
+  }
 
   /// If true, a slice that fits on no node and in no pool waits for a new node. By default, the request fails with the
   /// code `exceeds-largest-node` or `no-matching-node`, and the message names the cause. Each `set_demand` checks this.
-  public var allowPending: Bool = false
+  public var allowPending: Bool {
+    get {_storage._allowPending}
+    set {_uniqueStorage()._allowPending = newValue}
+  }
+
+  /// The number of nodes of one slice, at most 4,096. Resources and constraints apply to each of them. An offer has
+  /// one such slice, and you accept it with one task, which runs on all its nodes. Default, or 0: one node.
+  public var nodes: Int32 {
+    get {_storage._nodes}
+    set {_uniqueStorage()._nodes = newValue}
+  }
+
+  /// If true, all nodes of a slice are in one rack. By default, they are in as few racks as possible.
+  public var sameRack: Bool {
+    get {_storage._sameRack}
+    set {_uniqueStorage()._sameRack = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _resources: Reeve_Api_V1_Resources? = nil
-  fileprivate var _preferenceTimeout: SwiftProtobuf.Google_Protobuf_Duration? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// New offers.
@@ -668,6 +713,10 @@ public nonisolated struct Reeve_Api_V1_Offer: Sendable {
   /// The host name or IP address at which the cluster reaches `node`, without a port. Empty without `node`.
   public var host: String = String()
 
+  /// The names of the nodes of a slice on several nodes, by node rank. The other fields describe the first one.
+  /// Empty: each slice has one node.
+  public var nodes: [String] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -692,7 +741,7 @@ public nonisolated struct Reeve_Api_V1_AcceptOffers: Sendable {
   /// this framework. They start at once in their slices, so they can't have `dependencies`, `begin_time`, `constraints`,
   /// `max_memory_bytes`, `array.max_parallel` or rules for their placement. All other settings work as in a job.
   ///
-  /// Each of `cpus`, `memory_bytes`, `disk_bytes`, `gpus` and `custom_resources` defaults to the value of one slice.
+  /// Each of `cpus`, `memory_bytes`, `disk_bytes`, `gpus`, `custom_resources` and `nodes` defaults to that of one slice.
   /// The offers must then agree in that value. The memory is a limit, unless it is 0.
   /// A fraction of a GPU needs a slice with at most one GPU. The tasks can have at most 1,024 different sizes.
   public var tasks: [Reeve_Api_V1_TaskSpec] = []
@@ -1659,93 +1708,167 @@ nonisolated extension Reeve_Api_V1_SetDemand: SwiftProtobuf.Message, SwiftProtob
 
 nonisolated extension Reeve_Api_V1_Demand: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Demand"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}resources\0\u{1}count\0\u{1}constraints\0\u{3}preferred_racks\0\u{3}preference_timeout\0\u{1}pinned\0\u{1}gpus\0\u{3}custom_resources\0\u{1}inputs\0\u{1}image\0\u{1}driver\0\u{3}allow_pending\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}key\0\u{1}resources\0\u{1}count\0\u{1}constraints\0\u{3}preferred_racks\0\u{3}preference_timeout\0\u{1}pinned\0\u{1}gpus\0\u{3}custom_resources\0\u{1}inputs\0\u{1}image\0\u{1}driver\0\u{3}allow_pending\0\u{1}nodes\0\u{3}same_rack\0")
+
+  fileprivate class _StorageClass {
+    var _key: UInt32 = 0
+    var _resources: Reeve_Api_V1_Resources? = nil
+    var _count: Int32 = 0
+    var _constraints: [Reeve_Api_V1_Constraint] = []
+    var _preferredRacks: [String] = []
+    var _preferenceTimeout: SwiftProtobuf.Google_Protobuf_Duration? = nil
+    var _pinned: Bool = false
+    var _gpus: Double = 0
+    var _customResources: Dictionary<String,Int64> = [:]
+    var _inputs: [String] = []
+    var _image: String = String()
+    var _driver: String = String()
+    var _allowPending: Bool = false
+    var _nodes: Int32 = 0
+    var _sameRack: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _key = source._key
+      _resources = source._resources
+      _count = source._count
+      _constraints = source._constraints
+      _preferredRacks = source._preferredRacks
+      _preferenceTimeout = source._preferenceTimeout
+      _pinned = source._pinned
+      _gpus = source._gpus
+      _customResources = source._customResources
+      _inputs = source._inputs
+      _image = source._image
+      _driver = source._driver
+      _allowPending = source._allowPending
+      _nodes = source._nodes
+      _sameRack = source._sameRack
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.key) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._resources) }()
-      case 3: try { try decoder.decodeSingularInt32Field(value: &self.count) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.constraints) }()
-      case 5: try { try decoder.decodeRepeatedStringField(value: &self.preferredRacks) }()
-      case 6: try { try decoder.decodeSingularMessageField(value: &self._preferenceTimeout) }()
-      case 7: try { try decoder.decodeSingularBoolField(value: &self.pinned) }()
-      case 8: try { try decoder.decodeSingularDoubleField(value: &self.gpus) }()
-      case 9: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &self.customResources) }()
-      case 10: try { try decoder.decodeRepeatedStringField(value: &self.inputs) }()
-      case 11: try { try decoder.decodeSingularStringField(value: &self.image) }()
-      case 12: try { try decoder.decodeSingularStringField(value: &self.driver) }()
-      case 13: try { try decoder.decodeSingularBoolField(value: &self.allowPending) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._key) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._resources) }()
+        case 3: try { try decoder.decodeSingularInt32Field(value: &_storage._count) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._constraints) }()
+        case 5: try { try decoder.decodeRepeatedStringField(value: &_storage._preferredRacks) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._preferenceTimeout) }()
+        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._pinned) }()
+        case 8: try { try decoder.decodeSingularDoubleField(value: &_storage._gpus) }()
+        case 9: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &_storage._customResources) }()
+        case 10: try { try decoder.decodeRepeatedStringField(value: &_storage._inputs) }()
+        case 11: try { try decoder.decodeSingularStringField(value: &_storage._image) }()
+        case 12: try { try decoder.decodeSingularStringField(value: &_storage._driver) }()
+        case 13: try { try decoder.decodeSingularBoolField(value: &_storage._allowPending) }()
+        case 14: try { try decoder.decodeSingularInt32Field(value: &_storage._nodes) }()
+        case 15: try { try decoder.decodeSingularBoolField(value: &_storage._sameRack) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.key != 0 {
-      try visitor.visitSingularUInt32Field(value: self.key, fieldNumber: 1)
-    }
-    try { if let v = self._resources {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if self.count != 0 {
-      try visitor.visitSingularInt32Field(value: self.count, fieldNumber: 3)
-    }
-    if !self.constraints.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.constraints, fieldNumber: 4)
-    }
-    if !self.preferredRacks.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.preferredRacks, fieldNumber: 5)
-    }
-    try { if let v = self._preferenceTimeout {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    } }()
-    if self.pinned != false {
-      try visitor.visitSingularBoolField(value: self.pinned, fieldNumber: 7)
-    }
-    if self.gpus.bitPattern != 0 {
-      try visitor.visitSingularDoubleField(value: self.gpus, fieldNumber: 8)
-    }
-    if !self.customResources.isEmpty {
-      try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: self.customResources, fieldNumber: 9)
-    }
-    if !self.inputs.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.inputs, fieldNumber: 10)
-    }
-    if !self.image.isEmpty {
-      try visitor.visitSingularStringField(value: self.image, fieldNumber: 11)
-    }
-    if !self.driver.isEmpty {
-      try visitor.visitSingularStringField(value: self.driver, fieldNumber: 12)
-    }
-    if self.allowPending != false {
-      try visitor.visitSingularBoolField(value: self.allowPending, fieldNumber: 13)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._key != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._key, fieldNumber: 1)
+      }
+      try { if let v = _storage._resources {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._count != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._count, fieldNumber: 3)
+      }
+      if !_storage._constraints.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._constraints, fieldNumber: 4)
+      }
+      if !_storage._preferredRacks.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._preferredRacks, fieldNumber: 5)
+      }
+      try { if let v = _storage._preferenceTimeout {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if _storage._pinned != false {
+        try visitor.visitSingularBoolField(value: _storage._pinned, fieldNumber: 7)
+      }
+      if _storage._gpus.bitPattern != 0 {
+        try visitor.visitSingularDoubleField(value: _storage._gpus, fieldNumber: 8)
+      }
+      if !_storage._customResources.isEmpty {
+        try visitor.visitMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: _storage._customResources, fieldNumber: 9)
+      }
+      if !_storage._inputs.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._inputs, fieldNumber: 10)
+      }
+      if !_storage._image.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._image, fieldNumber: 11)
+      }
+      if !_storage._driver.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._driver, fieldNumber: 12)
+      }
+      if _storage._allowPending != false {
+        try visitor.visitSingularBoolField(value: _storage._allowPending, fieldNumber: 13)
+      }
+      if _storage._nodes != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._nodes, fieldNumber: 14)
+      }
+      if _storage._sameRack != false {
+        try visitor.visitSingularBoolField(value: _storage._sameRack, fieldNumber: 15)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_Demand, rhs: Reeve_Api_V1_Demand) -> Bool {
-    if lhs.key != rhs.key {return false}
-    if lhs._resources != rhs._resources {return false}
-    if lhs.count != rhs.count {return false}
-    if lhs.constraints != rhs.constraints {return false}
-    if lhs.preferredRacks != rhs.preferredRacks {return false}
-    if lhs._preferenceTimeout != rhs._preferenceTimeout {return false}
-    if lhs.pinned != rhs.pinned {return false}
-    if lhs.gpus != rhs.gpus {return false}
-    if lhs.customResources != rhs.customResources {return false}
-    if lhs.inputs != rhs.inputs {return false}
-    if lhs.image != rhs.image {return false}
-    if lhs.driver != rhs.driver {return false}
-    if lhs.allowPending != rhs.allowPending {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._key != rhs_storage._key {return false}
+        if _storage._resources != rhs_storage._resources {return false}
+        if _storage._count != rhs_storage._count {return false}
+        if _storage._constraints != rhs_storage._constraints {return false}
+        if _storage._preferredRacks != rhs_storage._preferredRacks {return false}
+        if _storage._preferenceTimeout != rhs_storage._preferenceTimeout {return false}
+        if _storage._pinned != rhs_storage._pinned {return false}
+        if _storage._gpus != rhs_storage._gpus {return false}
+        if _storage._customResources != rhs_storage._customResources {return false}
+        if _storage._inputs != rhs_storage._inputs {return false}
+        if _storage._image != rhs_storage._image {return false}
+        if _storage._driver != rhs_storage._driver {return false}
+        if _storage._allowPending != rhs_storage._allowPending {return false}
+        if _storage._nodes != rhs_storage._nodes {return false}
+        if _storage._sameRack != rhs_storage._sameRack {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1783,7 +1906,7 @@ nonisolated extension Reeve_Api_V1_Offers: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_Api_V1_Offer: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Offer"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}offer_id\0\u{3}demand_key\0\u{1}resources\0\u{1}count\0\u{1}rack\0\u{1}node\0\u{1}ttl\0\u{1}gpus\0\u{3}custom_resources\0\u{1}attributes\0\u{1}host\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}offer_id\0\u{3}demand_key\0\u{1}resources\0\u{1}count\0\u{1}rack\0\u{1}node\0\u{1}ttl\0\u{1}gpus\0\u{3}custom_resources\0\u{1}attributes\0\u{1}host\0\u{1}nodes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1802,6 +1925,7 @@ nonisolated extension Reeve_Api_V1_Offer: SwiftProtobuf.Message, SwiftProtobuf._
       case 9: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &self.customResources) }()
       case 10: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufString>.self, value: &self.attributes) }()
       case 11: try { try decoder.decodeSingularStringField(value: &self.host) }()
+      case 12: try { try decoder.decodeRepeatedStringField(value: &self.nodes) }()
       default: break
       }
     }
@@ -1845,6 +1969,9 @@ nonisolated extension Reeve_Api_V1_Offer: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.host.isEmpty {
       try visitor.visitSingularStringField(value: self.host, fieldNumber: 11)
     }
+    if !self.nodes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.nodes, fieldNumber: 12)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1860,6 +1987,7 @@ nonisolated extension Reeve_Api_V1_Offer: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.customResources != rhs.customResources {return false}
     if lhs.attributes != rhs.attributes {return false}
     if lhs.host != rhs.host {return false}
+    if lhs.nodes != rhs.nodes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -683,6 +683,38 @@ public nonisolated struct Reeve_Api_V1_TaskSpec: @unchecked Sendable {
   /// Clears the value of `gpus`. Subsequent reads from it will return its default value.
   public mutating func clearGpus() {_uniqueStorage()._gpus = nil}
 
+  /// The number of nodes on which the task runs at once, 1 to 4,096. Resources and constraints apply to each of
+  /// them. The task starts on all or none, in as few racks as possible. Default: 1.
+  public var nodes: Int32 {
+    get {_storage._nodes ?? 0}
+    set {_uniqueStorage()._nodes = newValue}
+  }
+  /// Returns true if `nodes` has been explicitly set.
+  public var hasNodes: Bool {_storage._nodes != nil}
+  /// Clears the value of `nodes`. Subsequent reads from it will return its default value.
+  public mutating func clearNodes() {_uniqueStorage()._nodes = nil}
+
+  /// If true, the task waits until one rack has all of its nodes. Default: false.
+  public var sameRack: Bool {
+    get {_storage._sameRack ?? false}
+    set {_uniqueStorage()._sameRack = newValue}
+  }
+  /// Returns true if `sameRack` has been explicitly set.
+  public var hasSameRack: Bool {_storage._sameRack != nil}
+  /// Clears the value of `sameRack`. Subsequent reads from it will return its default value.
+  public mutating func clearSameRack() {_uniqueStorage()._sameRack = nil}
+
+  /// The number of ranks (copies of the command) on each node, at most 1,024. Each line of their output begins
+  /// with the rank, as in "3: ". Default, or 0: the command runs once, on the first node.
+  public var perNode: Int32 {
+    get {_storage._perNode ?? 0}
+    set {_uniqueStorage()._perNode = newValue}
+  }
+  /// Returns true if `perNode` has been explicitly set.
+  public var hasPerNode: Bool {_storage._perNode != nil}
+  /// Clears the value of `perNode`. Subsequent reads from it will return its default value.
+  public mutating func clearPerNode() {_uniqueStorage()._perNode = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1357,7 +1389,7 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{1}umask\0\u{3}stream_stdin\0\u{1}uploads\0\u{2}\u{11}secrets\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}command\0\u{3}shell_command\0\u{1}array\0\u{1}dependencies\0\u{1}cpus\0\u{3}memory_bytes\0\u{3}max_memory_bytes\0\u{3}disk_bytes\0\u{3}custom_resources\0\u{3}time_limit\0\u{1}warning\0\u{3}grace_period\0\u{1}deadline\0\u{3}begin_time\0\u{1}priority\0\u{1}retry\0\u{3}on_node_loss\0\u{1}env\0\u{3}inherited_env\0\u{1}directory\0\u{1}stdin\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}append_output\0\u{1}inputs\0\u{1}outputs\0\u{1}checkpoint\0\u{1}labels\0\u{1}constraints\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{1}image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{1}umask\0\u{3}stream_stdin\0\u{1}uploads\0\u{2}\u{7}nodes\0\u{3}same_rack\0\u{3}per_node\0\u{2}\u{8}secrets\0")
 
   fileprivate class _StorageClass {
     var _taskID: String = String()
@@ -1404,6 +1436,9 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
     var _network: Reeve_Api_V1_NetworkMode = .unspecified
     var _pull: Reeve_Api_V1_PullPolicy = .unspecified
     var _gpus: Double? = nil
+    var _nodes: Int32? = nil
+    var _sameRack: Bool? = nil
+    var _perNode: Int32? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1458,6 +1493,9 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       _network = source._network
       _pull = source._pull
       _gpus = source._gpus
+      _nodes = source._nodes
+      _sameRack = source._sameRack
+      _perNode = source._perNode
     }
   }
 
@@ -1519,6 +1557,9 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         case 41: try { try decoder.decodeSingularInt32Field(value: &_storage._umask) }()
         case 42: try { try decoder.decodeSingularBoolField(value: &_storage._streamStdin) }()
         case 43: try { try decoder.decodeRepeatedStringField(value: &_storage._uploads) }()
+        case 50: try { try decoder.decodeSingularInt32Field(value: &_storage._nodes) }()
+        case 51: try { try decoder.decodeSingularBoolField(value: &_storage._sameRack) }()
+        case 52: try { try decoder.decodeSingularInt32Field(value: &_storage._perNode) }()
         case 60: try { try decoder.decodeRepeatedStringField(value: &_storage._secrets) }()
         default: break
         }
@@ -1661,6 +1702,15 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._uploads.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._uploads, fieldNumber: 43)
       }
+      try { if let v = _storage._nodes {
+        try visitor.visitSingularInt32Field(value: v, fieldNumber: 50)
+      } }()
+      try { if let v = _storage._sameRack {
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 51)
+      } }()
+      try { if let v = _storage._perNode {
+        try visitor.visitSingularInt32Field(value: v, fieldNumber: 52)
+      } }()
       if !_storage._secrets.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._secrets, fieldNumber: 60)
       }
@@ -1717,6 +1767,9 @@ nonisolated extension Reeve_Api_V1_TaskSpec: SwiftProtobuf.Message, SwiftProtobu
         if _storage._network != rhs_storage._network {return false}
         if _storage._pull != rhs_storage._pull {return false}
         if _storage._gpus != rhs_storage._gpus {return false}
+        if _storage._nodes != rhs_storage._nodes {return false}
+        if _storage._sameRack != rhs_storage._sameRack {return false}
+        if _storage._perNode != rhs_storage._perNode {return false}
         return true
       }
       if !storagesAreEqual {return false}

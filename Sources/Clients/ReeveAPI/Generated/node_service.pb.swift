@@ -288,6 +288,12 @@ public nonisolated struct Reeve_Api_V1_Node: @unchecked Sendable {
     set {_uniqueStorage()._loads = newValue}
   }
 
+  /// The task on several nodes that waits for this node, as "JOB/TASK", or its framework. Empty: none.
+  public var plannedFor: String {
+    get {_storage._plannedFor}
+    set {_uniqueStorage()._plannedFor = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -812,7 +818,7 @@ nonisolated extension Reeve_Api_V1_RackState: SwiftProtobuf._ProtoNameProviding 
 
 nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Node"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}problem\0\u{1}drained\0\u{3}drain_deadline_time\0\u{3}running_task_count\0\u{1}total\0\u{1}free\0\u{1}attributes\0\u{1}address\0\u{1}usage\0\u{1}data\0\u{3}custom_resources\0\u{3}free_custom_resources\0\u{3}free_gpus\0\u{1}loads\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}rack\0\u{1}state\0\u{1}problem\0\u{1}drained\0\u{3}drain_deadline_time\0\u{3}running_task_count\0\u{1}total\0\u{1}free\0\u{1}attributes\0\u{1}address\0\u{1}usage\0\u{1}data\0\u{3}custom_resources\0\u{3}free_custom_resources\0\u{3}free_gpus\0\u{1}loads\0\u{3}planned_for\0")
 
   fileprivate class _StorageClass {
     var _name: String = String()
@@ -832,6 +838,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
     var _freeCustomResources: Dictionary<String,Int64> = [:]
     var _freeGpus: Double = 0
     var _loads: [Reeve_Api_V1_NodeLoad] = []
+    var _plannedFor: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -859,6 +866,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
       _freeCustomResources = source._freeCustomResources
       _freeGpus = source._freeGpus
       _loads = source._loads
+      _plannedFor = source._plannedFor
     }
   }
 
@@ -894,6 +902,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
         case 15: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufInt64>.self, value: &_storage._freeCustomResources) }()
         case 16: try { try decoder.decodeSingularDoubleField(value: &_storage._freeGpus) }()
         case 17: try { try decoder.decodeRepeatedMessageField(value: &_storage._loads) }()
+        case 18: try { try decoder.decodeSingularStringField(value: &_storage._plannedFor) }()
         default: break
         }
       }
@@ -957,6 +966,9 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._loads.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._loads, fieldNumber: 17)
       }
+      if !_storage._plannedFor.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._plannedFor, fieldNumber: 18)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -983,6 +995,7 @@ nonisolated extension Reeve_Api_V1_Node: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._freeCustomResources != rhs_storage._freeCustomResources {return false}
         if _storage._freeGpus != rhs_storage._freeGpus {return false}
         if _storage._loads != rhs_storage._loads {return false}
+        if _storage._plannedFor != rhs_storage._plannedFor {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -545,6 +545,13 @@ public nonisolated struct Reeve_Api_V1_Task: @unchecked Sendable {
     set {_uniqueStorage()._reusedFrom = newValue}
   }
 
+  /// The number of nodes, at least 1. Each has `resources`. `node` and `rack` describe the first one. `usage` is the
+  /// sum of all, but its peak memory is that of one node.
+  public var nodeCount: Int32 {
+    get {_storage._nodeCount}
+    set {_uniqueStorage()._nodeCount = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -946,11 +953,74 @@ public nonisolated struct Reeve_Api_V1_TaskDetails: @unchecked Sendable {
     set {_uniqueStorage()._rerunMessage = newValue}
   }
 
+  /// True if all nodes of the task must be in one rack.
+  public var sameRack: Bool {
+    get {_storage._sameRack}
+    set {_uniqueStorage()._sameRack = newValue}
+  }
+
+  /// The number of ranks on each node. 0: the command runs once.
+  public var perNode: Int32 {
+    get {_storage._perNode}
+    set {_uniqueStorage()._perNode = newValue}
+  }
+
+  /// The members of the current or last attempt, by node rank. Empty: the task has one node, or is queued.
+  public var members: [Reeve_Api_V1_TaskMember] {
+    get {_storage._members}
+    set {_uniqueStorage()._members = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// The part of a task on one of its several nodes.
+public nonisolated struct Reeve_Api_V1_TaskMember: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The node, the times and the result of this part.
+  public var attempt: Reeve_Api_V1_Attempt {
+    get {_attempt ?? Reeve_Api_V1_Attempt()}
+    set {_attempt = newValue}
+  }
+  /// Returns true if `attempt` has been explicitly set.
+  public var hasAttempt: Bool {self._attempt != nil}
+  /// Clears the value of `attempt`. Subsequent reads from it will return its default value.
+  public mutating func clearAttempt() {self._attempt = nil}
+
+  /// The resources that it has used so far. Not set: unknown.
+  public var usage: Reeve_Api_V1_TaskUsage {
+    get {_usage ?? Reeve_Api_V1_TaskUsage()}
+    set {_usage = newValue}
+  }
+  /// Returns true if `usage` has been explicitly set.
+  public var hasUsage: Bool {self._usage != nil}
+  /// Clears the value of `usage`. Subsequent reads from it will return its default value.
+  public mutating func clearUsage() {self._usage = nil}
+
+  /// The last sample of its usage. Only set while it runs, and if its node answers.
+  public var liveUsage: Reeve_Api_V1_LiveUsage {
+    get {_liveUsage ?? Reeve_Api_V1_LiveUsage()}
+    set {_liveUsage = newValue}
+  }
+  /// Returns true if `liveUsage` has been explicitly set.
+  public var hasLiveUsage: Bool {self._liveUsage != nil}
+  /// Clears the value of `liveUsage`. Subsequent reads from it will return its default value.
+  public mutating func clearLiveUsage() {self._liveUsage = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _attempt: Reeve_Api_V1_Attempt? = nil
+  fileprivate var _usage: Reeve_Api_V1_TaskUsage? = nil
+  fileprivate var _liveUsage: Reeve_Api_V1_LiveUsage? = nil
 }
 
 /// One start of a task.
@@ -1127,11 +1197,23 @@ public nonisolated struct Reeve_Api_V1_Explanation: Sendable {
   /// See `TaskDetails.priority_source`.
   public var prioritySource: String = String()
 
+  /// The latest start of a task on several nodes, unless more urgent tasks come or nodes fail. Not set: the task
+  /// isn't next, or tasks without a time limit are in its way.
+  public var plannedStartTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_plannedStartTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_plannedStartTime = newValue}
+  }
+  /// Returns true if `plannedStartTime` has been explicitly set.
+  public var hasPlannedStartTime: Bool {self._plannedStartTime != nil}
+  /// Clears the value of `plannedStartTime`. Subsequent reads from it will return its default value.
+  public mutating func clearPlannedStartTime() {self._plannedStartTime = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _task: Reeve_Api_V1_Task? = nil
+  fileprivate var _plannedStartTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// A task or an open job that another task waits for.
@@ -1242,7 +1324,7 @@ nonisolated extension Reeve_Api_V1_ExplanationCode: SwiftProtobuf._ProtoNameProv
 
 nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Task"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0\u{3}awaits_node\0\u{3}array_value_preview\0\u{4}\u{6}reused_from\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{3}task_id\0\u{3}array_index\0\u{1}state\0\u{3}pending_phase\0\u{1}held\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}node\0\u{1}rack\0\u{3}attempt_id\0\u{3}attempt_count\0\u{1}priority\0\u{1}resources\0\u{1}labels\0\u{3}create_time\0\u{3}start_time\0\u{3}end_time\0\u{1}usage\0\u{1}details\0\u{3}power_cut\0\u{3}awaits_node\0\u{3}array_value_preview\0\u{4}\u{6}reused_from\0\u{3}node_count\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -1270,6 +1352,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
     var _awaitsNode: Bool = false
     var _arrayValuePreview: String = String()
     var _reusedFrom: String = String()
+    var _nodeCount: Int32 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1305,6 +1388,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       _awaitsNode = source._awaitsNode
       _arrayValuePreview = source._arrayValuePreview
       _reusedFrom = source._reusedFrom
+      _nodeCount = source._nodeCount
     }
   }
 
@@ -1348,6 +1432,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         case 23: try { try decoder.decodeSingularBoolField(value: &_storage._awaitsNode) }()
         case 24: try { try decoder.decodeSingularStringField(value: &_storage._arrayValuePreview) }()
         case 30: try { try decoder.decodeSingularStringField(value: &_storage._reusedFrom) }()
+        case 31: try { try decoder.decodeSingularInt32Field(value: &_storage._nodeCount) }()
         default: break
         }
       }
@@ -1435,6 +1520,9 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
       if !_storage._reusedFrom.isEmpty {
         try visitor.visitSingularStringField(value: _storage._reusedFrom, fieldNumber: 30)
       }
+      if _storage._nodeCount != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._nodeCount, fieldNumber: 31)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1469,6 +1557,7 @@ nonisolated extension Reeve_Api_V1_Task: SwiftProtobuf.Message, SwiftProtobuf._M
         if _storage._awaitsNode != rhs_storage._awaitsNode {return false}
         if _storage._arrayValuePreview != rhs_storage._arrayValuePreview {return false}
         if _storage._reusedFrom != rhs_storage._reusedFrom {return false}
+        if _storage._nodeCount != rhs_storage._nodeCount {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1618,7 +1707,7 @@ nonisolated extension Reeve_Api_V1_CheckpointStatus: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{2}#image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0\u{4}\u{e}rerun_message\0\u{2}\u{14}secrets\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}redacted\0\u{1}command\0\u{1}env\0\u{3}array_value\0\u{1}results\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{1}dependencies\0\u{1}attempts\0\u{1}progress\0\u{3}progress_message\0\u{3}cancelling_user\0\u{3}time_limit\0\u{3}begin_time\0\u{3}max_memory_bytes\0\u{3}custom_resources\0\u{1}constraints\0\u{1}inputs\0\u{1}outputs\0\u{3}stdout_path\0\u{3}stderr_path\0\u{3}live_usage\0\u{1}checkpoint\0\u{3}power_cut_message\0\u{2}#image\0\u{1}driver\0\u{1}mounts\0\u{1}network\0\u{1}pull\0\u{1}gpus\0\u{3}settings_only\0\u{1}placement\0\u{1}exclusive\0\u{1}apart\0\u{3}apart_by\0\u{3}append_output\0\u{3}priority_source\0\u{3}inherited_priority\0\u{3}commit_time\0\u{3}queue_time\0\u{3}failure_hint\0\u{4}\u{e}rerun_message\0\u{2}\u{14}secrets\0\u{4}\u{a}same_rack\0\u{3}per_node\0\u{1}members\0")
 
   fileprivate class _StorageClass {
     var _redacted: Bool = false
@@ -1665,6 +1754,9 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
     var _queueTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
     var _failureHint: String = String()
     var _rerunMessage: String = String()
+    var _sameRack: Bool = false
+    var _perNode: Int32 = 0
+    var _members: [Reeve_Api_V1_TaskMember] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1719,6 +1811,9 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       _queueTime = source._queueTime
       _failureHint = source._failureHint
       _rerunMessage = source._rerunMessage
+      _sameRack = source._sameRack
+      _perNode = source._perNode
+      _members = source._members
     }
   }
 
@@ -1781,6 +1876,9 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         case 76: try { try decoder.decodeSingularStringField(value: &_storage._failureHint) }()
         case 90: try { try decoder.decodeSingularStringField(value: &_storage._rerunMessage) }()
         case 110: try { try decoder.decodeRepeatedStringField(value: &_storage._secrets) }()
+        case 120: try { try decoder.decodeSingularBoolField(value: &_storage._sameRack) }()
+        case 121: try { try decoder.decodeSingularInt32Field(value: &_storage._perNode) }()
+        case 122: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
         default: break
         }
       }
@@ -1925,6 +2023,15 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
       if !_storage._secrets.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._secrets, fieldNumber: 110)
       }
+      if _storage._sameRack != false {
+        try visitor.visitSingularBoolField(value: _storage._sameRack, fieldNumber: 120)
+      }
+      if _storage._perNode != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._perNode, fieldNumber: 121)
+      }
+      if !_storage._members.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._members, fieldNumber: 122)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1978,10 +2085,57 @@ nonisolated extension Reeve_Api_V1_TaskDetails: SwiftProtobuf.Message, SwiftProt
         if _storage._queueTime != rhs_storage._queueTime {return false}
         if _storage._failureHint != rhs_storage._failureHint {return false}
         if _storage._rerunMessage != rhs_storage._rerunMessage {return false}
+        if _storage._sameRack != rhs_storage._sameRack {return false}
+        if _storage._perNode != rhs_storage._perNode {return false}
+        if _storage._members != rhs_storage._members {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_TaskMember: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".TaskMember"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempt\0\u{1}usage\0\u{3}live_usage\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._attempt) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._usage) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._liveUsage) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._attempt {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._usage {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try { if let v = self._liveUsage {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_TaskMember, rhs: Reeve_Api_V1_TaskMember) -> Bool {
+    if lhs._attempt != rhs._attempt {return false}
+    if lhs._usage != rhs._usage {return false}
+    if lhs._liveUsage != rhs._liveUsage {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2164,7 +2318,7 @@ nonisolated extension Reeve_Api_V1_Attempt: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Explanation"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}code\0\u{1}message\0\u{3}queue_position\0\u{3}unmet_dependencies\0\u{3}unmet_dependency_count\0\u{1}racks\0\u{3}rank_terms\0\u{3}priority_source\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}code\0\u{1}message\0\u{3}queue_position\0\u{3}unmet_dependencies\0\u{3}unmet_dependency_count\0\u{1}racks\0\u{3}rank_terms\0\u{3}priority_source\0\u{3}planned_start_time\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2181,6 +2335,7 @@ nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProt
       case 7: try { try decoder.decodeRepeatedMessageField(value: &self.racks) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.rankTerms) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.prioritySource) }()
+      case 10: try { try decoder.decodeSingularMessageField(value: &self._plannedStartTime) }()
       default: break
       }
     }
@@ -2218,6 +2373,9 @@ nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProt
     if !self.prioritySource.isEmpty {
       try visitor.visitSingularStringField(value: self.prioritySource, fieldNumber: 9)
     }
+    try { if let v = self._plannedStartTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2231,6 +2389,7 @@ nonisolated extension Reeve_Api_V1_Explanation: SwiftProtobuf.Message, SwiftProt
     if lhs.racks != rhs.racks {return false}
     if lhs.rankTerms != rhs.rankTerms {return false}
     if lhs.prioritySource != rhs.prioritySource {return false}
+    if lhs._plannedStartTime != rhs._plannedStartTime {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -5,7 +5,8 @@ enum ForeignWords {
   /// Commands of other programs, with the command here.
   static let commands = [
     "sbatch": "reeve submit", "srun": "reeve run", "squeue": "reeve ps", "sacct": "reeve ps --all",
-    "scancel": "reeve cancel", "sinfo": "reeve nodes", "exec": "reeve run", "cat": "reeve logs",
+    "scancel": "reeve cancel", "sinfo": "reeve nodes", "attach": "reeve exec --pty JOB -- bash",
+    "cat": "reeve logs",
     "rm": "reeve delete", "start": "reeve up", "workers": "reeve nodes", "dashboard": "reeve ui",
     "sreport": "reeve usage", "seff": "reeve usage JOB", "rerun": "reeve retry", "why": "reeve explain",
     "apply": "reeve submit -f FILE",
@@ -22,10 +23,12 @@ enum ForeignWords {
   /// The next step for an option that users expect a command to have. `nil`: the option isn't one of these.
   private static func hint(forOption name: String, of commandName: String) -> String? {
     switch (commandName, name) {
-    case ("run", "-it"), ("run", "-ti"), ("run", "-i"), ("run", "--pty"), ("run", "--interactive"):
-      "leave it out: tasks get your standard input, but no interactive terminal"
+    case ("run", "-it"), ("run", "-ti"), ("run", "-i"), ("run", "--tty"), ("run", "--interactive"),
+      ("exec", "-it"), ("exec", "-ti"), ("exec", "-i"), ("exec", "-t"), ("exec", "--tty"):
+      "use --pty for a terminal; commands get your standard input without an option"
     case ("run", "-d"), ("run", "--detach"):
       "use `reeve submit` to run in the background, or --after JOB to wait for a job"
+    case ("submit", "--pty"): "use `reeve run --pty`, or enter the job later with `reeve exec --pty`"
     case ("run", "-f"), ("run", "--file"): "use `reeve submit --wait -f FILE`"
     case ("ps", "--failed"), ("ps", "--pending"), ("ps", "--running"): "use --state \(name.dropFirst(2))"
     case ("retry", "--wait"): "run `reeve wait JOB` after `reeve retry JOB`"
@@ -39,7 +42,9 @@ enum ForeignWords {
     "--mem": "--memory 4GiB", "--mem-per-cpu": "--memory SIZE for the whole task", "--ram": "--memory 4GiB",
     "--cpus-per-task": "--cpus 4", "--cores": "--cpus 4", "--threads": "--cpus 4",
     "--job-name": "--name NAME", "-n": "--name NAME for a name, or --array 1-4 for several tasks",
-    "--ntasks": "--cpus 4 for one task, or `reeve submit --array 1-4` for several",
+    "--ntasks": "--cpus 4 --per-node 4 for the ranks of one task, or `reeve submit --array 1-4` for several",
+    "--ntasks-per-node": "--cpus 4 --per-node 4", "--nproc-per-node": "--cpus 4 --per-node 4",
+    "--switches": "--same-rack",
     "-o": "--stdout FILE", "--error": "--stderr FILE", "--dependency": "--after JOB", "-d": "--after JOB",
     "--partition": "--constraint gpu=a100", "-p": "--constraint gpu=a100",
     "--nodelist": "--constraint node=NAME", "--node": "--constraint node=NAME",
@@ -84,6 +89,11 @@ enum ForeignWords {
       if let hint = hint(forOption: name, of: commandName) {
         throw UsageError("unknown option \(name.quoted)", hint: hint)
       }
+    }
+    if commandName == "exec", remainingWords.count > 1,
+      !remainingWords.contains(where: ["--", "-h", "--help"].contains)
+    {
+      throw UsageError("missing -- before the command", hint: "use `reeve exec JOB/TASK -- COMMAND`")
     }
   }
 

@@ -14,7 +14,7 @@ struct Logs: Command {
         reeve logs -f -n 10 JOB.17  Print the last 10 lines, and follow new ones
 
       If you select several tasks, each line starts with the name of its task. A task's standard error \
-      goes to standard error, unless you use --stderr. The exit code is 1 if no line matches --grep.
+      goes to standard error, unless you use --stderr. The exit code is 1 if no line matches --grep or --rank.
       """
   )
 
@@ -32,6 +32,9 @@ struct Logs: Command {
 
   @Option(help: ArgumentHelp("Only lines that match this pattern, as in grep -E", valueName: "pattern"))
   var grep: String?
+
+  @Option(help: ArgumentHelp("Only lines of this rank of --per-node, counted from 0", valueName: "n"))
+  var rank: Int?
 
   @Flag(help: "Only standard output")
   var stdout = false
@@ -52,6 +55,7 @@ struct Logs: Command {
 
   func validate() throws {
     try selector.check()
+    if let rank, rank < 0 { throw UsageError.outOfRange("--rank", rank, use: "0 or more") }
     guard let tail else { return }
     guard tail >= 0 else { throw UsageError.outOfRange("--tail", tail, use: "0 or more, such as 10") }
     guard tail > 0 || follow else {
@@ -61,7 +65,7 @@ struct Logs: Command {
 
   @concurrent func perform() async throws -> Int32 {
     var format = LogLines.Format()
-    format.tail = tail
+    (format.tail, format.rank) = (tail, rank)
     format.pattern = try grep.map { text throws(Refusal) in try LinePattern(text, field: "--grep") }
     selector.noticeSkippedArchive()
     return try await connection.with { [format] client in

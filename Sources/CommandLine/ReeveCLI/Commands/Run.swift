@@ -13,6 +13,7 @@ struct Run: Command {
         reeve run -c 2 -m 4GiB -- ./simulate  Request CPUs and memory
         reeve run --upload -- make test       Run in a copy of this directory
         reeve run --image alpine -- uname -a  Run in a container
+        reeve run --pty -- bash               Open a shell on a node
 
       Standard input is passed on. Ctrl-C, SIGTERM and SIGHUP cancel the command, unless you use --keep.
 
@@ -30,6 +31,9 @@ struct Run: Command {
   )
   var ignoresInput = false
 
+  @Flag(help: "Run the command in a terminal, such as for a shell")
+  var pty = false
+
   @Flag(help: "Keep the command running if `reeve run` is interrupted")
   var keep = false
 
@@ -43,7 +47,12 @@ struct Run: Command {
     options.after = try await task.namedDependencies(connection)
     let upload = try files.read(for: &options)
     var job = try options.job(command: command)
-    let input = ignoresInput ? StandardInput.InputHead() : try StandardInput.head()
+    if pty {
+      try checkTerminal()
+      job.templates[0].hasTerminal = true
+      job.templates[0].onNodeLoss = task.onNodeLoss ?? .fail
+    }
+    let input = ignoresInput || pty ? StandardInput.InputHead() : try StandardInput.head()
     job.templates[0].standardInput = input.isWhole ? TaskInput(input.bytes) : .stream
     try job.validate()
     try job.validatePlaceholders()
@@ -53,5 +62,16 @@ struct Run: Command {
       try await upload?.send(client)
       return try await RunSession(job, input, keepsJob: keep, client).perform()
     }
+  }
+
+  private func checkTerminal() throws(UsageError) {
+    if keep || ignoresInput {
+      throw UsageError(
+        "--pty can't be used with \(keep ? "--keep" : "--no-stdin")",
+        hint: "leave out one of them"
+      )
+    }
+    if command.isEmpty { throw UsageError("--pty needs a command", hint: "add one, such as `-- sh`") }
+    try LocalTerminal.require()
   }
 }

@@ -47,6 +47,8 @@ struct RunSession: Sendable {
   private enum Event: Sendable {
     case submitted(Submitted)
     case interrupted(RunInterruption)
+    /// The terminal is lost. The job isn't cancelled, because another client may have attached.
+    case detached(RunInterruption)
     case ended(LogsEnd)
     case failed(any Error)
     /// The submission isn't answered in time after an interruption.
@@ -58,12 +60,16 @@ struct RunSession: Sendable {
   /// Whether the job continues after an interruption.
   private let keepsJob: Bool
   private let client: ClusterClient
+  /// `nil`: the task has no terminal.
+  private let terminal: RemoteCommand?
   private let events = Outbox<Event>()
   /// Whether the node has discarded output before it was read.
   private let isCut = LatestValue<Bool>()
 
   /// How long an interrupted process waits for the answer to its submission. The job may run already.
   private static let submissionTimeout = Duration.seconds(5)
+  /// How long the result of a task may follow the loss of its terminal. The result has the better explanation.
+  private static let resultDelayMax = Duration.seconds(10)
   /// How long a job can wait for its start without a notice.
   private static let silentQueueTime = Duration.seconds(1)
 
@@ -74,11 +80,13 @@ struct RunSession: Sendable {
   ///   - client: the connection to the cluster.
   init(_ job: JobSpec, _ input: StandardInput.InputHead, keepsJob: Bool, _ client: ClusterClient) {
     (self.job, self.input, self.keepsJob, self.client) = (job, input, keepsJob, client)
+    terminal = job.templates[0].hasTerminal ? RemoteCommand(client, hasTerminal: true) : nil
   }
 
   /// - Returns: the exit status.
   @concurrent func perform() async throws -> Int32 {
     if !keepsJob { watchSignals() }
+    defer { LocalTerminal.restore(forGood: true) }
     start { .submitted(try await client.submit(job)) }
     var (id, interruption): (JobID?, RunInterruption?) = (nil, nil)
     while let events = await events.next() {
@@ -93,18 +101,25 @@ struct RunSession: Sendable {
           if keepsJob {
             Interruption.explain("the job continues", hint: "follow it with `reeve logs -f \(submitted.id)`")
           }
-          start { .ended(try await follow(submitted.id)) }
+          let attachment = terminal.map { attach($0, to: submitted.id) }
+          start {
+            let end = try await follow(submitted.id)
+            await attachment?.value
+            return .ended(end)
+          }
           if StandardError.isTerminal { noticeQueue(submitted.id) }
           // The stored job may expect its input from a client.
-          if !input.isWhole || submitted.isDuplicate { pump(to: submitted.id) }
+          if terminal == nil, !input.isWhole || submitted.isDuplicate { pump(to: submitted.id) }
           if interruption != nil { cancel(submitted.id) }
         case .interrupted(let reason):
+          LocalTerminal.restore(forGood: true)
           guard !keepsJob, interruption == nil else { return leave(id, reason) }
           interruption = reason
           if let id { cancel(id) } else { limitSubmission() }
           if case .signal = reason {
             StandardError.write("\nreeve: cancelling the job. Interrupt again to stop waiting for its end\n")
           }
+        case .detached(let reason): return leave(id, reason)
         case .ended(let end): return try status(of: end, interruption)
         case .failed(let error):
           guard let interruption else { throw error }
@@ -124,11 +139,26 @@ struct RunSession: Sendable {
   }
 
   private func watchSignals() {
-    let pipe = SignalPipe.open(interruptingSignals())
+    let pipe = SignalPipe.open(interruptingSignals() + (terminal == nil ? [] : [SIGQUIT, SIGWINCH]))
     Task {
       while true {
         for number in await onOwnThread({ SignalPipe.wait(pipe, until: nil) }) {
-          events.post(.interrupted(.signal(number)))
+          if number == SIGWINCH { terminal?.resize() } else { events.post(.interrupted(.signal(number))) }
+        }
+      }
+    }
+  }
+
+  private func attach(_ terminal: RemoteCommand, to id: JobID) -> Task<Void, Never> {
+    Task {
+      do { try await terminal.attach(to: job.taskNames[0], of: id) } catch let loss as OutputError {
+        events.post(.interrupted(.outputLost(loss)))
+      } catch {
+        if terminal.hasStarted { StandardError.write("\n") }
+        start {
+          try await Task.sleep(for: Self.resultDelayMax)
+          let reason = RunInterruption.inputLost(Refusal(error)?.message ?? "\(error)")
+          return terminal.hasStarted ? .detached(reason) : .interrupted(reason)
         }
       }
     }

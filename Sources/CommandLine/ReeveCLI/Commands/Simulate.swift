@@ -44,7 +44,7 @@ package struct Simulate: ParsableCommand, Sendable {
     var jobs: Int?
   @Flag(name: .customLong("pools"), help: "Add pools, whose machines come late, never or twice")
   package var hasPools = false
-
+  @Flag(name: .customLong("gangs"), help: "Add tasks on several nodes") package var hasGangs = false
   @Flag(name: .customLong("power-cuts"), help: "Let dying machines lose their unsynced files")
   package var hasPowerCuts = false
   @Flag(name: .customLong("trace"), help: "Print a line for each event, with its simulated time")
@@ -82,7 +82,7 @@ package struct Simulate: ParsableCommand, Sendable {
     usedOptions += [
       ("--seed", seed != nil, [.faults, .pods, .blocks, .shares]), ("--seeds", seeds != nil, [.faults]),
       ("--jobs", jobs != nil, [.faults]), ("--pools", hasPools, [.faults]), ("--trace", isTraced, [.faults]),
-      ("--power-cuts", hasPowerCuts, [.faults]),
+      ("--power-cuts", hasPowerCuts, [.faults]), ("--gangs", hasGangs, [.faults]),
       ("--planted-bug", plantedBug != nil, [.faults]),
       ("--nodes", nodes != nil, [.faults, .log, .workflow, .blocks, .shares]),
       ("a list in --racks", racks.count > 1, SimulationKind.workloads),

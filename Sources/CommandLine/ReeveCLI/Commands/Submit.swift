@@ -106,13 +106,13 @@ struct Submit: Command {
   private func makeJob(_ jobFile: [UInt8]?) async throws -> JobSpec {
     var resolvedCommand = self
     resolvedCommand.options.task.after = try await task.namedDependencies(options.connection)
-    return try resolvedCommand.makeNamedJob(
+    return try await resolvedCommand.makeNamedJob(
       jobFile,
       try await options.opening.addition(named: task.id, options.connection)
     )
   }
 
-  private func makeNamedJob(_ jobFile: [UInt8]?, _ addition: OpenOptions.Addition?) throws -> JobSpec {
+  private func makeNamedJob(_ jobFile: [UInt8]?, _ addition: OpenOptions.Addition?) async throws -> JobSpec {
     guard let first = words.first else {
       if let file = options.file, let jobFile { return try job(fromFile: file, jobFile, addition) }
       return try options.opening.open && task.image == nil ? emptyJob() : job(fromCommand: [], addition)
@@ -127,7 +127,7 @@ struct Submit: Command {
     let remainingWords = Array(words.dropFirst())
     if first == "--" { return try job(fromCommand: remainingWords, addition) }
     try options.checkStandardInput(script: first)
-    let (scripted, notices) = try options.job(fromScript: first, arguments: remainingWords)
+    let (scripted, notices) = try await options.job(fromScript: first, arguments: remainingWords)
     var job = scripted
     try options.readStandardInput(into: &job)
     if !output.json {

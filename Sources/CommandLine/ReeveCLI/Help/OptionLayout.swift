@@ -18,8 +18,9 @@ struct OptionLayout {
     titles: [
       ("Job", "file param name id label wait dry-run resume rerun keep open job"),
       ("Resources", "cpus memory gpus time memory-max disk resource exclusive"),
+      ("Several nodes", "nodes per-node same-rack"),
       ("Arrays", "array each-line from-json max-failures"),
-      ("Environment", "directory sandbox env env-all secret stdin no-stdin"),
+      ("Environment", "directory sandbox env env-all secret stdin no-stdin pty"),
       ("Container", "image driver mount network pull"),
       ("Where it runs", "constraint apart apart-by placement allow-pending"),
       ("Dependencies and order", "after priority begin deadline hold"),
@@ -52,7 +53,7 @@ struct OptionLayout {
   private static let simulations = OptionLayout(
     titles: [
       ("Cluster", "nodes racks seed"),
-      ("Random clusters with faults", "seeds jobs pools power-cuts trace"),
+      ("Random clusters with faults", "seeds jobs pools gangs power-cuts trace"),
       ("All workloads", "policy criteria svg json"),
       ("Job logs", "cores memory max-jobs users starts"),
       ("Workflows", "unknown-times"),

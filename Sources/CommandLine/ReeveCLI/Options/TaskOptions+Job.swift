@@ -92,6 +92,7 @@ extension TaskOptions {
       secrets: Set(secrets).sorted(),
       inheritedEnvironment: context.environment,
       umask: context.umask,
+      hasTerminal: false,
       standardInput: .empty,
       resources: resources,
       // The default memory is no limit, because the user hasn't chosen it.
@@ -107,6 +108,9 @@ extension TaskOptions {
         antiAffinity: apart ?? "",
         antiAffinityDomain: apartBy ?? .node
       ),
+      nodes: try nodeCount() ?? 1,
+      sameRack: sameRack,
+      ranksPerNode: try Self.checked(perNode, of: "--per-node", atMost: Limits.ranksPerNode),
       timeLimit: time,
       deadline: deadline,
       beginTime: begin,
@@ -157,6 +161,14 @@ extension TaskOptions {
   static var localUser: String {
     guard let entry = getpwuid(getuid()) else { return "\(getuid())" }
     return String(cString: entry.pointee.pw_name)
+  }
+
+  /// The value of `--nodes`, if it is given.
+  func nodeCount() throws -> Int? { try Self.checked(nodes, of: "--nodes", atMost: Limits.gangNodes) }
+
+  private static func checked(_ count: Int?, of option: String, atMost limit: Int) throws -> Int? {
+    guard let count, count < 1 || count > limit else { return count }
+    throw UsageError.outOfRange(option, count, use: "1 to \(limit)")
   }
 
   /// The number of devices that the task sees. `nil`: no option names GPUs.

@@ -1,5 +1,7 @@
 import ArgumentParser
 import Glibc
+import ReeveClient
+import ReeveCommandClient
 import ReeveJobFile
 import ReeveModel
 
@@ -15,29 +17,8 @@ extension SubmitOptions {
   func job(
     fromScript path: String,
     arguments: [String]
-  ) throws -> (job: JobSpec, notices: [String]) {
-    let command = ForeignWords.line("submit", path == "-" ? ["COMMAND"] : [path] + arguments)
-    let bytes: [UInt8]
-    do { bytes = try readFile(path) } catch let error as UsageError {
-      throw UsageError(error.message, hint: "to run a command, use `\(command)`")
-    }
-    guard Script.isScript(bytes) else {
-      // The shell has expanded a pattern, and its second file looks like a script.
-      if arrayOptions.eachLine != nil, arguments.contains("--") {
-        throw UsageError(
-          "--each-line takes one file, but \(path.quoted) follows it",
-          hint: ArrayOptions.filesHint
-        )
-      }
-      let isJobFile = [".yaml", ".yml", ".json"].contains { path.hasSuffix($0) }
-      throw UsageError(
-        "\(path.quoted) isn't a script: its first line must start with #!",
-        hint: isJobFile
-          ? "for a job file, use `reeve submit -f \(path.shellWord)`"
-          : "to run a command, use `\(command)`; for a job file, use -f"
-      )
-    }
-    let script = try Script.read(bytes)
+  ) async throws -> (job: JobSpec, notices: [String]) {
+    let script = try readScript(path, arguments: arguments)
     let directives = script.directives
     let name = path == "-" ? "script" : TaskOptions.lastPart(of: path)
     var (task, arrayOptions) = (task, arrayOptions)
@@ -49,13 +30,21 @@ extension SubmitOptions {
     let ownCPUs = task.cpus
     var allocation = directives.allocation
     allocation.gpuOverride = try task.requestedGPUCount()
+    allocation.nodeOverride = try task.nodeCount().map { Int64($0) }
+    var notices = directives.notices.map { "line \($0.line): \($0.value)" }
     if directives.isForSlurm {
+      guard allocation.nodes <= allocation.processes else {
+        throw UsageError(
+          "--nodes \(allocation.nodes) is more than the script's --ntasks=\(allocation.processes)",
+          hint: "use fewer nodes, or raise --ntasks"
+        )
+      }
+      if let notice = try await spread(&allocation, of: directives, besides: task) { notices.append(notice) }
       task.fill(from: try TaskOptions.slurm(directives, allocation, besides: task))
       if arrayOptions.givenOptions.isEmpty { arrayOptions.array = directives.array?.value }
       let isArray = !arrayOptions.givenOptions.isEmpty
       task.fillOutputFiles(from: directives, jobName: task.name ?? name, isArray: isArray)
     }
-    var notices = directives.notices.map { "line \($0.line): \($0.value)" }
     if let warning = directives.warning, task.warn == warning.value, task.time == nil {
       task.warn = nil
       notices.append("line \(warning.line): --signal is ignored without --time")
@@ -81,6 +70,53 @@ extension SubmitOptions {
     }
     try job.validate()
     return (job, notices)
+  }
+
+  private func readScript(_ path: String, arguments: [String]) throws -> Script {
+    let command = ForeignWords.line("submit", path == "-" ? ["COMMAND"] : [path] + arguments)
+    let bytes: [UInt8]
+    do { bytes = try readFile(path) } catch let error as UsageError {
+      throw UsageError(error.message, hint: "to run a command, use `\(command)`")
+    }
+    guard Script.isScript(bytes) else {
+      // The shell has expanded a pattern, and its second file looks like a script.
+      if arrayOptions.eachLine != nil, arguments.contains("--") {
+        throw UsageError(
+          "--each-line takes one file, but \(path.quoted) follows it",
+          hint: ArrayOptions.filesHint
+        )
+      }
+      let isJobFile = [".yaml", ".yml", ".json"].contains { path.hasSuffix($0) }
+      throw UsageError(
+        "\(path.quoted) isn't a script: its first line must start with #!",
+        hint: isJobFile
+          ? "for a job file, use `reeve submit -f \(path.shellWord)`"
+          : "to run a command, use `\(command)`; for a job file, use -f"
+      )
+    }
+    return try Script.read(bytes)
+  }
+
+  /// Gives a script the fewest nodes of the cluster that can hold its processes.
+  /// - Returns: a notice for the user. `nil`: the script's own number of nodes is fixed, or suffices.
+  private func spread(
+    _ allocation: inout SlurmAllocation,
+    of directives: ScriptDirectives,
+    besides explicitOptions: TaskOptions
+  ) async throws -> String? {
+    let counts = allocation.largerNodeCounts
+    guard !counts.isEmpty, explicitOptions.cpus == nil, !dryRun || resuming.resume != nil else { return nil }
+    let inventory = try await connection.with { NodeInventory(try await $0.nodes(), try await $0.pools()) }
+    let fewest = try ([allocation.nodes] + counts).first { count in
+      var (allocation, options) = (allocation, explicitOptions)
+      allocation.nodeOverride = count
+      options.fill(from: try TaskOptions.slurm(directives, allocation, besides: explicitOptions))
+      return inventory.canHold(try options.job(command: [], called: "script").templates[0])
+    }
+    guard let fewest else { return "no set of nodes can hold the script's \(allocation.processes) processes" }
+    guard fewest > allocation.nodes else { return nil }
+    allocation.nodeOverride = fewest
+    return "the script gets \(fewest) nodes, because fewer can't hold its \(allocation.processes) processes"
   }
 
   /// Parses the options of a `#REEVE` line.
@@ -117,10 +153,12 @@ extension TaskOptions {
     options.directory = directives.directory?.value
     options.environment = directives.exports?.value.names ?? []
     options.hold = directives.isHeld
+    options.sameRack = directives.sameRack
     return options
   }
 
   private mutating func fill(from allocation: SlurmAllocation, besides explicitOptions: TaskOptions) {
+    nodes = Int(allocation.nodes)
     cpus = allocation.cpuMillis
     memory = allocation.memoryBytes(
       cpuMillis: explicitOptions.cpus ?? cpus ?? TaskTemplate.defaultResources.cpuMillis

@@ -76,6 +76,28 @@ struct TaskOptions: ParsableArguments {
   var exclusive = false
 
   @Option(
+    name: [.customShort("N", allowingJoined: true), .long],
+    help: ArgumentHelp(
+      "Run on this many nodes at once (default: 1)",
+      discussion: "Resources and constraints apply to each node.",
+      valueName: "n"
+    )
+  )
+  var nodes: Int?
+
+  @Option(
+    help: ArgumentHelp(
+      "Start this many ranks of the command on each node",
+      discussion: "Without this option, the command runs once, on the first node.",
+      valueName: "n"
+    )
+  )
+  var perNode: Int?
+
+  @Flag(help: "Wait for nodes in one rack (default: as few racks as possible)")
+  var sameRack = false
+
+  @Option(
     help: ArgumentHelp("Run at most one task of this group on each node", valueName: "group")
   )
   var apart: String?
@@ -298,6 +320,7 @@ struct TaskOptions: ParsableArguments {
       .init("--disk", \.disk), .init("--constraint", \.constraints),
       .init("--placement", \.placement), .init("--gpus", \.gpus), .init("--resource", \.units),
       .init("--exclusive", \.exclusive), .init("--apart", \.apart), .init("--apart-by", \.apartBy),
+      .init("--nodes", \.nodes), .init("--per-node", \.perNode), .init("--same-rack", \.sameRack),
       .init("--priority", \.priority, isForFiles: true), .init("--time", \.time),
       .init("--deadline", \.deadline),
       .init("--begin", \.begin, isForFiles: true),

@@ -52,6 +52,7 @@ struct LogReader: Sendable {
         hint: "select that task, or use a number such as 1"
       )
     }
+    if let rank = format.rank, !hasSeveral { try await check(rank: rank, of: first[0]) }
     var reader = self
     reader.withNames = withNames && hasSeveral
     reader.format.isShared = follows && hasSeveral
@@ -64,7 +65,18 @@ struct LogReader: Sendable {
     }
     StandardOutput.flush()
     let hasMatches = try summary.end(isOnlyFailed ? "failed task" : "task", of: selector)
-    return format.pattern == nil || hasMatches ? ExitStatus.done : ExitStatus.someFailed
+    if let rank = format.rank, format.pattern == nil, !hasMatches {
+      StandardError.notice(
+        "no line belongs to rank \(rank)",
+        hint: "only --per-node and `srun --label` put ranks before lines"
+      )
+    }
+    return !format.isFiltering || hasMatches ? ExitStatus.done : ExitStatus.someFailed
+  }
+
+  private func check(rank: Int, of task: Reeve_Api_V1_Task) async throws {
+    let count = Int(task.nodeCount) * Int(try await client.task(task.taskID, in: task.jobID).details.perNode)
+    if count > 0, rank >= count { throw UsageError.outOfRange("--rank", rank, use: "0 to \(count - 1)") }
   }
 
   /// Whether tasks can be added to the selection.
@@ -170,7 +182,7 @@ struct LogReader: Sendable {
     if streams != .both { logRequest.stream = streams == .stderr ? .stderr : .stdout }
     // All lines are needed to find the last ones that match.
     if let tail = format.tail {
-      logRequest.tailLines = format.pattern == nil ? Int32(clamping: max(1, tail)) : .max
+      logRequest.tailLines = format.isFiltering ? .max : Int32(clamping: max(1, tail))
     }
     if let attempt { logRequest.attemptID = try await find(attempt, of: task) }
     let end = try await client.logs(logRequest, outagePolicy: outagePolicy) { await log.show($0) }

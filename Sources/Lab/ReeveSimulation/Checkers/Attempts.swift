@@ -12,6 +12,13 @@ struct Attempts: Checker {
     case .termBegan(let term):
       return term > ledger.highestTerm ? [] : ["term \(term) follows \(ledger.highestTerm)"]
     case .assigned(_, let first, let tasks): return assigned(tasks, from: first, ledger)
+    case .gangAssigned(let task, let first, _): return assigned([task], from: first, ledger)
+    case .membersStarted(let starts):
+      return starts.filter { !ledger.isCurrent($0.attempt) }.map {
+        "member \($0.attempt) starts, and is over"
+      }
+    case .membersEnded(let ends):
+      return ends.filter { !ledger.isCurrent($0.attempt) }.map { "member \($0.attempt) ends, and is over" }
     case .returned(let attempts), .lost(let attempts, _):
       return attempts.flatMap { mustBeCurrent($0.attempt, of: $0.task, "taken back", ledger) }
     case .started(let starts):

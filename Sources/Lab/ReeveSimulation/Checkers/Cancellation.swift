@@ -14,6 +14,8 @@ struct Cancellation: Checker {
     case .durable(.assigned(_, _, let tasks)):
       tasks.filter { ledger.task($0)?.isCancelOrdered == true }
         .map { "task \($0) was to be cancelled, and is assigned" }
+    case .durable(.gangAssigned(let task, _, _)) where ledger.task(task)?.isCancelOrdered == true:
+      ["gang \(task) was to be cancelled, and is assigned"]
     case .cancelAcknowledged(let selectors): selectors.flatMap { notOnRecord($0, ledger) }
     default: []
     }

@@ -10,6 +10,7 @@ struct Dependencies: Checker {
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .durable(.assigned(_, _, let tasks)): tasks.compactMap { unmet($0, ledger) }
+    case .durable(.gangAssigned(let task, _, _)): [task].compactMap { unmet($0, ledger) }
     case .spawned(_, let spawn, _, _, _): [unmet(spawn.task, ledger)].compactMap(\.self)
     case .durable(.calledOff(let runs, let reason, _)) where [.dependencyFailed, .notNeeded].contains(reason):
       withoutCause(ledger.tasks(in: runs).map(\.index), reason, ledger)

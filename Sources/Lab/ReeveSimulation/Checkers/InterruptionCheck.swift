@@ -37,7 +37,8 @@ struct InterruptionCheck: Checker {
         interruptedNodeNames.remove(machine.node)
       }
     case .lost(let attempts, _):
-      return attempts.filter {
+      // A gang can lose another node than its first one.
+      return attempts.filter { ledger.gangs[$0.task] == nil }.filter {
         interruptedNodeNames.contains(nodesByAttempt[$0.attempt].flatMap { ledger.nodeNames[$0] } ?? "")
       }
       .map { "\($0.attempt) counts as lost, although its node was interrupted" }

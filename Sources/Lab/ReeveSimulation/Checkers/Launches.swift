@@ -16,7 +16,8 @@ struct Launches: Checker {
       }
       if ended.contains(spawn.attempt) { return ["\(spawn.attempt) is launched again after its end"] }
       if ledger.isCurrent(spawn.attempt), let request = ledger.task(spawn.task)?.assignedTemplate,
-        request.resources != spawn.template.resources || request.timeLimit != spawn.template.timeLimit
+        request.resources != spawn.template.resources
+          || spawn.runsCommand && request.timeLimit != spawn.template.timeLimit
       {
         return ["\(spawn.attempt) is launched with another request than its task has on record"]
       }

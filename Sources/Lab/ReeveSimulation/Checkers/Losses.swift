@@ -15,6 +15,9 @@ struct Losses: Checker {
     case .durable(.assigned(_, let first, let tasks)):
       for offset in tasks.indices { assignedAt[first.advanced(by: offset)] = declarations }
     case .durable(.lost(let attempts, _)): return attempts.compactMap { hasNoCause($0.attempt) }
+    case .durable(.gangAssigned(_, let first, let nodes)):
+      for rank in nodes.indices { assignedAt[first.advanced(by: rank)] = declarations }
+    case .durable(.membersEnded(let ends)): return ends.compactMap { hasNoCause($0.attempt) }
     case .declaredLost(let node, _, _, _):
       declarations += 1
       if let name = ledger.nodeNames[node] { declaredAt[name] = declarations }

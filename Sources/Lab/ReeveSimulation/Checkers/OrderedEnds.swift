@@ -17,6 +17,8 @@ struct OrderedEnds: Checker {
     guard case .durable(.ended(let ends)) = event else { return [] }
     return ends.compactMap { end in
       guard let reason = reasons[end.attempt], end.reason != reason else { return nil }
+      // `GangResults` checks which member decides the result.
+      guard ledger.gangs[end.task] == nil else { return nil }
       // A journaled order has precedence, and the master itself decides that a node is lost.
       guard end.reason != journaledReasons[end.attempt] else { return nil }
       guard end.reason.outcome != .cancelled, end.reason != .nodeLost else { return nil }

@@ -12,7 +12,7 @@ struct PolicyOrder: Checker {
 
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     guard case .durable(let entry) = event else { return [] }
-    guard case .assigned(_, _, let tasks) = entry else {
+    guard let tasks = entry.assignedTasks else {
       defer { passedOverTasks = [] }
       if case .termBegan = entry { return [] }
       return passedOverTasks.map(\.sentence)

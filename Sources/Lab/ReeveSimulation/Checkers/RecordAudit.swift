@@ -46,6 +46,10 @@ package struct RecordAudit: Sendable {
       if first <= highest { reportViolation("attempt \(first) is given after \(highest)") }
       for (offset, number) in numbers.enumerated() { assign(first.advanced(by: offset), to: number) }
       highest = max(highest, first.advanced(by: numbers.count - 1))
+    case .gangAssigned(let task, let first, let nodes):
+      if first <= highest { reportViolation("attempt \(first) is given after \(highest)") }
+      assign(first, to: task)
+      highest = max(highest, first.advanced(by: nodes.count - 1))
     case .started(let starts): for start in starts { move(start.attempt, of: start.task, to: .running) }
     case .resumed(let starts): for start in starts { resume(start.attempt, of: start.task) }
     case .returned(let attempts), .lost(let attempts, _):

@@ -59,6 +59,15 @@ extension ReferenceLedger {
     return first == second ? a < b : first > second
   }
 
+  /// Whether a task certainly comes first. Among equal ranks, a user without attempts comes before others.
+  func isAhead(_ a: Int, of b: Int) -> Bool {
+    guard ordersUsers, tasks[a].user != tasks[b].user else {
+      return precedes(a, b)
+    }
+    guard let first = rank(at: a), let second = rank(at: b) else { return false }
+    return first == second ? usage(of: tasks[a].user) == .zero : first < second
+  }
+
   /// The resources of a user's attempts.
   func usage(of user: String) -> ResourceSet {
     tasks.indices.reduce(into: .zero) { sum, index in

@@ -30,6 +30,16 @@ extension ReferenceLedger {
     var condition: DependencyKind.Condition
   }
 
+  /// The members of a gang's last attempt.
+  struct LedgerGang: Sendable {
+    let first: AttemptID
+    let nodes: [NodeNumber]
+    var started: Set<AttemptID> = []
+    var ends: [AttemptID: TaskEnd] = [:]
+
+    var attempts: [AttemptID] { nodes.indices.map { first.advanced(by: $0) } }
+  }
+
   struct LedgerTask: Sendable {
     var job: JobID
     var part: JobNumber
@@ -83,6 +93,17 @@ extension ReferenceLedger {
       if runsAlone { mayWait = true }
       missing = attempt
       requeue()
+    }
+  }
+}
+
+extension JournalEntry {
+  /// The tasks that get an attempt. `nil`: the entry is no assignment.
+  var assignedTasks: [TaskNumber]? {
+    switch self {
+    case .assigned(_, _, let tasks): tasks
+    case .gangAssigned(let task, _, _): [task]
+    default: nil
     }
   }
 }

@@ -8,6 +8,7 @@ struct ReferenceLedger: Sendable {
   private var parts: [JobNumber: LedgerPart] = [:]
   /// All tasks in the order of their numbers, which begin at 1.
   private(set) var tasks: [LedgerTask] = []
+  private(set) var gangs: [TaskNumber: LedgerGang] = [:]
   private(set) var highestAttempt = AttemptID.none
   private(set) var highestTerm = Term(0)
   private(set) var highestGeneration = Generation.none
@@ -37,6 +38,9 @@ struct ReferenceLedger: Sendable {
   /// Whether the attempt is the current one of its task, and hasn't ended.
   func isCurrent(_ attempt: AttemptID) -> Bool {
     guard let number = taskOf[attempt] else { return false }
+    if let gang = gangs[TaskNumber(UInt64(number))] {
+      return attempt >= gang.first && gang.ends[attempt] == nil
+    }
     return tasks[number - 1].attempt == attempt && tasks[number - 1].state.hasAttempt
   }
 
@@ -120,14 +124,12 @@ struct ReferenceLedger: Sendable {
     case .termBegan(let term): highestTerm = max(highestTerm, term)
     case .jobSubmitted(let job): add(job)
     case .assigned(_, let first, let numbers):
-      for (offset, number) in numbers.enumerated() {
-        let attempt = first.advanced(by: offset)
-        tasks[number.index - 1].state = .assigned
-        tasks[number.index - 1].attempt = attempt
-        taskOf[attempt] = number.index
-        tasks[number.index - 1].assignedTemplate = tasks[number.index - 1].template
-        highestAttempt = max(highestAttempt, attempt)
-      }
+      for (offset, number) in numbers.enumerated() { assign(first.advanced(by: offset), to: number) }
+    case .gangAssigned(let task, let first, let nodes):
+      gangs[task] = LedgerGang(first: first, nodes: nodes)
+      assign(first, members: nodes.count, to: task)
+    case .membersStarted(let starts): for start in starts { gangs[start.task]?.started.insert(start.attempt) }
+    case .membersEnded(let ends): for end in ends { gangs[end.task]?.ends[end.attempt] = end }
     case .returned(let attempts): for a in attempts { tasks[a.task.index - 1].requeue() }
     case .lost(let attempts, _): for a in attempts { tasks[a.task.index - 1].lose(a.attempt) }
     case .started(let starts): for start in starts { tasks[start.task.index - 1].state = .running }
@@ -184,6 +186,14 @@ struct ReferenceLedger: Sendable {
       .outputsLost:
       break
     }
+  }
+
+  private mutating func assign(_ attempt: AttemptID, members: Int = 1, to task: TaskNumber) {
+    tasks[task.index - 1].state = .assigned
+    tasks[task.index - 1].attempt = attempt
+    tasks[task.index - 1].assignedTemplate = tasks[task.index - 1].template
+    for rank in 0..<members { taskOf[attempt.advanced(by: rank)] = task.index }
+    highestAttempt = max(highestAttempt, attempt.advanced(by: members - 1))
   }
 
   private mutating func resize(_ i: Int, by change: ResourceChange) {

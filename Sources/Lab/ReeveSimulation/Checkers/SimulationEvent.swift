@@ -23,6 +23,8 @@ indirect enum SimulationEvent: Sendable {
   case stated(agent: Int, NodeRegistration)
   /// An attempt starts. `under`: the generation of the rack scheduler that launched it.
   case spawned(agent: Int, AgentEffect.Spawn, under: Generation, used: Resources, total: Resources)
+  /// The first member of a gang runs the command.
+  case commandStarted(GangLaunch)
   /// An attempt is told to end, and the reason is recorded.
   case signalled(AttemptID, FailureReason)
   /// The whole process tree of an attempt is gone, and its result is recorded.
@@ -86,6 +88,7 @@ struct InvariantChecks: Sendable {
       Replay(interval: options.checksEachStep ? 1 : 64),
     ]
     if options.hasPools { checkers += [MachineOrders(), Shrinking(), InterruptionCheck()] as [any Checker] }
+    if options.hasGangs { checkers = [GangMembers(), GangStops(), GangResults(), GangOrders()] + checkers }
     if options.hasArchive { checkers.append(ArchiveCheck()) }
     guard options.hasPowerCuts else { return }
     // Power cuts delay and stop dependents, and replace results, which these checkers don't expect.
@@ -104,6 +107,7 @@ struct InvariantChecks: Sendable {
     }
     guard case .durable(let entry) = event else { return }
     count(entry)
+    tally.countGangs(in: entry, ledger)
     ledger.apply(entry)
   }
 }
@@ -136,7 +140,7 @@ extension InvariantChecks {
     case .policySet: tally[.policySet] += 1
     case .jobsArchived(let jobs): tally[.archived] += jobs.count
     case .jobUnarchived: tally[.unarchived] += 1
-    case .released, .jobsForgotten: break
+    case .released, .jobsForgotten, .gangAssigned, .membersStarted, .membersEnded: break
     case .nodeAwaited(let attempts): tally[.awaitedNode] += attempts.count
     case .nodeReturned(let tasks): tally[.nodeReturned] += tasks.count
     case .resumed(let starts): tally[.resumed] += starts.count

@@ -10,7 +10,15 @@ struct TrueEnds: Checker {
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     if case .exited(_, let end) = event { ends[end.attempt] = end }
     if case .spawned(_, let spawn, _, _, _) = event { spawnedAttempts.insert(spawn.attempt) }
-    guard case .durable(.ended(let recorded)) = event else { return [] }
+    let recorded: [TaskEnd] =
+      switch event {
+      case .durable(.ended(let ends)): ends.filter { ledger.gangs[$0.task] == nil }
+      case .durable(.membersEnded(let ends)):
+        ends.filter {
+          $0.started != .none && $0.reason != .interrupted && spawnedAttempts.contains($0.attempt)
+        }
+      default: []
+      }
     return recorded.compactMap { end in
       switch end.reason {
       case .cancelled, .jobStopped, .nodeLost, .dependencyFailed, .notNeeded: return nil

@@ -62,7 +62,7 @@ struct UsageSums: Checker {
     let added = addedCPUMillis.removeValue(forKey: end.task) ?? 0
     guard let task = ledger.task(end.task), end.started != .none else { return }
     let cpuMillis = isResumed ? -task.template.resources.cpuMillis : task.assignedTemplate.resources.cpuMillis
-    let cpu = Double(cpuMillis + added) / 1_000 * max(0, end.runTime.seconds)
+    let cpu = Double(cpuMillis * Int64(task.template.nodes) + added) / 1_000 * max(0, end.runTime.seconds)
     let isWasted = ![FailureReason.none, .cancelled, .jobStopped, .notNeeded].contains(end.reason)
     expected[task.user, default: .zero] += SIMD2(cpu, isWasted ? cpu : 0)
   }

@@ -7,7 +7,8 @@ struct UserLimitCheck: Checker {
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     guard !ledger.users.isEmpty else { return [] }
     switch event {
-    case .durable(.assigned(_, _, let numbers)):
+    case .durable(let entry) where entry.assignedTasks != nil:
+      let numbers = entry.assignedTasks ?? []
       let tasks = numbers.map { ledger.tasks[$0.index - 1] }
       for (name, added) in Dictionary(grouping: tasks, by: \.user) {
         guard let user = ledger.users[name] else { continue }

@@ -75,6 +75,23 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   case preventsReservations
   /// An agent doesn't notice that its machine has lost power.
   case hidesPowerCut
+  /// The master doesn't learn that a member was returned, so that the others keep their nodes.
+  case keepsPartialGang
+  /// The command of a gang starts before the other members.
+  case skipsBarrier
+  /// The end of a member doesn't stop the others.
+  case sparesMembers
+  /// Kill commands for members aren't repeated after a registration.
+  case killsMembersOnce
+  /// A failed command decides the result before its lost member is noticed.
+  case endsGangEarly
+  /// Tasks run beyond the time limits on which a plan relies.
+  case overrunsPlan
+
+  var needsGangs: Bool {
+    [.keepsPartialGang, .skipsBarrier, .sparesMembers, .killsMembersOnce, .endsGangEarly, .overrunsPlan]
+      .contains(self)
+  }
 
   /// The invariant that must find the bug. `nil`: any.
   var invariant: String? {
@@ -84,6 +101,10 @@ package enum PlantedBug: String, Sendable, CaseIterable {
     case .dropsGrants: PreemptionCheck.startInvariant
     case .preventsReservations: PassingCheck.invariant
     case .hidesPowerCut: LostFiles.invariant
+    case .skipsBarrier: GangMembers.invariant
+    case .sparesMembers, .killsMembersOnce: GangProgressCheck.stopInvariant
+    case .endsGangEarly: GangResults.invariant
+    case .overrunsPlan: GangProgressCheck.planInvariant
     default: nil
     }
   }

@@ -39,8 +39,20 @@ extension World {
     }
     if !report.returned.isEmpty, triggersBug(.forgetsReturned) { report.returned.removeAll() }
     if isPlanted(.dropsGrants), frameworks.isEmpty, faults.isHealed { report.grantedReservations = [] }
+    if isPlanted(.keepsPartialGang) { report.returned.removeAll { invariants.ledger.gangs[$0.task] != nil } }
+    if isPlanted(.endsGangEarly) { report.ends += report.ends.flatMap(inventedEnds) }
     if options.bug != nil { report.offer = report.offer.map(planted) }
     return report
+  }
+
+  /// Orderly ends for the members that a failed command has lost.
+  private func inventedEnds(after end: TaskEnd) -> [TaskEnd] {
+    guard end.status == SimulatedGang.brokenStatus, let gang = invariants.ledger.gangs[end.task] else {
+      return []
+    }
+    return gang.nodes.indices.dropFirst().filter { gangs[gang.first]?.members[$0] == nil }.map {
+      TaskEnd(attempt: gang.attempts[$0], task: end.task, node: gang.nodes[$0], reason: .gangStopped)
+    }
   }
 
   private func planted(_ offer: RackOffer) -> RackOffer {
@@ -65,7 +77,7 @@ extension World {
   }
 
   /// Plants bugs in the master's commands for a rack.
-  private func planted(_ commands: RackCommands) -> RackCommands {
+  private mutating func planted(_ commands: RackCommands) -> RackCommands {
     guard options.bug != nil else { return commands }
     var commands = commands
     if isPlanted(.dropsMootAcknowledgement) {
@@ -75,6 +87,10 @@ extension World {
       commands.launches.launches.mutateEach {
         $0.attempt = AttemptID(term: Term(1), number: $0.attempt.number)
       }
+    }
+    if isPlanted(.sparesMembers) { commands.kills.removeAll { $0.reason == .gangStopped } }
+    if isPlanted(.killsMembersOnce) {
+      commands.kills.removeAll { $0.reason == .gangStopped && !killedMembers.insert($0.attempt).inserted }
     }
     if isPlanted(.dropsReleases) { commands.releases = [] }
     if isPlanted(.ignoresConstraints) {

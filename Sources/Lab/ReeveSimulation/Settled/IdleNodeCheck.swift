@@ -31,7 +31,8 @@ struct IdleNodeCheck: Sendable {
       let free = cluster.suitableNodes(for: shape).filter {
         !$0.hasLaunches && $0.fits(shape, beside: $0.processes)
       }
-      guard let node = free.first(where: { !$0.isReserved }) ?? free.first else {
+      let isUnhindered = free.filter { !$0.isReserved }.suffice(for: shape)
+      guard free.suffice(for: shape), let node = free.first(where: { $0.isReserved != isUnhindered }) else {
         tally[.fittedNowhere] += 1
         continue
       }
@@ -39,7 +40,7 @@ struct IdleNodeCheck: Sendable {
         task: task,
         retries: cluster.ledger.tasks[task].retries,
         node: node.number,
-        startCount: node.startCount
+        startCount: shape.isGang ? free.reduce(0) { $0 + $1.startCount } : node.startCount
       )
       let (since, explainedAt) = earlierFits[fit] ?? (cluster.now, cluster.now)
       fits[fit] = (since, explainedAt)
@@ -47,7 +48,8 @@ struct IdleNodeCheck: Sendable {
       let isAwaited =
         node.isReserved
         && (cluster.frameworkShapes + shapes).contains {
-          node.fits($0, beside: []) && !node.fits($0, beside: node.processes)
+          node.fits($0, beside: [])
+            && ($0.isGang ? cluster.mayBlockGangs : !node.fits($0, beside: node.processes))
         }
       if let mark = confirm(
         explanation.code,
@@ -96,7 +98,7 @@ struct IdleNodeCheck: Sendable {
 }
 
 extension SettledCluster {
-  fileprivate var hasUnsettledNode: Bool {
+  var hasUnsettledNode: Bool {
     registry.nodes.count(where: { !$0.isLost && !$0.isForgotten }) > nodes.count
   }
 
@@ -108,6 +110,12 @@ extension SettledCluster {
       let task = ledger.tasks[number - 1]
       return task.attempt != reader.attempt && !task.state.isTerminal && !task.template.outputs.isEmpty
     }
+  }
+
+  /// Whether a gang can have a reason to reserve idle nodes. `GangProgressCheck` limits the time.
+  fileprivate var mayBlockGangs: Bool {
+    !frameworkShapes.isEmpty || hasUnsettledNode
+      || nodes.contains { $0.hasLaunches || !$0.processes.isEmpty }
   }
 
   fileprivate var isPreempting: Bool { nodes.contains { $0.processes.contains { $0.kill != .none } } }

@@ -31,7 +31,7 @@ struct PassingCheck: Sendable {
     if index == task.index, task.wasPassed || task.turnovers > 0 {
       tally[task.isBesideEndless ? .passedBesideEndless : .passedTaskStarted] += 1
     }
-    if isAhead(task.index, of: index, ledger) { watched?.wasPassed = true } else { watched = nil }
+    if ledger.isAhead(task.index, of: index) { watched?.wasPassed = true } else { watched = nil }
   }
 
   mutating func inspect(_ cluster: SettledCluster) -> String? {
@@ -46,7 +46,7 @@ struct PassingCheck: Sendable {
     where !cluster.ledger.tasks[index].mayWait
       && cluster.ledger.users[cluster.ledger.tasks[index].user] == nil
       && watched.map({
-        isAhead(index, of: $0.index, cluster.ledger) && !isAhead($0.index, of: index, cluster.ledger)
+        cluster.ledger.isAhead(index, of: $0.index) && !cluster.ledger.isAhead($0.index, of: index)
       }) ?? true && canStartInTheEnd(index, in: cluster)
     {
       watched = PassedTask(index: index, since: cluster.now)
@@ -57,7 +57,7 @@ struct PassingCheck: Sendable {
     let processes = cluster.nodes.flatMap(\.processes)
     let endless =
       processes.contains(where: \.isEndless)
-      ? waiting.filter { !isAhead(task.index, of: $0, cluster.ledger) }.flatMap {
+      ? waiting.filter { !cluster.ledger.isAhead(task.index, of: $0) }.flatMap {
         endlessProcesses(blocking: $0, in: cluster)
       } : []
     task.isBesideEndless = task.isBesideEndless || !endless.isEmpty
@@ -71,18 +71,10 @@ struct PassingCheck: Sendable {
       "task \(task.index + 1) has been passed since \(task.since.seconds) s, in \(task.turnovers) turnovers"
   }
 
-  /// Whether a task certainly comes first. Among equal ranks, a user without attempts comes before others.
-  private func isAhead(_ a: Int, of b: Int, _ ledger: ReferenceLedger) -> Bool {
-    guard ledger.ordersUsers, ledger.tasks[a].user != ledger.tasks[b].user else {
-      return ledger.precedes(a, b)
-    }
-    guard let first = ledger.rank(at: a), let second = ledger.rank(at: b) else { return false }
-    return first == second ? ledger.usage(of: ledger.tasks[a].user) == .zero : first < second
-  }
-
   private func canStartInTheEnd(_ index: Int, in cluster: SettledCluster) -> Bool {
     let shape = cluster.ledger.tasks[index].shape
-    return !cluster.ledger.tasks[index].state.isTerminal
+    // While the start of a gang is unknown, each task with a time limit may pass it.
+    return !cluster.ledger.tasks[index].state.isTerminal && !shape.isGang
       && cluster.suitableNodes(for: shape).contains {
         $0.fits(shape, beside: $0.processes.filter(\.isEndless))
       }

@@ -30,6 +30,8 @@ struct SettledCluster {
       guard state == .queued || state == .assigned && !running.contains(ledger.tasks[index].attempt),
         !ledger.tasks[index].isHeld, !ledger.tasks[index].isOfFramework
       else { continue }
+      // An assigned gang has its nodes, and may wait for a member that is lost.
+      if state == .assigned, ledger.tasks[index].template.isGang { continue }
       let isRepeat = waitingNumbers.suffix(Self.interleavedMax).contains {
         ledger.areInterchangeable($0, index) && ledger.tasks[$0].part == ledger.tasks[index].part
           && ledger.tasks[$0].state == state && ledger.urgencies[$0] == ledger.urgencies[index]
@@ -48,6 +50,14 @@ struct SettledCluster {
       node.fits(shape, beside: []) && shape.constraints.areMet(by: node.attributes)
         && shape.placement.rackAntiAffinity.flatMap { registry[node.rack].antiAffinity[$0] } == nil
     }
+  }
+}
+
+extension [SettledNode] {
+  /// Whether there is a node for each member of a task.
+  func suffice(for shape: Shape) -> Bool {
+    guard shape.sameRack else { return count >= shape.nodes }
+    return Dictionary(grouping: self, by: \.rack).values.contains { $0.count >= shape.nodes }
   }
 }
 

@@ -6,6 +6,7 @@ struct SchedulingChecks: Sendable {
   var idleNodes = IdleNodeCheck()
   var preemptions = PreemptionCheck()
   var passing = PassingCheck()
+  var gangs = GangProgressCheck()
   var shapes: [ShapeNumber: Shape] = [:]
   var reservedNodes: [SessionNumber: [NodeNumber]] = [:]
 }
@@ -17,7 +18,7 @@ extension World {
   mutating func inspect() {
     queue.schedule(.inspection, at: now + Self.inspectionInterval)
     guard let cluster = settledCluster else {
-      scheduling.idleNodes = IdleNodeCheck()
+      (scheduling.idleNodes, scheduling.gangs) = (IdleNodeCheck(), GangProgressCheck())
       return noteCommand()
     }
     let (core, time) = (master.core, clock(of: .master))
@@ -28,6 +29,7 @@ extension World {
     if let violations = scheduling.preemptions.inspect(cluster, &invariants.tally) {
       reportViolation(violations.invariant, violations.sentence)
     }
+    if options.hasGangs { inspectGangs(cluster) }
     if let passingViolation = scheduling.passing.inspect(cluster) {
       reportViolation(PassingCheck.invariant, passingViolation)
     }
@@ -114,11 +116,13 @@ extension World {
       default: break
       }
     }
+    if options.hasGangs { notePlan(after: effects) }
   }
 
   private mutating func noteCommand() {
     scheduling.preemptions.noteCommand(at: now)
     scheduling.passing.noteCommand()
+    scheduling.gangs.noteCommand()
   }
 
   mutating func noteVictims(in report: RackReport) {
@@ -131,6 +135,7 @@ extension World {
     guard faults.settlesAt <= now, invariants.findings.isEmpty else { return }
     let ledger = invariants.ledger
     scheduling.preemptions.noteStart(of: task.index - 1, ledger, at: now)
+    scheduling.gangs.noteStart(of: task.index - 1, ledger, &invariants.tally)
     scheduling.passing.noteStart(of: task.index - 1, ledger, &invariants.tally)
   }
 }

@@ -58,7 +58,9 @@ extension VirtualCluster {
     runningIndices[spawn.attempt] = attempts.count
     attempts.append(attempt)
     agents.send(.started(spawn.attempt, time.wall), to: node, at: time.boot)
-    if let span = runTime(spawn) { plannedEnds.schedule(spawn.attempt, at: time.boot + span) }
+    if spawn.runsCommand, let span = runTime(spawn) {
+      plannedEnds.schedule(spawn.attempt, at: time.boot + span)
+    }
     onAttempt?(attempt)
   }
 

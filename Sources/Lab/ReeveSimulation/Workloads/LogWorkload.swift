@@ -4,8 +4,7 @@ package import ReeveModel
 
 /// The jobs of a log, on one large node or on equal nodes.
 ///
-/// A job that is wider than a node becomes tasks that fill a node each, and one task for the rest. They
-/// start independently. The job waits until its last task has started.
+/// A job that is wider than a node becomes a gang on as few nodes as possible, with its CPUs rounded up.
 package struct LogWorkload: MeasuredWorkload {
   /// The log without the jobs that are larger than the machine.
   package private(set) var trace: JobTrace
@@ -51,8 +50,13 @@ package struct LogWorkload: MeasuredWorkload {
     }
     try cluster.finish()
     var starts = trace.jobs.map(\.submit)
+    var racksByGang: [Int: Set<Int>] = [:]
     for attempt in cluster.attempts {
-      if let index = Int(attempt.spawn.job.text) { starts[index] = first + attempt.start }
+      guard let index = Int(attempt.spawn.job.text) else { continue }
+      starts[index] = first + attempt.start
+      if attempt.spawn.member != nil {
+        racksByGang[index, default: []].insert(cluster.nodes[attempt.node].rack)
+      }
     }
     let figures = TraceFigures(of: trace, starts: starts, cores: cores)
     return WorkloadResult(
@@ -64,18 +68,29 @@ package struct LogWorkload: MeasuredWorkload {
         ("mean_bounded_slowdown", figures.meanBoundedSlowdown), ("makespan_s", figures.makespan),
         ("utilization", figures.utilization),
       ]
+        + (racksByGang.isEmpty
+          ? [] : [("in_fewest_racks", shareInFewestRacks(racksByGang, of: cluster.nodes))])
     )
   }
 
+  /// The share of the gangs that used no more racks than they would need in an empty cluster.
+  private func shareInFewestRacks(_ racksByGang: [Int: Set<Int>], of nodes: [NodeBlueprint]) -> Double {
+    let sizes = Dictionary(grouping: nodes, by: \.rack).values.map(\.count).sorted(by: >)
+    let count = racksByGang.count { index, racks in
+      sizes.prefix(racks.count - 1).reduce(0, +) < nodeCount(of: trace.jobs[index])
+    }
+    return Double(count) / Double(racksByGang.count)
+  }
+
+  private func nodeCount(of job: JobTrace.LoggedJob) -> Int {
+    (job.cores - 1) / perCore(of: job).count(in: node.resources) + 1
+  }
+
   private func spec(of job: JobTrace.LoggedJob, index: Int) -> JobSpec {
-    var spec = JobSpec(id: JobID("\(index)"), name: "\(index)", user: hasUsers ? "\(job.user)" : "")
     var template = TaskTemplate.sleeping(job.run)
     template.timeLimit = job.limit
-    let widest = perCore(of: job).count(in: node.resources)
-    for (count, width) in [(job.cores / widest, widest), (1, job.cores % widest)] where count * width > 0 {
-      template.resources = perCore(of: job) * width
-      spec.appendArray(count, of: template)
-    }
-    return spec
+    template.nodes = nodeCount(of: job)
+    template.resources = perCore(of: job) * ((job.cores - 1) / template.nodes + 1)
+    return JobSpec("\(index)", user: hasUsers ? "\(job.user)" : "", of: template)
   }
 }

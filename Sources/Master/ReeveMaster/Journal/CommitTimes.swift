@@ -20,7 +20,7 @@ final class CommitTimes: Sendable {
       let first = job.firstTask.rawValue
       let row = (first..<first + UInt64(job.spec.count), BootClock().now().wall)
       state.withLock { Self.append(row, to: &$0.jobs) }
-    case .assigned(_, let first, _):
+    case .assigned(_, let first, _), .gangAssigned(_, let first, _):
       let row = (first, BootClock().now().wall)
       state.withLock { Self.append(row, to: &$0.assignments) }
     default: break

@@ -25,6 +25,11 @@ extension DirectoryService {
       }
       reply.variables.append("\(secret.name)=\(value)")
     }
+    // With a false rank, a node gets at most the key of an ended attempt of the same task.
+    if request.wantsGangKey, request.attempt >= request.rank {
+      let first = AttemptID(request.attempt - UInt64(request.rank))
+      reply.gangKey = runtime.token.gangKey(of: TaskNumber(request.task), first: first)
+    }
     return reply
   }
 }

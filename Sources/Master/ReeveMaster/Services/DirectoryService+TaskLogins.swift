@@ -14,7 +14,8 @@ extension DirectoryService {
   ) async throws -> Reeve_V1_LoginTaskReply {
     let selector = TaskSelector(job: request.job, task: request.task)
     guard let task = try await runtime.runningAttempt(of: selector),
-      task.attempt == AttemptID(request.attempt), context.peer.process?.name == ProcessName(.node, task.node)
+      let node = task.runningNode(of: AttemptID(request.attempt)),
+      context.peer.process?.name == ProcessName(.node, node)
     else {
       throw Refusal(
         .denied,
@@ -44,4 +45,11 @@ extension DirectoryService {
 
   /// The agent knows the addresses at which its node reaches the masters.
   private static let replacedByAgent = Address(host: "0.0.0.0", port: 0)
+}
+
+extension TaskView {
+  /// The node of the current attempt, or of one of its members.
+  fileprivate func runningNode(of wanted: AttemptID) -> String? {
+    wanted == attempt ? node : details?.members.first { $0.attempt == wanted && !$0.isOver }?.node
+  }
 }

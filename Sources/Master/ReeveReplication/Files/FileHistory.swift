@@ -265,7 +265,18 @@ extension FileHistory.State {
     view.usage = end.usage
     if view.details != nil {
       view.details?.attempts = attempts(end, rack)
+      view.details?.members = (end.detail?.members ?? []).enumerated().map { rank, member in
+        let (node, rack) = (name(member.node), name(self.rack(of: member.node)))
+        return MemberView(
+          member,
+          attempt: end.attempt.advanced(by: rank),
+          node: node,
+          rack: rack,
+          isOver: true
+        )
+      }
       var detail = end.detail
+      detail?.members = []
       detail?.pastAttempts = []
       detail?.image = nil
       detail?.inputDigest = 0

@@ -6,13 +6,14 @@ import ReeveModel
 /// of fixed length. If the highest bit of the first text's length is set, a fourth text contains the outputs
 /// as `KEY=VALUE`, separated by NUL. If the second highest bit is set, the last text has a line `DRIVER DIGEST`
 /// for the last attempt, and then one for each earlier attempt. If the third highest bit is set, the digest of
-/// the inputs follows the texts.
+/// the inputs follows the texts. If the fourth is set, the number of a gang's members and their results come next.
 enum HistoryDetail {
   /// The length of the head in bytes. It consists of the length of the rest, its checksum and the task.
   static let headBytes = 16
   private static let valuesMark: UInt32 = 1 << 31
   private static let imagesMark: UInt32 = 1 << 30
   private static let digestMark: UInt32 = 1 << 29
+  private static let membersMark: UInt32 = 1 << 28
   /// The maximum length in bytes. All details are shorter.
   private static let detailBytesMax = 1 << 20
 
@@ -26,11 +27,14 @@ enum HistoryDetail {
     if let images { texts.append(images) }
     var marks = (values.isEmpty ? 0 : valuesMark) | (images == nil ? 0 : imagesMark)
     if detail.inputDigest != 0 { marks |= digestMark }
+    if !detail.members.isEmpty { marks |= membersMark }
     for (i, text) in texts.enumerated() {
       append(UInt32(text.count) | (i == 0 ? marks : 0), to: &body)
       body += text
     }
     if detail.inputDigest != 0 { append(detail.inputDigest, to: &body) }
+    if !detail.members.isEmpty { append(UInt32(detail.members.count), to: &body) }
+    for member in detail.members { append(member, to: &body) }
     for attempt in detail.pastAttempts { append(attempt, to: &body) }
     var bytes: [UInt8] = []
     append(UInt32(body.count + 8), to: &bytes)
@@ -55,7 +59,9 @@ enum HistoryDetail {
     let hasImages = number(bytes, offset, UInt32.self) & imagesMark != 0
     for _ in 0..<3 + (hasValues ? 1 : 0) + (hasImages ? 1 : 0) {
       guard offset + 4 <= bytes.count else { return nil }
-      let count = Int(number(bytes, offset, UInt32.self) & ~(valuesMark | imagesMark | digestMark))
+      let count = Int(
+        number(bytes, offset, UInt32.self) & ~(valuesMark | imagesMark | digestMark | membersMark)
+      )
       guard offset + 4 + count <= bytes.count else { return nil }
       texts.append(Array(bytes[offset + 4..<offset + 4 + count]))
       offset += 4 + count
@@ -65,6 +71,13 @@ enum HistoryDetail {
       digest = number(bytes, offset, UInt64.self)
       offset += 8
     }
+    var members: [MemberResult] = []
+    if number(bytes, headBytes, UInt32.self) & membersMark != 0, offset + 4 <= bytes.count {
+      let end = offset + 4 + Int(number(bytes, offset, UInt32.self)) * memberBytes
+      guard end <= bytes.count else { return nil }
+      members = stride(from: offset + 4, to: end, by: memberBytes).map { decodeMember(bytes, at: $0) }
+      offset = end
+    }
     var detail = TaskEnd.Detail(
       message: String(decoding: texts[0], as: UTF8.self),
       stdoutTail: texts[1],
@@ -72,7 +85,7 @@ enum HistoryDetail {
       pastAttempts: decodePastAttempts(bytes[offset...]),
       outputs: hasValues ? outputs(texts[3]) : TaskOutputs()
     )
-    detail.inputDigest = digest
+    (detail.inputDigest, detail.members) = (digest, members)
     if hasImages { addImages(texts[texts.count - 1], to: &detail) }
     return detail
   }
@@ -142,6 +155,38 @@ enum HistoryDetail {
         status: number(bytes, i + 32, Int32.self)
       )
     }
+  }
+
+  // MARK: Members
+
+  /// The sizes of the fields: started, ended and the usage; node, status; reason.
+  private static let memberBytes = 6 * 8 + 2 * 4 + 1
+
+  private static func append(_ member: MemberResult, to bytes: inout [UInt8]) {
+    append(member.started.microseconds, to: &bytes)
+    append(member.ended.microseconds, to: &bytes)
+    append(member.usage.cpu.microseconds, to: &bytes)
+    append(member.usage.memoryPeak, to: &bytes)
+    append(member.usage.readBytes, to: &bytes)
+    append(member.usage.writeBytes, to: &bytes)
+    append(member.node.rawValue, to: &bytes)
+    append(member.status, to: &bytes)
+    append(member.reason.rawValue, to: &bytes)
+  }
+
+  private static func decodeMember(_ bytes: [UInt8], at i: Int) -> MemberResult {
+    var member = MemberResult(node: NodeNumber(number(bytes, i + 48, UInt32.self)))
+    member.started = WallTime(microseconds: number(bytes, i, Int64.self))
+    member.ended = WallTime(microseconds: number(bytes, i + 8, Int64.self))
+    member.usage = TaskEnd.Usage(
+      cpu: TimeSpan(microseconds: number(bytes, i + 16, Int64.self)),
+      memoryPeak: number(bytes, i + 24, Int64.self),
+      readBytes: number(bytes, i + 32, Int64.self),
+      writeBytes: number(bytes, i + 40, Int64.self)
+    )
+    member.status = number(bytes, i + 52, Int32.self)
+    member.reason = FailureReason(rawValue: bytes[i + 56]) ?? .none
+    return member
   }
 
   // MARK: Numbers

@@ -13,6 +13,8 @@ struct ContainerLaunch {
   /// The absolute path of the attempt's temporary directory.
   let temporary: String
   let shares: [AgentOptions.DataShare]
+  /// The programs and the directory of the step server.
+  let stepMounts: [ContainerMount]
   let drivers: NodeDrivers
 
   /// The beginnings of inherited variables that describe the programs of a machine. They would break an image.
@@ -52,6 +54,10 @@ struct ContainerLaunch {
     settings["GPUS"] = spawn.units["gpu"]?.ids.joined(separator: ",") ?? ""
     settings["ERROR"] = try drivers.attempts.begin(spawn.attempt, with: program, as: account)
     settings["USAGE"] = try drivers.caller.files.makeUsageFile(
+      of: "\(spawn.attempt)",
+      for: program.usesEngine ? nil : account
+    )
+    settings["STATE"] = try drivers.caller.files.makeStateDirectory(
       of: "\(spawn.attempt)",
       for: program.usesEngine ? nil : account
     )
@@ -162,6 +168,7 @@ struct ContainerLaunch {
       let target = container.image.isEmpty ? program : "/usr/local/bin/reeve"
       added.append(ContainerMount(source: program, target: target, isReadOnly: true))
     }
+    added += stepMounts
     var writable = [ContainerMount(source: sandbox), ContainerMount(source: temporary)]
     if directory != sandbox, !directory.pathParts.isEmpty, container.mount(containing: directory) == nil {
       writable.append(ContainerMount(source: directory))

@@ -7,6 +7,7 @@ import ReeveNode
 /// The drivers of a node: programs between the supervisor and the commands of tasks.
 struct NodeDrivers: Sendable {
   let caller: DriverCaller
+  let relay: RelayProgram
   let attempts: DriverAttempts
   let monitor: DriverMonitor
   let images: ImageFetcher
@@ -38,6 +39,7 @@ struct NodeDrivers: Sendable {
       node: options.membership.node,
       incarnation: incarnation
     )
+    relay = RelayProgram(beside: options.drivers.builtIn, caller.files)
     attempts = try DriverAttempts(caller, supervisorState, log: log)
     monitor = DriverMonitor(caller, attempts, interval: options.health.interval, log: log, post: post)
     images = ImageFetcher(caller, monitor, timeout: options.drivers.fetchTimeout, log: log, post: post)

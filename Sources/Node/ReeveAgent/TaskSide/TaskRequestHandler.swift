@@ -48,6 +48,7 @@ final class TaskRequestHandler: Sendable {
     var reply = Reeve_V1_TaskReply()
     do throws(Refusal) {
       let (attempt, tag) = try await callers.verify(caller, names: request.attempt)
+      if let rank = tag.memberRank, rank > 0 { try Self.check(request, fromNodeRank: rank) }
       switch request.request {
       case .progress(let progressMessage):
         let progress = try TaskProgress(fraction: progressMessage.fraction, message: progressMessage.message)
@@ -71,6 +72,19 @@ final class TaskRequestHandler: Sendable {
       reply.error = error.description
     }
     return reply
+  }
+
+  /// Rejects the requests that only the first member of a gang may send.
+  private static func check(_ request: Reeve_V1_TaskRequest, fromNodeRank rank: Int) throws(Refusal) {
+    switch request.request {
+    case .checkpoint, .outputs, .publish:
+      throw Refusal(
+        .invalid,
+        "outputs and checkpoints belong to the task's first node, but this one has node rank \(rank)",
+        hint: "send the request only if REEVE_NODE_RANK is 0"
+      )
+    default: break
+    }
   }
 
   private func save(_ attempt: AttemptID, _ tag: AttemptMetadata) async throws(Refusal) {

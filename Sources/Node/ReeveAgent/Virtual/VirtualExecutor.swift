@@ -68,7 +68,9 @@ final class VirtualExecutor: Sendable {
         // The start and the end are reported as for real processes, so that simulated nodes cause the same
         // load.
         events.append(AgentFleet.Event(index, .started(attempt, now.wall)))
-        if let end = tasks.start(attempt, of: spawns[i].task, on: index, at: now) {
+        if let member = spawns[i].member, member.rank > 0 {
+          tasks.startMember(attempt, of: spawns[i].task, on: index, at: now)
+        } else if let end = tasks.start(attempt, of: spawns[i].task, on: index, at: now) {
           events.append(AgentFleet.Event(index, .ended(end)))
         }
       }

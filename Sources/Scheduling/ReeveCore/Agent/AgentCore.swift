@@ -256,16 +256,18 @@ extension AgentCore {
     else {
       return outbox.refuse(TaskAttempt(attempt: launch.attempt, task: launch.task))
     }
-    let spawn = AgentEffect.Spawn(
+    let member = batch.gangs.isEmpty ? nil : batch.member(launch.attempt)
+    var spawn = AgentEffect.Spawn(
       attempt: launch.attempt,
       task: launch.task,
       name: batch.names[launchIndex],
-      shared: sharedTemplate,
+      shared: member.map { sharedTemplate.forMember($0) } ?? sharedTemplate,
       arguments: batch.arguments[launchIndex],
       index: launch.index,
       value: launch.index == nil || batch.values.isEmpty ? nil : batch.values[launchIndex],
       outputs: batch.outputs(of: launchIndex)
     )
+    spawn.member = member
     if queue.isEmpty, attempts.hasRoom(for: sharedTemplate) {
       start(spawn, at: now)
     } else {
@@ -296,6 +298,9 @@ extension AgentCore {
       ),
       asking: sharedTemplate.template.placement
     )
+    if spawn.member != nil {
+      attempts.markMember(spawn.attempt, following: sharedTemplate.firstMemberCheckpoint)
+    }
     if !spawn.units.isEmpty, let device = attempts.units.sharedGPU(of: spawn.attempt) {
       outbox.enqueue(SharedGPUGrant(attempt: spawn.attempt, device: device))
     }
@@ -354,7 +359,9 @@ extension AgentCore {
 extension AgentCore {
   private mutating func recordStart(_ attempt: AttemptID, _ wall: WallTime, at now: Instant) {
     guard let task = attempts.start(attempt, wall, at: now) else { return }
-    if let rule = attempts[attempt]?.checkpoint { checkpoints.start(attempt, rule, at: now) }
+    if let rule = attempts[attempt]?.checkpoint {
+      checkpoints.start(attempt, rule, isSavedElsewhere: attempts[attempt]?.isSavedElsewhere == true, at: now)
+    }
     let start = TaskStart(attempt: attempt, task: task, node: identity.node ?? NodeNumber(0), started: wall)
     outbox.start(start, at: now)
   }

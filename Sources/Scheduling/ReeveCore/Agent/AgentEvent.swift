@@ -127,6 +127,8 @@ package enum AgentEffect: Equatable, Sendable {
     package var units: [CustomResourceAmount]
     /// The driver that runs the attempt, and its image. `nil`: the command runs directly on the node.
     package var image: ImageUse?
+    /// `nil`: the task has one node.
+    package var member: GangMember?
 
     package var job: JobID { shared.job }
     package var fileID: JobID { shared.fileID }
@@ -170,12 +172,39 @@ package final class SharedTemplate: Hashable, Sendable {
   /// The owner of the job.
   package let user: String
   package let template: TaskTemplate
+  /// The rule of a gang's first member. Only the templates of the other members have it.
+  let firstMemberCheckpoint: CheckpointRule?
 
-  package init(_ template: TaskTemplate, of job: JobID, fileID: JobID? = nil, user: String = "") {
+  package init(
+    _ template: TaskTemplate,
+    of job: JobID,
+    fileID: JobID? = nil,
+    user: String = "",
+    firstMemberCheckpoint: CheckpointRule? = nil
+  ) {
+    self.firstMemberCheckpoint = firstMemberCheckpoint
     self.user = user
     self.template = template
     self.job = job
     self.fileID = fileID ?? job
+  }
+
+  /// The template for a member of a gang. Only the first has the task's input, output and time limit.
+  ///
+  /// The others end with it. A limit of their own could stop the command before its checkpoint is saved.
+  func forMember(_ member: GangMember) -> SharedTemplate {
+    guard member.rank > 0 else { return self }
+    var reduced = template
+    (reduced.outputs, reduced.outputFiles, reduced.checkpoint) = ([], .none, nil)
+    (reduced.standardInput, reduced.hasTerminal) = (.empty, false)
+    (reduced.timeLimit, reduced.warning) = (nil, nil)
+    return SharedTemplate(
+      reduced,
+      of: job,
+      fileID: fileID,
+      user: user,
+      firstMemberCheckpoint: template.checkpoint
+    )
   }
 
   package static func == (a: SharedTemplate, b: SharedTemplate) -> Bool {

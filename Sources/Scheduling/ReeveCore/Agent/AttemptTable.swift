@@ -29,6 +29,9 @@ package struct AttemptTable: Sendable {
     package var started: WallTime
     package var isStarted = false
     package var isExclusive = false
+    package var isMember = false
+    /// Whether `checkpoint` is saved by the first member of the gang, on another node.
+    package var isSavedElsewhere = false
     /// Attempts with the same name are kept apart.
     package var antiAffinity = ""
     /// The reason of the first kill command. Later ones don't count.
@@ -139,6 +142,7 @@ package struct AttemptTable: Sendable {
     )
     row.isStarted = true
     row.kill = recovered.kill
+    row.isMember = recovered.isMember
     (row.isExclusive, row.antiAffinity) = (recovered.isExclusive, recovered.antiAffinity)
     hold(recovered.start.attempt, row)
     units.recover(recovered.units, of: recovered.start.attempt)
@@ -157,6 +161,14 @@ package struct AttemptTable: Sendable {
     else { return nil }
     if isLimited { scheduleTimeLimit(attempt, rows.values[index], from: now) }
     return task
+  }
+
+  /// Marks the member of a gang. `checkpoint`: the rule of the first member, if this is another one.
+  mutating func markMember(_ attempt: AttemptID, following checkpoint: CheckpointRule?) {
+    rows[attempt]?.isMember = true
+    guard let checkpoint else { return }
+    rows[attempt]?.checkpoint = checkpoint
+    rows[attempt]?.isSavedElsewhere = true
   }
 
   /// Changes the resources of an attempt.

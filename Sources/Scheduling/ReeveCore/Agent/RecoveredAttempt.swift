@@ -19,9 +19,12 @@ package struct RecoveredAttempt: Hashable, Sendable {
   package var kill: FailureReason
   /// `nil`: the attempt has no driver.
   package var image: ImageUse?
+  /// Whether the attempt belongs to a gang.
+  package var isMember: Bool
 
   package init(
     start: TaskStart,
+    isMember: Bool = false,
     resources: Resources,
     memoryMax: Int64? = nil,
     units: [CustomResourceAmount] = [],
@@ -35,6 +38,7 @@ package struct RecoveredAttempt: Hashable, Sendable {
     image: ImageUse? = nil
   ) {
     self.start = start
+    self.isMember = isMember
     self.resources = resources
     self.memoryMax = memoryMax
     self.units = units

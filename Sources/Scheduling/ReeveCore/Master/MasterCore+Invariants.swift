@@ -15,7 +15,7 @@ extension MasterCore {
     for (task, attempt) in cluster.state.active {
       let rack = attempt.rack.index - 1
       if attempt.hasStarted { runningCounts[rack] += 1 } else { waitingCounts[rack] += 1 }
-      assigned[rack] += cluster.state.templates[attempt.template.index].resources
+      assigned[rack] += cluster.state.templates[attempt.template.index].shape.amounts.standard
       let user = cluster.state.jobs.user(of: attempt.job)
       usageByUser[user, default: .zero] += cluster.state.templates[attempt.template.index].shape.amounts
       let state = cluster.state.state(of: task)
@@ -68,14 +68,16 @@ extension MasterCore {
       problems.append("task \(task) has not ended well, and what it has set is kept")
     }
     return problems + sharingViolations() + priorityViolations() + reservationViolations()
-      + inverseOfferViolations()
+      + inverseOfferViolations() + memberViolations()
   }
 
   /// Checks that each pending reservation of the queue has a ready task. Otherwise tasks that fit would wait
   /// for nothing.
   private func reservationViolations() -> [String] {
     // The allocator doesn't run in these cases.
-    guard leadership.isLeading, !leadership.isDiskLow, queue.pending.isEmpty else { return [] }
+    guard leadership.isLeading, !leadership.isDiskLow, queue.pending.isEmpty,
+      allocator.gangs.pause.deadline == nil
+    else { return [] }
     let keys =
       allocator.plan.nodesByRequest.keys
       + allocator.reservations.pending.map { AllocationRequest.Key(name: $0.name, lane: $0.lane) }
@@ -122,7 +124,7 @@ extension MasterCore {
     for row in allocator.offers.rows.values {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape) * row.count
       // The free resources that a rack reports already exclude its reservations for pinned slices.
-      if let charges = row.charges { chargedCounts[charges] = row.count }
+      if let charges = row.charges { chargedCounts[charges] = max(row.count, row.members.count) }
     }
     for row in allocator.reservations.rows.values where !row.isOffered {
       offered[row.framework.index] += cluster.shapes.amounts(of: row.shape)

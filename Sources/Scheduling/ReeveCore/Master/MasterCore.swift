@@ -234,5 +234,7 @@ package struct MasterCore: Core {
     for i in cluster.state.jobs.jobs.indices where cluster.state.jobs.jobs[i].counts[.blocked] > 0 {
       endUnmeetable(in: cluster.state.jobs.jobs[i].number, at: now.wall, into: &effects)
     }
+    for task in cluster.state.gangs.keys.sorted() { advanceGang(task, at: now, into: &effects) }
+    loseRemovedMembers(at: now, into: &effects)
   }
 }

@@ -75,6 +75,7 @@ extension RackCore {
     for kill in commands.kills { apply(kill) }
     for attempt in commands.acknowledged { acknowledge(attempt) }
     for powerCut in commands.recordedPowerCuts { acknowledge(powerCut) }
+    if !commands.launches.gangs.isEmpty { placeMembers(of: commands, at: now, into: &effects) }
     for suggestion in commands.suggestions { followSuggestion(suggestion, at: now, into: &effects) }
     for recall in commands.recalls { apply(recall) }
     for message in commands.messages.all { pass(message) }
@@ -200,6 +201,8 @@ extension RackCore {
       // A cancel replaces a kill that leaves the task unfinished, because its work is no longer needed.
       guard row.kill == .none || row.kill.leavesUnfinished && !kill.reason.leavesUnfinished else { return }
       end(index, for: kill.reason)
+      // A preempted member still counts as a victim.
+      if row.kill == .preempted, kill.reason == .gangStopped { attempts.kill(index, .preempted) }
     }
   }
 

@@ -147,11 +147,11 @@ extension RackCore {
     if wasAhead { nodes.wasTooSlow(node) } else { nodes.pause(node, until: now + settings.refusalPause) }
   }
 
-  /// Returns a launch that didn't start to the backlog. If it was to be stopped, it returns to the master.
+  /// Returns a launch that didn't start to the backlog. Members and stopped launches return to the master.
   private mutating func takeBack(_ index: Int) {
     let row = attempts[index]
     free(index)
-    guard row.kill == .none else { return forget(index, returned: true) }
+    guard row.kill == .none, row.taskNodes == 1 else { return forget(index, returned: true) }
     locality.catalogue.unexpect(row.inputs, on: row.node)
     attempts.takeBack(index)
     backlog.push(index, sequence: row.sequence, shape: row.shape, inputs: row.inputs)

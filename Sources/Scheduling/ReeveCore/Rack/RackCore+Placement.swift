@@ -132,7 +132,7 @@ extension RackCore {
     }
   }
 
-  private mutating func sendCommands(to node: Int, at now: Instant, into effects: inout [RackEffect]) {
+  mutating func sendCommands(to node: Int, at now: Instant, into effects: inout [RackEffect]) {
     guard let session = nodes[node].session,
       let commands = outbox.takeCommands(node, at: now, acknowledgeWithin: settings.acknowledgeWithin)
     else { return }

@@ -4,7 +4,7 @@ import ReeveModel
 ///
 /// The work of a task is its run time times the largest part of a machine that it needs. Present and ordered
 /// machines take as much work as they can do within `finishWithin`. New machines are added until no work is
-/// left, or until each task has a place.
+/// left, or until each task has a place. A gang gets all of its missing machines, or none.
 struct CapacityPlan {
   private var supplies: [MachineSupply]
   private var needs: [UnmetDemand]
@@ -14,6 +14,8 @@ struct CapacityPlan {
     var total: Resources
     var units: [CustomResourceAmount]
     var attributes: NodeAttributes
+    /// `nil`: not known yet.
+    var rack: String?
     var attempts: [RemainingWork] = []
     /// The room that no running or planned task has.
     var free: Resources
@@ -50,6 +52,7 @@ struct CapacityPlan {
       total: status.total,
       units: status.units,
       attributes: status.attributes(in: node.rack),
+      rack: node.rack,
       free: status.total,
       unitsFree: PlannedUnits(status.units)
     )
@@ -67,6 +70,7 @@ struct CapacityPlan {
       total: pool.resources,
       units: pool.units,
       attributes: NodeAttributes(node: "", rack: "", reported: pool.nodeAttributes),
+      rack: pool.rack,
       free: pool.resources,
       unitsFree: PlannedUnits(pool.units)
     )
@@ -85,6 +89,10 @@ struct CapacityPlan {
     let (horizon, first) = (pool.finishWithin, supplies.count)
     for supplyIndex in supplies.indices { measure(supplyIndex, until: horizon) }
     for needIndex in unmetIndices {
+      guard needs[needIndex].demand.shape.nodes == 1 else {
+        planGangs(needIndex, with: pool, atMost: countMax - (supplies.count - first))
+        continue
+      }
       for supplyIndex in (needs[needIndex].hasUsedSupplies ? first : 0)..<supplies.count
       where !needs[needIndex].isMet {
         assign(needIndex, to: supplyIndex, within: horizon)
@@ -96,6 +104,49 @@ struct CapacityPlan {
       }
     }
     return supplies.count - first
+  }
+
+  /// Gives gangs groups of present machines, and completes further groups with up to `countMax` new ones.
+  private mutating func planGangs(_ needIndex: Int, with pool: MachinePool, atMost countMax: Int) {
+    let (demand, horizon) = (needs[needIndex].demand, pool.finishWithin)
+    let (size, sameRack, end) = (demand.shape.nodes, demand.shape.sameRack, supplies.count + countMax)
+    var groups: [String?: [Int]] = [:]
+    for index in supplies.indices
+    where !needs[needIndex].isMet && memberCount(of: demand, on: supplies[index], within: horizon) > 0 {
+      let domain = sameRack ? supplies[index].rack : nil
+      guard domain != nil || !sameRack else { continue }
+      groups[domain, default: []].append(index)
+      guard groups[domain]?.count == size, let group = groups.removeValue(forKey: domain) else { continue }
+      assignGangs(needIndex, to: group, within: horizon)
+    }
+    var group = groups[sameRack ? pool.rack : nil] ?? []
+    while !needs[needIndex].isMet, supplies.count + size - group.count <= end {
+      let first = supplies.count
+      add(size - group.count, of: pool)
+      assignGangs(needIndex, to: group + Array(first..<supplies.count), within: horizon)
+      group = []
+    }
+  }
+
+  /// The number of members that fit into a machine's free room, or completely into its spare time.
+  private func memberCount(of demand: MachineDemand, on supply: MachineSupply, within horizon: TimeSpan)
+    -> Int
+  {
+    guard Self.canTake(demand.shape, supply) else { return 0 }
+    let room = Self.count(of: demand.shape, in: supply.free, supply.unitsFree, isEmpty: supply.isEmpty)
+    let inTime =
+      max(0, 1 - supply.running - supply.planned) / Self.work(of: demand, on: supply, within: horizon)
+    return max(room, Int(inTime))
+  }
+
+  private mutating func assignGangs(_ needIndex: Int, to group: [Int], within horizon: TimeSpan) {
+    let (demand, unplaced) = (needs[needIndex].demand, needs[needIndex].unplaced)
+    let count = group.reduce(unplaced) { min($0, memberCount(of: demand, on: supplies[$1], within: horizon)) }
+    for supplyIndex in group {
+      (needs[needIndex].unplaced, needs[needIndex].unplanned) = (count, Double(count))
+      assign(needIndex, to: supplyIndex, within: horizon)
+    }
+    (needs[needIndex].unplaced, needs[needIndex].unplanned) = (unplaced - count, Double(unplaced - count))
   }
 
   /// Finds how much of a node its running attempts take. Their work after the horizon doesn't count, because
@@ -118,10 +169,7 @@ struct CapacityPlan {
   private mutating func assign(_ needIndex: Int, to supplyIndex: Int, within horizon: TimeSpan) {
     let shape = needs[needIndex].demand.shape
     var supply = supplies[supplyIndex]
-    let (resources, units) = supply.lastingRoom ?? (supply.total, PlannedUnits(supply.units))
-    guard Self.count(of: shape, in: resources, units, isEmpty: supply.lastingRoom == nil) > 0,
-      shape.constraints.areMet(by: supply.attributes)
-    else { return }
+    guard Self.canTake(shape, supply) else { return }
     let room = Self.count(of: shape, in: supply.free, supply.unitsFree, isEmpty: supply.isEmpty)
     let placed = min(needs[needIndex].unplaced, room)
     if placed > 0 {
@@ -129,15 +177,25 @@ struct CapacityPlan {
       supply.isEmpty = false
       needs[needIndex].unplaced -= placed
     }
-    // The lower bound avoids a division by zero.
-    let work = max(
-      1e-12,
-      Self.share(of: shape, in: supply) * needs[needIndex].demand.time.seconds / horizon.seconds
-    )
+    let work = Self.work(of: needs[needIndex].demand, on: supply, within: horizon)
     let plannedCount = min(needs[needIndex].unplanned, max(0, 1 - supply.running - supply.planned) / work)
     supply.planned += plannedCount * work
     needs[needIndex].unplanned -= plannedCount
     supplies[supplyIndex] = supply
+  }
+
+  /// Whether a task suits a machine, next to the attempts that last beyond the horizon.
+  private static func canTake(_ shape: Shape, _ supply: MachineSupply) -> Bool {
+    let (resources, units) = supply.lastingRoom ?? (supply.total, PlannedUnits(supply.units))
+    return count(of: shape, in: resources, units, isEmpty: supply.lastingRoom == nil) > 0
+      && shape.constraints.areMet(by: supply.attributes)
+  }
+
+  /// The part of a machine's time that one task takes. The lower bound avoids a division by zero.
+  private static func work(of demand: MachineDemand, on supply: MachineSupply, within horizon: TimeSpan)
+    -> Double
+  {
+    max(1e-12, share(of: demand.shape, in: supply) * demand.time.seconds / horizon.seconds)
   }
 
   /// Whether only one task of a shape fits on a node.

@@ -72,7 +72,7 @@ package struct PoolTable: Equatable, Sendable {
 
   /// The pools that may have machines and could run a task.
   func pools(thatCanRun shape: Shape) -> [MachinePool] {
-    records.filter { !$0.isRemoved && $0.pool.machinesMax > 0 && $0.pool.canRun(shape) }.map(\.pool)
+    records.filter { !$0.isRemoved && $0.pool.machinesMax > 0 && $0.pool.canSupply(shape) }.map(\.pool)
   }
 
   func canRun(_ shape: Shape) -> Bool { !pools(thatCanRun: shape).isEmpty }

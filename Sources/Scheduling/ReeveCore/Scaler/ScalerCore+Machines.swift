@@ -307,7 +307,7 @@ extension ScalerCore {
     // Each new node gets one interval, so that it can take a task even without any idle time.
     guard let since = timers.idle[node.status.name], now - since >= Self.interval else { return false }
     return now - since >= pool.idle
-      || demands.contains { isTooOld(node, for: $0.shape) && pool.canRun($0.shape) }
+      || demands.contains { isTooOld(node, for: $0.shape) && pool.canSupply($0.shape) }
   }
 
   static func words(machines count: Int) -> String { count == 1 ? "1 machine" : "\(count) machines" }

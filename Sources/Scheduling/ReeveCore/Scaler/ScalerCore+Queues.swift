@@ -27,7 +27,7 @@ extension ScalerCore {
     into effects: inout [ScalerEffect]
   ) {
     let machines = table.machines(of: pool.name).filter { $0.phase == .starting || $0.isInService }
-    let isNeeded = !machines.contains(where: \.isQueued) || demands.contains { pool.canRun($0.shape) }
+    let isNeeded = !machines.contains(where: \.isQueued) || demands.contains { pool.canSupply($0.shape) }
     let since = isNeeded ? now.boot : providers[pool.name]?.neededAt ?? now.boot
     providers[pool.name]?.neededAt = since
     let isUnneeded = now.boot - since >= max(pool.idle, Self.interval)

@@ -66,7 +66,7 @@ extension ScalerCore {
   /// Sentences about the pools that could run a task. Empty: none could.
   func sentences(for shape: Shape, at now: Now) -> [String] {
     var sentences: [String] = []
-    for record in table.records where !record.isRemoved && record.pool.canRun(shape) {
+    for record in table.records where !record.isRemoved && record.pool.canSupply(shape) {
       let (machineOrders, name) = (table.orders(of: record.pool.name), record.pool.name.quoted)
       if let first = machineOrders.first {
         let count = machineOrders.reduce(0) { $0 + $1.expected }
@@ -82,7 +82,9 @@ extension ScalerCore {
             + "Compare `reeve nodes -o wide` with the pool's settings."
         )
       } else {
-        let sentence = obstacle(of: record, at: now) ?? "Pool \(name) can start machines for the task."
+        let sentence =
+          obstacle(of: record, at: now) ?? limitSentence(of: record.pool, forGang: shape)
+          ?? "Pool \(name) can start machines for the task."
         // All pools share the limits of the cluster.
         if !sentences.contains(sentence) { sentences.append(sentence) }
       }

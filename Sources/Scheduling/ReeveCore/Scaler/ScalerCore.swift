@@ -55,7 +55,7 @@ package struct ScalerCore: Core {
     guard let observation else { return }
     (self.observation, decidedAt) = (nil, now.boot)
     nodes = Dictionary(observation.nodes.map { ($0.status.name, $0) }) { first, _ in first }
-    timers.recordNodes(observation.nodes, at: now.boot)
+    timers.recordNodes(markingAwaited(observation.nodes, for: observation.demands), at: now.boot)
     let demands = Self.displacedDemands(of: observation.nodes) + observation.demands
     for record in table.records {
       let pool = record.pool
@@ -98,7 +98,7 @@ package struct ScalerCore: Core {
       let idle = idleNodes(of: pool.name)
       let count = plan.extend(by: pool, atMost: min(room, pool.machinesMax - table.countedSize(of: pool))) {
         shape in
-        pool.canRun(shape) && idle.allSatisfy { $0.canRun(shape) || isTooOld($0, for: shape) }
+        pool.canSupply(shape) && idle.allSatisfy { $0.canRun(shape) || isTooOld($0, for: shape) }
       }
       room -= count
       // A busy provider gets the order in a moment, so the next pool doesn't.
@@ -116,7 +116,7 @@ package struct ScalerCore: Core {
   }
 
   /// The number of a pool's machines that will soon take tasks.
-  private func expectedCount(of pool: String) -> Int {
+  func expectedCount(of pool: String) -> Int {
     table.orders(of: pool).reduce(0) { $0 + $1.expected }
       + table.machines(of: pool).count { machine in
         guard machine.phase == .running, let node = nodes[machine.node] else { return false }
@@ -201,7 +201,7 @@ struct ScalerTimers: Sendable {
 
 extension ObservedNode {
   /// Whether the node counts as capacity. A suspect node does, because most of them answer again.
-  fileprivate var takesTasks: Bool {
+  var takesTasks: Bool {
     (status.state == .up || status.state == .suspect) && status.health.isHealthy && !isDrained
   }
 

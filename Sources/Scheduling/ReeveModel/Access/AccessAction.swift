@@ -8,6 +8,8 @@ package enum AccessAction: String, CaseIterable, Sendable {
   case submit
   /// Changes a job, or writes to its standard input.
   case manageJob = "manage-job"
+  /// Runs a command in a task of a job, or attaches to its terminal.
+  case enterJob = "enter-job"
   /// Changes nodes, racks, masters, roles, pools or the policy.
   case manageCluster = "manage-cluster"
   /// Creates, lists and revokes tokens, invitations and certificates of nodes.
@@ -18,13 +20,14 @@ extension Caller {
   /// Decides whether the caller may do something. All authorization ends in this function.
   /// - Parameters:
   ///   - action: the kind of request.
-  ///   - owner: the owner of the job. Only `readJob` and `manageJob` depend on it.
+  ///   - owner: the owner of the job. Only `readJob`, `manageJob` and `enterJob` depend on it.
   /// - Returns: whether the request is allowed.
   package func may(_ action: AccessAction, owner: String) -> Bool {
     switch action {
     case .view: true
     case .submit: access >= .user
-    case .readJob, .manageJob: access == .operator || access == .user && owner == user && !owner.isEmpty
+    case .readJob, .manageJob, .enterJob:
+      access == .operator || access == .user && owner == user && !owner.isEmpty
     case .manageCluster, .manageAccess: access == .operator
     }
   }
@@ -76,6 +79,7 @@ extension AccessAction {
     case .readJob: "reading output and files"
     case .submit: "submitting jobs"
     case .manageJob: "changing jobs"
+    case .enterJob: "entering tasks"
     case .manageCluster: "changing the cluster"
     case .manageAccess: "managing access"
     }

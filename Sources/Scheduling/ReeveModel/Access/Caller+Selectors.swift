@@ -48,7 +48,7 @@ extension Caller {
   /// Limits a selector to the caller's own jobs. Operators don't need this.
   /// - Parameters:
   ///   - selector: the selector of a request.
-  ///   - action: `readJob` or `manageJob`.
+  ///   - action: `readJob`, `manageJob` or `enterJob`.
   ///   - owners: all users that have a job, for each of `possibleJobs`.
   /// - Returns: a selector that matches only jobs of the caller, even if other jobs are submitted meanwhile.
   /// - Throws: if the selector names another user, a job of another user, or a job that doesn't exist.

@@ -19,6 +19,12 @@ extension TaskView {
       fullDetails.durable, fullDetails.queued, fullDetails.prioritySource
     )
     redactedDetails.cancelledBy = fullDetails.cancelledBy
+    (redactedDetails.ranksPerNode, redactedDetails.members) = (fullDetails.ranksPerNode, fullDetails.members)
+    for i in redactedDetails.members.indices {
+      redactedDetails.members[i].live = fullDetails.members[i].live.map {
+        LiveUse(cpuMillis: $0.cpuMillis, memory: $0.memory, processes: $0.processes)
+      }
+    }
     for i in redactedDetails.attempts.indices { redactedDetails.attempts[i].image = nil }
     // The message of a task that never ran only names the failed dependency.
     redactedDetails.end = fullDetails.end.map {

@@ -123,6 +123,10 @@ package struct ShapeDemand: Hashable, Sendable {
   package var isPinned: Bool
   /// Whether the demand may wait for a node that doesn't exist yet.
   package var mayWaitForNodes = false
+  /// The number of nodes of one slice. Resources and constraints apply to each.
+  package var nodes = 1
+  /// Whether the nodes of a slice must be in one rack.
+  package var sameRack = false
 
   package init(
     key: UInt32,
@@ -146,7 +150,9 @@ package struct ShapeDemand: Hashable, Sendable {
     self.isPinned = isPinned || !inputs.isEmpty
   }
 
-  package var shape: Shape { Shape(resources, constraints, PlacementRequest(units: units)) }
+  package var shape: Shape {
+    Shape(resources, constraints, PlacementRequest(units: units), nodes: nodes, sameRack: sameRack)
+  }
 }
 
 /// An offer to a framework: slices of one shape on one rack.
@@ -162,6 +168,8 @@ package struct FrameworkOffer: Hashable, Sendable {
   /// The attributes of that node, and the address of its agent.
   package var attributes: [TaskTemplate.Variable] = []
   package var address = ""
+  /// The nodes of a slice on several nodes, by rank. `node` and `rack` describe the first. Empty: it has one.
+  package var nodes: [String] = []
   /// Time from the creation of the offer to its end.
   package var expires: TimeSpan
 

@@ -65,6 +65,8 @@ package struct FrameworkView: Hashable, Sendable {
     package var key: UInt32
     package var resources: Resources
     package var units: [CustomResourceAmount]
+    /// The number of nodes of one slice.
+    package var nodes: Int
     package var constraints: [AttributeConstraint]
     /// Demanded tasks that aren't submitted yet.
     package var count: Int
@@ -78,6 +80,7 @@ package struct FrameworkView: Hashable, Sendable {
       key: UInt32,
       resources: Resources,
       units: [CustomResourceAmount] = [],
+      nodes: Int = 1,
       constraints: [AttributeConstraint] = [],
       count: Int,
       offered: Int,
@@ -87,6 +90,7 @@ package struct FrameworkView: Hashable, Sendable {
       self.key = key
       self.resources = resources
       self.units = units
+      self.nodes = nodes
       self.constraints = constraints
       self.count = count
       self.offered = offered
@@ -130,6 +134,8 @@ package struct OfferView: Hashable, Sendable {
   package var rack: String
   package var resources: Resources
   package var units: [CustomResourceAmount]
+  /// The number of nodes of one slice.
+  package var nodes: Int
   package var count: Int
   package var age: TimeSpan
   /// Time until the offer expires.
@@ -142,6 +148,7 @@ package struct OfferView: Hashable, Sendable {
     rack: String,
     resources: Resources,
     units: [CustomResourceAmount] = [],
+    nodes: Int = 1,
     count: Int,
     age: TimeSpan,
     expires: TimeSpan
@@ -152,6 +159,7 @@ package struct OfferView: Hashable, Sendable {
     self.rack = rack
     self.resources = resources
     self.units = units
+    self.nodes = nodes
     self.count = count
     self.age = age
     self.expires = expires

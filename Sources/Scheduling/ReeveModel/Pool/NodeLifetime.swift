@@ -70,6 +70,6 @@ extension TaskTemplate {
 extension Shape {
   /// The same shape on a node that never ends.
   package var withoutTimeLeft: Shape {
-    Shape(resources, constraints.filter { !$0.isAboutTimeLeft }, placement)
+    Shape(resources, constraints.filter { !$0.isAboutTimeLeft }, placement, nodes: nodes, sameRack: sameRack)
   }
 }

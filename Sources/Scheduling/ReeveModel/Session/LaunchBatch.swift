@@ -9,10 +9,12 @@ package struct LaunchBatch: Hashable, Sendable {
   package private(set) var values: PackedStrings
   /// Outputs of other tasks that launches refer to, in launch order. Adjacent launches share equal values.
   package private(set) var outputs: [LaunchOutputs]
-  private var outputBytes = 0
+  private var attachedBytes = 0
   /// Templates that this stream hasn't carried yet.
   package private(set) var newTemplates: [NumberedTemplate]
   private var templateBytes = 0
+  /// The gangs that have members among the launches.
+  package private(set) var gangs: [GangLaunch] = []
 
   /// Size in bytes at which a batch is sent as a message of its own.
   ///
@@ -80,7 +82,7 @@ package struct LaunchBatch: Hashable, Sendable {
   /// Whether the batch must be sent before more launches are added.
   package var isFull: Bool {
     let texts =
-      names.bytes.count + arguments.strings.bytes.count + values.bytes.count + templateBytes + outputBytes
+      names.bytes.count + arguments.strings.bytes.count + values.bytes.count + templateBytes + attachedBytes
     return texts + Self.launchBytes * count + Self.endBytes * arguments.strings.count >= Self.bytesMax
   }
 
@@ -141,6 +143,26 @@ package struct LaunchBatch: Hashable, Sendable {
       values.append("")
     }
     if !other.outputs.isEmpty { referLast(to: other.outputs(of: launchIndex)) }
+    if !other.gangs.isEmpty, let member = other.member(other.launches[launchIndex].attempt) {
+      add(member.gang)
+    }
+  }
+
+  /// Adds the gang of the last launch. Adjacent members share it.
+  package mutating func add(_ gang: GangLaunch) {
+    guard gangs.last?.first != gang.first else { return }
+    gangs.append(gang)
+    attachedBytes += gang.addressList.utf8.count + Self.launchBytes
+  }
+
+  /// The part of a gang that an attempt runs. `nil`: it belongs to none.
+  package func member(_ attempt: AttemptID) -> GangMember? {
+    for gang in gangs {
+      if let rank = attempt.rank(from: gang.first, count: gang.count) {
+        return GangMember(rank: rank, of: gang)
+      }
+    }
+    return nil
   }
 
   /// The outputs that the launch at an index refers to.
@@ -167,7 +189,7 @@ package struct LaunchBatch: Hashable, Sendable {
   package mutating func refer(to values: [ReferredOutput], from lines: Range<Int>) {
     guard !values.isEmpty else { return }
     outputs.append(LaunchOutputs(lines: lines, values: values))
-    outputBytes += values.reduce(0) {
+    attachedBytes += values.reduce(0) {
       $0 + $1.name.utf8.count + $1.value.utf8.count + $1.problem.utf8.count + Self.launchBytes
     }
   }

@@ -69,6 +69,7 @@ package struct PreemptedAttempt: Hashable, Sendable {
 /// The node for a launch whose place depends on other tasks of the queue, which the rack doesn't know.
 ///
 /// The rack chooses another node if this one is full, or if another has more of the task's input.
+/// The member of a gang starts on this node, or is returned.
 package struct NodeSuggestion: Hashable, Sendable {
   package var attempt: AttemptID
   package var node: NodeNumber
@@ -107,8 +108,11 @@ package struct AttemptFacts: Hashable, Sendable {
   package var attempt: AttemptID
   package var role: RoleNumber
   package var priority: Int32
+  /// The number of nodes of the attempt's task.
+  package var nodes: UInt16
 
-  package init(attempt: AttemptID, role: RoleNumber, priority: Int32 = 0) {
+  package init(attempt: AttemptID, role: RoleNumber, priority: Int32 = 0, nodes: UInt16 = 1) {
+    self.nodes = nodes
     self.attempt = attempt
     self.role = role
     self.priority = priority

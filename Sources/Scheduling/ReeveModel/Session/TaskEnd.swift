@@ -99,6 +99,10 @@ package struct TaskEnd: Hashable, Sendable {
     package var missingInputs: [String] = []
     /// Stands for the content of the inputs from outside the job. 0: there were none, or the attempt failed.
     package var inputDigest: UInt64 = 0
+    /// The results of a gang's members, by rank. Set by the master.
+    package var members: [MemberResult] = []
+    /// Whether a member ended with `nodeLost` only because its connection to another member broke.
+    package var isDisconnected = false
 
     package init(
       message: String = "",

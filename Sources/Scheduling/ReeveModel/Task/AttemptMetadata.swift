@@ -24,6 +24,10 @@ package struct AttemptMetadata: Equatable, Sendable {
   package var checkpoint: CheckpointRule?
   /// The files for the output, without placeholders. Relative paths start at the sandbox.
   package var outputFiles: OutputFiles
+  /// The rank of the node in its gang. `nil`: the task has one node.
+  package var memberRank: Int?
+  /// Whether the step server runs in place of the command.
+  package var hasStepServer = false
   /// The name `JOB/TASK`, under which the attempt's files are kept.
   package var name: String
   /// The name of the account with which the attempt runs. Empty: that of the agent.

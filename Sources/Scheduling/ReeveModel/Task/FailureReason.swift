@@ -20,6 +20,8 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   case preempted = 13
   /// The attempt was stopped because its machine was taken away. Its task is requeued and uses no retry.
   case interrupted = 14
+  /// The member of a gang was stopped because another one ended. No task has this reason.
+  case gangStopped = 15
   /// No node has one of the inputs, or the task succeeded without writing a declared output. Or a power cut
   /// has hit one of its dependencies.
   case dataMissing = 20
@@ -48,6 +50,7 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
     case .notNeeded: "not-needed"
     case .preempted: "preempted"
     case .interrupted: "interrupted"
+    case .gangStopped: "gang-stopped"
     case .dataMissing: "data-missing"
     case .dataUnavailable: "data-unavailable"
     case .imageMissing: "image-missing"
@@ -64,7 +67,7 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   /// attempts need none.
   package var mayBeRetried: Bool {
     switch self {
-    case .none, .dependencyFailed, .cancelled, .jobStopped, .notNeeded, .interrupted: false
+    case .none, .dependencyFailed, .cancelled, .jobStopped, .notNeeded, .interrupted, .gangStopped: false
     case .exitCode, .signal, .timedOut, .outOfMemory, .outOfDisk, .couldNotStart, .nodeLost, .exitUnknown,
       .preempted, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
       true

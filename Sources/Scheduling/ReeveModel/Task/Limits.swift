@@ -22,6 +22,10 @@ package enum Limits {
   package static let driverBytes = 64
   /// Mounts per task. Drivers get all of them in one variable.
   package static let mounts = 64
+  /// The nodes of one task. Their names must fit into one environment variable.
+  package static let gangNodes = 4_096
+  /// The copies of a command on one node. Each needs several file descriptors.
+  package static let ranksPerNode = 1_024
   /// Images that a node reports. It reports the most recently used ones.
   package static let nodeImages = 256
   /// Inputs per task, and outputs per task.

@@ -3,8 +3,10 @@
 /// Its arguments are the script's name, its text, the words of its interpreter, and its own arguments.
 package enum ScriptCall {
   /// The text for the shell. `hasOption` says whether the interpreter has an argument of its own.
+  ///
+  /// Each rank has its own file. Otherwise one would empty the file that another reads.
   package static func line(hasOption: Bool) -> String {
-    #"f=$REEVE_SANDBOX/.reeve-$0; printf %s "$1" >"$f" || exit 126; "#
+    #"f=$REEVE_SANDBOX/.reeve-${LOCAL_RANK-}$0; printf %s "$1" >"$f" || exit 126; "#
       + (hasOption
         ? #"i=$2 a=$3; shift 3; exec "$i" "$a" "$f" "$@""# : #"i=$2; shift 2; exec "$i" "$f" "$@""#)
   }

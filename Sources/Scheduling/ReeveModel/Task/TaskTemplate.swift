@@ -16,6 +16,8 @@ package struct TaskTemplate: Hashable, Sendable {
   package var inheritedEnvironment: [Variable] = []
   /// The umask of the process that submitted the task. `nil`: that of the node's agent.
   package var umask: UInt32?
+  /// Whether the command runs in a terminal, to which a client attaches. Such a task is never repeated.
+  package var hasTerminal = false
   package var standardInput = TaskInput.empty
   package var resources = defaultResources
   /// Bytes that all processes of the task may use together. `nil`: no limit.
@@ -25,6 +27,12 @@ package struct TaskTemplate: Hashable, Sendable {
   /// Constraints that the node must all meet. Sorted, without repeats.
   package var constraints: [AttributeConstraint] = []
   package var placement = PlacementRequest.none
+  /// The number of nodes. Resources and constraints apply to each of them. Above 1, the task is a gang.
+  package var nodes = 1
+  /// Whether all nodes must be in one rack.
+  package var sameRack = false
+  /// The copies of the command on each node. `nil`: it runs once, on the first node.
+  package var ranksPerNode: Int?
   /// Maximum run time of an attempt. `nil`: no limit.
   package var timeLimit: TimeSpan?
   /// Time after submission by which the task should end. The `priority` policy can use it. `nil`: none.
@@ -94,12 +102,16 @@ package struct TaskTemplate: Hashable, Sendable {
     secrets: [String],
     inheritedEnvironment: [Variable],
     umask: UInt32?,
+    hasTerminal: Bool,
     standardInput: TaskInput,
     resources: Resources,
     memoryLimit: Int64?,
     memoryMax: Int64?,
     constraints: [AttributeConstraint],
     placement: PlacementRequest,
+    nodes: Int,
+    sameRack: Bool,
+    ranksPerNode: Int?,
     timeLimit: TimeSpan?,
     deadline: TimeSpan?,
     beginTime: WallTime?,
@@ -121,12 +133,16 @@ package struct TaskTemplate: Hashable, Sendable {
     self.secrets = secrets
     self.inheritedEnvironment = inheritedEnvironment
     self.umask = umask
+    self.hasTerminal = hasTerminal
     self.standardInput = standardInput
     self.resources = resources
     self.memoryLimit = memoryLimit
     self.memoryMax = memoryMax
     self.constraints = constraints.normalised
     self.placement = placement
+    self.nodes = nodes
+    self.sameRack = sameRack
+    self.ranksPerNode = ranksPerNode
     self.timeLimit = timeLimit
     self.deadline = deadline
     self.beginTime = beginTime
@@ -170,11 +186,13 @@ extension TaskTemplate {
       )
     }
     try outputFiles.validate(at: path)
+    if hasTerminal { try validateTerminal(at: path) }
     try environment.validateEnvironment(field: "\(path).env")
     try inheritedEnvironment.validateEnvironment(field: "\(path).env")
     if !secrets.isEmpty { try validateSecrets(field: "\(path).secrets") }
     try constraints.validate(field: "\(path).constraints")
     try placement.validate(at: path)
+    try validateNodes(at: path)
     try labels.validateLabels(field: "\(path).labels")
     try validateRetry(at: path)
     try validateInputs(field: "\(path).inputs")

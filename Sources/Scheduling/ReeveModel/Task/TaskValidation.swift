@@ -30,6 +30,25 @@ extension TaskTemplate {
     }
   }
 
+  /// Rejects settings that would repeat a task with a terminal, or that need its standard streams.
+  func validateTerminal(at path: String) throws(Refusal) {
+    let settings: [(key: String, noun: String, isSet: Bool)] = [
+      ("retries", "retries", retry.limit > 0), ("checkpoint", "a checkpoint", checkpoint != nil),
+      ("perNode", "ranks", ranksPerNode != nil),
+      ("onNodeLoss", "another attempt after the loss of its node", onNodeLoss != .fail),
+      ("stdin", "other standard input", standardInput != .empty),
+      ("stdout", "an output file", outputFiles.stdout != nil),
+      ("stderr", "an output file", outputFiles.stderr != nil),
+    ]
+    guard let conflict = settings.first(where: \.isSet) else { return }
+    throw Refusal(
+      .invalid,
+      field: "\(path).\(conflict.key)",
+      "a task with a terminal can't have \(conflict.noun)",
+      hint: "leave out this option, or --pty"
+    )
+  }
+
   func validateMemoryMax(at path: String) throws(Refusal) {
     guard let memoryMax else { return }
     let (field, limitText) = ("\(path).memory.max", Quantity.text(bytes: memoryMax))

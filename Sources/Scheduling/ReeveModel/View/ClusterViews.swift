@@ -47,6 +47,8 @@ package struct NodeView: Hashable, Sendable {
   package var rack: String
   /// `nil`: the node isn't drained.
   package var drain: Drain?
+  /// The task on several nodes that waits for the node, as `JOB/TASK`, or its framework. Empty: none.
+  package var plannedFor = ""
   /// Only the query `nodeLoads` sets them.
   package var loads: [Load] = []
 

@@ -30,6 +30,9 @@ package struct TaskView: Hashable, Sendable {
   /// Constraints that the node must all meet.
   package var constraints: [AttributeConstraint] = []
   package var placement = PlacementRequest.none
+  /// The number of nodes. Each has `resources`, and `node` is the first.
+  package var nodes = 1
+  package var sameRack = false
   package var timeLimit: TimeSpan?
   /// The earliest start. `nil`: none.
   package var beginTime: WallTime?
@@ -82,7 +85,7 @@ package struct TaskView: Hashable, Sendable {
     return "\(Substring(scalars.prefix(start)))…\(Substring(scalars.suffix(length - start - 1)))"
   }
 
-  package var shape: Shape { Shape(resources, constraints, placement) }
+  package var shape: Shape { Shape(resources, constraints, placement, nodes: nodes, sameRack: sameRack) }
 
   /// The number under which the history has the result.
   package var resultNumber: TaskNumber { origin ?? number }
@@ -130,12 +133,17 @@ package struct TaskView: Hashable, Sendable {
     package var live: LiveUse?
     /// The user that cancelled the task. Empty: none did.
     package var cancelledBy = ""
+    package var hasTerminal = false
     /// `nil`: the task was never repeated because of a lost output.
     package var lostOutput: LostOutput?
     /// The most of each resource that a retry can request. `nil`: the task hasn't failed, or a framework owns it.
     package var largestRequest: Resources?
     /// `nil`: the task runs directly on the node.
     package var container: ContainerSpec?
+    /// `nil`: the command runs once.
+    package var ranksPerNode: Int?
+    /// The members of the current or last attempt, by rank. Empty: the task isn't a gang, or is pending.
+    package var members: [MemberView] = []
 
     package init(
       command: [String],

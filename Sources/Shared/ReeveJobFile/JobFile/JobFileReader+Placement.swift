@@ -24,6 +24,15 @@ extension JobFileReader {
     return domain
   }
 
+  func count(of value: Int, in bounds: ClosedRange<Int>, _ field: JobFileField) throws(Refusal) -> Int {
+    guard document.kind(value) == .number, let count = ExactDecimal(document.string(value))?.integer,
+      bounds.contains(Int(count))
+    else {
+      throw invalidValue(value, field, "a whole number from \(bounds.lowerBound) to \(bounds.upperBound)")
+    }
+    return Int(count)
+  }
+
   /// Reads a number of GPUs. `nil`: it is 0.
   func gpus(of value: Int, _ path: String) throws(Refusal) -> CustomResourceAmount? {
     guard document.kind(value) == .number else {

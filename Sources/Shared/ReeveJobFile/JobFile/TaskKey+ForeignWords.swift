@@ -11,6 +11,8 @@ extension TaskKey {
     case "environment": self = .env
     case "gpu", "gres": self = .gpus
     case "name", "taskid": self = .id
+    case "nnodes", "numnodes": self = .nodes
+    case "ntaskspernode", "nprocpernode", "ranks": self = .perNode
     case "retry": self = .retries
     default: return nil
     }

@@ -11,6 +11,7 @@ package enum TaskKey: String, CaseIterable {
     exclusive,
     apart,
     apartBy, checkpoint
+  case nodes, sameRack, perNode
   case stdout, stderr, appendOutput
   case image, driver, mounts, network, pull
 
@@ -78,6 +79,11 @@ extension JobFileReader {
       fields.template.placement.isExclusive = try flag(value, field.path)
     case .apart: fields.template.placement.antiAffinity = try apart(of: value, field)
     case .apartBy: fields.template.placement.antiAffinityDomain = try failureDomain(of: value, field)
+    case .nodes: fields.template.nodes = try count(of: value, in: 1...Limits.gangNodes, field)
+    case .sameRack: fields.template.sameRack = try flag(value, field.path)
+    case .perNode:
+      let ranks = try count(of: value, in: 0...Limits.ranksPerNode, field)
+      fields.template.ranksPerNode = ranks > 0 ? ranks : nil
     case .inputs: fields.template.inputs = try texts(of: value, field)
     case .outputs: fields.template.outputs = try texts(of: value, field)
     case .retries: fields.template.retry = try retryRule(of: value, field)
@@ -263,6 +269,18 @@ extension TaskKey {
         "description":
           "Keep the tasks of the group on different nodes or in different racks (default: node).",
         "enum": .list(FailureDomain.allCases.map { .text($0.word) }),
+      ]
+    case .nodes:
+      [
+        "description":
+          "Number of nodes on which the task runs at once. Resources apply to each (default: 1).",
+        "type": "integer", "minimum": 1, "maximum": .number(Limits.gangNodes),
+      ]
+    case .sameRack: ["description": "Use only nodes of one rack.", "type": "boolean"]
+    case .perNode:
+      [
+        "description": "Number of ranks on each node (default 0: the command runs once, on the first node).",
+        "type": "integer", "minimum": 0, "maximum": .number(Limits.ranksPerNode),
       ]
     case .labels:
       [

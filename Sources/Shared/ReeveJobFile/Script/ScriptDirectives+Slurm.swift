@@ -24,6 +24,11 @@ extension ScriptDirectives {
     case .array: array = .init(line: line, value: try directive.array())
     case .dependency: dependencies = try directive.dependencies().map { .init(line: line, value: $0) }
     case .hold: isHeld = true
+    case .switches:
+      sameRack = directive.value == "1"
+      if !sameRack {
+        addNote(line, "--switches is ignored unless it is 1: Reeve uses as few racks as possible")
+      }
     case .export: exports = .init(line: line, value: try directive.exports())
     case .requeue: onNodeLoss = .init(line: line, value: .requeue)
     case .noRequeue: onNodeLoss = .init(line: line, value: .fail)

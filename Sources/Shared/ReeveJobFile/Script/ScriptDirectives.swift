@@ -36,6 +36,7 @@ package struct ScriptDirectives: Sendable {
   package var array: NumberedValue<String>?
   package var dependencies: [NumberedValue<SlurmDependency>] = []
   package var isHeld = false
+  package var sameRack = false
   /// Whether the script has a `#SBATCH` line.
   package var isForSlurm = false
   /// Notices for the user about options that are ignored or have another effect.
@@ -61,6 +62,7 @@ package struct ScriptDirectives: Sendable {
       }
     }
     try allocation.checkNodes()
+    if let notice = allocation.nodesNotice { notices.append(notice) }
   }
 
   private mutating func noteLateDirective(_ line: Int, _ mark: String) {

@@ -17,12 +17,17 @@ extension SlurmArgument {
     return count
   }
 
-  /// Reads the smallest number of nodes, from `2`, `2-4` or `2-4:2`.
-  func nodes() throws(Refusal) -> Int64 {
-    guard let first = value.split(separator: "-", omittingEmptySubsequences: false).first,
-      let nodesMin = Self.wholeNumber(first), nodesMin > 0
-    else { throw refusal("invalid number of nodes \(value.quoted)", hint: "use 1") }
-    return nodesMin
+  /// Reads the possible numbers of nodes, from `2` or `2-4`. In `2-8:2`, only the smallest counts.
+  func nodes() throws(Refusal) -> ClosedRange<Int64> {
+    let ends = value.prefix { $0 != ":" }.split(
+      separator: "-",
+      maxSplits: 1,
+      omittingEmptySubsequences: false
+    )
+    guard let least = Self.wholeNumber(ends[0]), let most = Self.wholeNumber(ends[ends.count - 1]),
+      least > 0, least <= most
+    else { throw refusal("invalid number of nodes \(value.quoted)", hint: "use a form such as 2 or 2-4") }
+    return least...(value.contains(":") ? least : most)
   }
 
   /// Reads a size and converts it to bytes. Without a unit, it is in MiB.
@@ -124,24 +129,12 @@ extension SlurmArgument {
     return NodeDemand(constraints: constraints)
   }
 
-  /// Reads the name of the node that the script wants.
-  func oneNode() throws(Refusal) -> NodeDemand {
-    let names = try hosts()
-    guard names.count == 1 else {
-      throw refusal(
-        "the script needs \(names.count) nodes, but Reeve runs a script on one node",
-        hint: SlurmAllocation.oneNode
-      )
-    }
-    return NodeDemand(constraints: [AttributeConstraint("node", in: names)])
-  }
-
   func excludedNodes() throws(Refusal) -> AttributeConstraint {
     AttributeConstraint("node", in: try hosts(), isNegated: true)
   }
 
   /// Reads a list of nodes such as `n1,gpu[01-03,7]`.
-  private func hosts() throws(Refusal) -> [String] {
+  func hosts() throws(Refusal) -> [String] {
     var names: [String] = []
     var unparsed = value[...]
     while !unparsed.isEmpty {

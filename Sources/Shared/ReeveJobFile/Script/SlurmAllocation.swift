@@ -1,9 +1,9 @@
 package import ReeveModel
 
-/// The node, the processes and the resources that a script for Slurm requests.
+/// The nodes, the processes and the resources that a script for Slurm requests.
 ///
-/// Slurm starts a script once, and `srun` in it starts the processes. Reeve gives the script all of their
-/// resources on one node.
+/// Slurm starts a script once, and `srun` in it starts the processes. They are divided evenly among the nodes.
+/// Each node gets the resources for the largest part.
 package struct SlurmAllocation: Sendable {
   /// The number of processes. `nil`: the script doesn't name one.
   package private(set) var tasks: Int64?
@@ -12,7 +12,11 @@ package struct SlurmAllocation: Sendable {
   package private(set) var isExclusive = false
   /// The number of devices that replaces the script's GPUs. `nil`: the script's number counts.
   package var gpuOverride: Int64?
-  private var nodes: Int64?
+  /// The number of nodes that replaces the script's. `nil`: the script's number counts.
+  package var nodeOverride: Int64?
+  private var nodeRange: ClosedRange<Int64>?
+  /// The number of names in `--nodelist`.
+  private var listedNodes: Int64?
   private var cpusPerGPU: Int64?
   private var memory: MemoryShare?
   /// The custom resources and constraints of each option. The last value of an option counts.
@@ -20,6 +24,7 @@ package struct SlurmAllocation: Sendable {
   /// The options that decide the number of nodes, for messages.
   private var nodesOption: SlurmArgument?
   private var tasksOption: SlurmArgument?
+  private var listOption: SlurmArgument?
 
   /// An amount of memory in bytes, and what each part is for.
   private enum MemoryShare: Sendable {
@@ -31,7 +36,7 @@ package struct SlurmAllocation: Sendable {
   /// Reads an option. `false`: it doesn't concern the allocation.
   mutating func read(_ directive: SlurmArgument) throws(Refusal) -> Bool {
     switch directive.option {
-    case .nodes: (nodes, nodesOption) = (try directive.nodes(), directive)
+    case .nodes: (nodeRange, nodesOption) = (try directive.nodes(), directive)
     case .ntasks: (tasks, tasksOption) = (try directive.count(), directive)
     case .ntasksPerNode: tasksPerNode = try directive.count()
     case .cpusPerTask: cpusPerTask = try directive.count()
@@ -44,46 +49,72 @@ package struct SlurmAllocation: Sendable {
     case .gpus, .gpusPerNode, .gpusPerTask: demands[directive.option] = try directive.gpus()
     case .licenses: demands[directive.option] = try directive.licenses()
     case .constraint: demands[directive.option] = try directive.features()
-    case .nodelist: demands[directive.option] = try directive.oneNode()
+    case .nodelist:
+      let names = try directive.hosts()
+      (listedNodes, listOption) = (Int64(Set(names).count), directive)
+      demands[directive.option] = NodeDemand(constraints: [AttributeConstraint("node", in: names)])
     case .exclude: demands[directive.option] = NodeDemand(constraints: [try directive.excludedNodes()])
     default: return false
     }
     return true
   }
 
-  /// Rejects scripts that need several nodes.
+  /// Rejects a number of nodes that no cluster can provide.
   func checkNodes() throws(Refusal) {
-    if let nodes, nodes > 1, let nodesOption {
-      throw nodesOption.refusal(
-        "the script needs \(nodes) nodes, but Reeve runs a script on one node",
-        hint: Self.oneNode
-      )
+    if nodes > Limits.gangNodes, let option = nodesOption ?? tasksOption {
+      throw option.refusal("the script needs \(nodes) nodes", hint: "use at most \(Limits.gangNodes)")
     }
-    // With `--nodes=1`, Slurm ignores a smaller number of processes per node.
-    guard nodes == nil, let tasks, let tasksPerNode, tasks > tasksPerNode, let tasksOption else { return }
-    let nodesMin = (tasks + tasksPerNode - 1) / tasksPerNode
-    throw tasksOption.refusal(
-      "\(tasks) processes with \(tasksPerNode) on each node need \(nodesMin) nodes, but Reeve runs a "
-        + "script on one node",
-      hint: Self.oneNode
+    guard let listedNodes, listedNodes < nodes, let listOption else { return }
+    throw listOption.refusal(
+      "the script needs \(nodes) nodes, but the list has \(listedNodes)",
+      hint: "list all nodes that it may use"
     )
   }
 
-  static let oneNode = "use --nodes=1 if one node is large enough, or --array for independent parts"
+  /// Says that the script gets fewer nodes than it requests. `nil`: it gets all.
+  var nodesNotice: ScriptDirectives.NumberedValue<String>? {
+    guard let nodeRange, nodes < nodeRange.lowerBound, let nodesOption else { return nil }
+    let text = "\(nodesOption.spelling) is lowered to \(nodes), because each node needs a process of --ntasks"
+    return .init(line: nodesOption.line, value: text)
+  }
 }
 
 extension SlurmAllocation {
-  /// The number of processes that `srun` starts.
-  package var processes: Int64 { tasks ?? tasksPerNode ?? 1 }
+  /// The number of nodes that the script gets.
+  package var nodes: Int64 {
+    if let nodeOverride { return nodeOverride }
+    let needed = tasksPerNode.flatMap { tasks?.dividedRoundingUp(by: $0) } ?? 1
+    // With `--nodes`, Slurm ignores a number of processes per node that is too small.
+    let requested = nodeRange.map { needed.clamped(to: $0) } ?? max(needed, listedNodes ?? 1)
+    return min(requested, tasks ?? .max)
+  }
 
-  /// The CPUs of all processes. `nil`: the script requests none.
+  /// The larger numbers of nodes that the script allows, ascending. Each puts fewer processes on a node.
+  package var largerNodeCounts: [Int64] {
+    guard nodeOverride == nil, tasksPerNode == nil, listedNodes == nil, let tasks else { return [] }
+    let most = min(tasks, nodeRange?.upperBound ?? .max, Int64(Limits.gangNodes))
+    return stride(from: nodes + 1, through: most, by: 1).filter {
+      tasks.dividedRoundingUp(by: $0) < tasks.dividedRoundingUp(by: $0 - 1)
+    }
+  }
+
+  /// The number of processes that `srun` starts.
+  package var processes: Int64 { tasks ?? nodes * (tasksPerNode ?? 1) }
+
+  /// The number of processes on the first node. No other node has more.
+  var processesPerNode: Int64 { processes.dividedRoundingUp(by: nodes) }
+
+  /// The GPUs of one process. `nil`: the script requests them in another way, or none.
+  var gpusPerTask: Int64? { gpuOverride == nil ? demands[.gpusPerTask]?.units["gpu"] : nil }
+
+  /// The CPUs of each node. `nil`: the script requests none.
   package var cpuMillis: Int64? {
     if let cpusPerGPU, gpus > 0 { return cpusPerGPU * gpus * 1_000 }
     guard tasks != nil || tasksPerNode != nil || cpusPerTask != nil else { return nil }
-    return processes * (cpusPerTask ?? 1) * 1_000
+    return processesPerNode * (cpusPerTask ?? 1) * 1_000
   }
 
-  /// The memory of all processes in bytes, if they get these CPUs. `nil`: the script doesn't limit it.
+  /// The memory of each node in bytes, if it has these CPUs. `nil`: the script doesn't limit it.
   package func memoryBytes(cpuMillis: Int64) -> Int64? {
     let (bytesPerUnit, count) =
       switch memory {
@@ -107,13 +138,17 @@ extension SlurmAllocation {
   /// The number of devices that the script sees.
   package var gpus: Int64 { gpuOverride ?? units["gpu"] ?? 0 }
 
-  /// The number of each custom resource.
+  /// The number of each custom resource on one node.
   package var units: [String: Int64] {
     demands.reduce(into: [:]) { units, demand in
-      let factor = demand.key == .gpusPerTask ? processes : 1
+      let factor = demand.key == .gpusPerTask ? processesPerNode : 1
+      let divisor = demand.key == .gpus || demand.key == .licenses ? nodes : 1
       for (name, count) in demand.value.units {
         // Several options may name the same GPUs. A number above the limit is rejected later.
-        units[name] = max(units[name] ?? 0, min(count * factor, Limits.units + 1))
+        units[name] = max(
+          units[name] ?? 0,
+          min(count.dividedRoundingUp(by: divisor) * factor, Limits.units + 1)
+        )
       }
     }
   }
@@ -126,4 +161,8 @@ extension SlurmAllocation {
 struct NodeDemand: Sendable {
   var units: [String: Int64] = [:]
   var constraints: [AttributeConstraint] = []
+}
+
+extension Int64 {
+  fileprivate func dividedRoundingUp(by divisor: Int64) -> Int64 { (self + divisor - 1) / divisor }
 }

@@ -14,30 +14,35 @@ package func slurmVariables(
   cpuMillis: Int64?,
   directory: String?
 ) -> [TaskTemplate.Variable] {
-  let processes = allocation.processes
+  let (processes, nodes) = (allocation.processes, allocation.nodes)
+  let (perNode, rest) = processes.quotientAndRemainder(dividingBy: nodes)
   // The master may choose the ID of the job, so the task's node fills it in. In Slurm, each task of an array has
   // a job ID, and scripts name their directories by it.
   let id = job.arrays.isEmpty ? "%{job}" : "%{job}.%{index}"
   var values = [
     "SLURM_JOBID": id, "SLURM_JOB_ID": id, "SLURM_JOB_NAME": job.name,
-    "SLURM_JOB_NUM_NODES": "1", "SLURM_JOB_USER": job.user, "SLURM_LOCALID": "0", "SLURM_NNODES": "1",
-    "SLURM_NODEID": "0", "SLURM_PROCID": "0", "SLURM_TASKS_PER_NODE": "\(processes)",
+    "SLURM_JOB_NUM_NODES": "\(nodes)", "SLURM_JOB_USER": job.user, "SLURM_LOCALID": "0",
+    "SLURM_NNODES": "\(nodes)",
+    "SLURM_NODEID": "0", "SLURM_PROCID": "0",
+    "SLURM_TASKS_PER_NODE": countList([(perNode + 1, rest), (perNode, nodes - rest)]),
   ]
   values["SLURM_SUBMIT_DIR"] = directory
   let template = job.templates[0]
   // A script with a node for itself may use all of its CPUs.
   if !template.placement.isExclusive {
-    let cpus = "\((template.resources.cpuMillis + 999) / 1_000)"
-    values["SLURM_CPUS_ON_NODE"] = cpus
-    values["SLURM_JOB_CPUS_PER_NODE"] = cpus
+    let cpus = (template.resources.cpuMillis + 999) / 1_000
+    values["SLURM_CPUS_ON_NODE"] = "\(cpus)"
+    values["SLURM_JOB_CPUS_PER_NODE"] = countList([(cpus, nodes)])
   }
   if template.memoryLimit != nil { values["SLURM_MEM_PER_NODE"] = "\(template.resources.memory >> 20)" }
   if allocation.gpus > 0 { values["SLURM_GPUS_ON_NODE"] = "\(allocation.gpus)" }
-  let cpusPerTask = cpuMillis.map { max(1, $0 / 1_000 / processes) } ?? allocation.cpusPerTask
+  if let gpus = allocation.gpusPerTask { values["SLURM_GPUS_PER_TASK"] = "\(gpus)" }
+  let cpusPerTask =
+    cpuMillis.map { max(1, $0 / 1_000 / allocation.processesPerNode) } ?? allocation.cpusPerTask
   if let cpusPerTask { values["SLURM_CPUS_PER_TASK"] = "\(cpusPerTask)" }
   // Otherwise each process would start threads for the CPUs of all.
   let threads = "OMP_NUM_THREADS"
-  if processes > 1, !template.inheritedEnvironment.contains(where: { $0.name == threads }) {
+  if allocation.processesPerNode > 1, !template.inheritedEnvironment.contains(where: { $0.name == threads }) {
     values[threads] = "\(cpusPerTask ?? 1)"
   }
   // Otherwise PyTorch Lightning would wait for processes that no one starts.
@@ -48,6 +53,14 @@ package func slurmVariables(
   if let tasksPerNode = allocation.tasksPerNode { values["SLURM_NTASKS_PER_NODE"] = "\(tasksPerNode)" }
   values.merge(arrayValues(of: job)) { $1 }
   return values.map { TaskTemplate.Variable(name: $0.key, value: $0.value) }.sorted { $0.name < $1.name }
+}
+
+/// Writes a number for each node as Slurm does, such as `3,2(x2)`.
+private func countList(_ groups: [(count: Int64, nodes: Int64)]) -> String {
+  let texts = groups.filter { $0.nodes > 0 }.map {
+    $0.nodes == 1 ? "\($0.count)" : "\($0.count)(x\($0.nodes))"
+  }
+  return texts.joined(separator: ",")
 }
 
 /// The variables of an array's tasks. `%{index}` is replaced when a task is launched.

@@ -16,12 +16,12 @@ enum SlurmOption: String, CaseIterable {
   case tmp, gres, gpus
   case gpusPerNode = "gpus-per-node"
   case gpusPerTask = "gpus-per-task"
-  case licenses, constraint, nodelist, exclude, exclusive
+  case licenses, constraint, nodelist, exclude, exclusive, switches
   // The following options are ignored with a notice.
   case partition, account, qos, reservation, clusters, wckey, comment
   case mailType = "mail-type"
   case mailUser = "mail-user"
-  case hint, distribution, contiguous, switches
+  case hint, distribution, contiguous
   case memBind = "mem-bind"
   case gpuBind = "gpu-bind"
   case gresFlags = "gres-flags"
@@ -86,7 +86,9 @@ enum SlurmOption: String, CaseIterable {
     case .mailType, .mailUser: "Reeve sends no mail"
     case .partition, .account, .qos, .reservation, .clusters, .wckey: "Reeve has no such feature"
     case .comment: "give the job a label instead"
-    case .hint, .distribution, .contiguous, .switches, .memBind, .gpuBind, .gresFlags, .extraNodeInfo,
+    case .distribution: "srun numbers the processes node by node"
+    case .contiguous: "Reeve uses as few racks as possible"
+    case .hint, .memBind, .gpuBind, .gresFlags, .extraNodeInfo,
       .socketsPerNode, .coresPerSocket, .threadsPerCore, .ntasksPerSocket, .ntasksPerCore:
       "Reeve lets the kernel choose the CPUs"
     case .profile, .acctgFreq: "Reeve always measures a task's usage"

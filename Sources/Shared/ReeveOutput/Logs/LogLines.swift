@@ -6,16 +6,21 @@ package struct LogLines: Sendable {
     package var prefix = ""
     /// `nil`: all lines.
     package var pattern: LinePattern?
+    /// Selects the lines that begin with `RANK: `, and removes that label. `nil`: all lines.
+    package var rank: Int?
     /// The number of selected lines to keep of the existing output. `nil`: all lines.
     package var tail: Int?
     /// Whether other output can come between two calls, so that only complete lines may be printed.
     package var isShared = false
 
     package init() {}
+
+    package var isFiltering: Bool { pattern != nil || rank != nil }
   }
 
   private let format: Format
   private let prefix: [UInt8]
+  private let rankLabel: [UInt8]?
   private var tailLines: LastLines?
   /// The beginning of an incomplete line.
   private var partialLine: [UInt8] = []
@@ -30,15 +35,16 @@ package struct LogLines: Sendable {
   package init(_ format: Format) {
     self.format = format
     prefix = Array(format.prefix.utf8)
+    rankLabel = format.rank.map { Array("\($0): ".utf8) }
     tailLines = format.tail.map { LastLines($0) }
   }
 
   /// Whether bytes can be printed as they come.
-  private var isPlain: Bool { prefix.isEmpty && format.pattern == nil && !format.isShared }
+  private var isPlain: Bool { prefix.isEmpty && !format.isFiltering && !format.isShared }
 
   /// Each state of a progress bar becomes a line if lines are shared. Otherwise the bar would appear at its end.
   private func endsLine(_ byte: UInt8) -> Bool {
-    byte == UInt8(ascii: "\n") || byte == UInt8(ascii: "\r") && format.isShared
+    byte == UInt8(ascii: "\n") || byte == UInt8(ascii: "\r") && format.isShared && rankLabel == nil
   }
 
   /// Takes the next part of the stream.
@@ -88,6 +94,13 @@ package struct LogLines: Sendable {
   }
 
   private mutating func select(_ line: [UInt8], into outputBytes: inout [UInt8]) {
+    var line = line
+    if let rankLabel {
+      // `srun --label` aligns its numbers.
+      let labelled = line.drop { $0 == UInt8(ascii: " ") }
+      guard labelled.starts(with: rankLabel) else { return }
+      line = Array(labelled.dropFirst(rankLabel.count))
+    }
     if let pattern = format.pattern, !pattern.matches(line: line) { return }
     count += 1
     guard tailLines == nil else {

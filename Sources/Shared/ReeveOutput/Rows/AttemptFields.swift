@@ -24,11 +24,28 @@ enum AttemptFields {
     ]
   }
 
+  static func of(_ member: Reeve_Api_V1_TaskMember, rank: Int) -> [Field] {
+    let (attempt, live) = (member.attempt, member.liveUsage)
+    return [
+      Field("nodeRank", .integer(rank)),
+      Field("attempt", .text(attempt.attemptID)),
+      Field("node", .word(attempt.node)),
+      Field("rack", .word(attempt.rack)),
+      Field("outcome", .text(outcome(of: attempt))),
+      Field("reason", .word(attempt.failure.code)),
+      Field("cpuSeconds", member.hasUsage ? .thousandths(member.usage.cpuTime.span.milliseconds) : .null),
+      Field("memoryPeak", member.hasUsage ? .integer(member.usage.peakMemoryBytes) : .null),
+      Field("cpusUsed", live.cpus.last.map { .thousandths($0.millis) } ?? .null),
+      Field("memoryUsed", live.memoryBytes.last.map { .integer($0) } ?? .null),
+    ]
+  }
+
   static func outcome(of attempt: Reeve_Api_V1_Attempt) -> String {
     guard attempt.ended else { return attempt.hasStartTime ? "running" : "assigned" }
     return switch attempt.reason {
     case .unspecified: "completed"
     case .nodeLost: "lost"
+    case .gangStopped: "stopped"
     case .preempted, .interrupted: attempt.failure.code
     case .cancelled, .jobStopped: "cancelled"
     default: "failed"

@@ -25,7 +25,7 @@ package struct NodeRow: Row {
       Field("attributes", .variables(node.attributes)),
       Field("address", .word(node.address)),
       Field("problem", .word(node.problem)),
-    ] + use + data
+    ] + use + data + [Field("plannedFor", .word(node.plannedFor))]
   }
 
   private var freeUnits: [Field] {
@@ -87,8 +87,8 @@ package struct NodeRow: Row {
     ]
   }
 
-  package static var optionalColumn: String { "GPUS FREE" }
-  package var optionalCell: String { freeOfTotal(CustomResourceAmount.gpuName) }
+  package static var optionalColumns: [String] { ["GPUS FREE", "PLANNED FOR"] }
+  package var optionalCells: [String] { [freeOfTotal(CustomResourceAmount.gpuName), node.plannedFor] }
 
   private var attributePairs: [String] {
     node.attributes.sortedByKey.flatMap { name, values in

@@ -47,7 +47,7 @@ package struct FrameworkRow: Row {
       Field("offered", .integer(demand.offeredCount)),
       Field("declines", .integer(demand.declineCount)),
       Field("rests", .thousandths(demand.remainingDelay.span.milliseconds)),
-    ] + sliceFields(gpus: demand.gpus, others: demand.customResources)
+    ] + sliceFields(gpus: demand.gpus, others: demand.customResources, nodes: demand.nodeCount)
   }
 
   package static var columns: [Table.Column] {
@@ -78,10 +78,11 @@ package struct FrameworkRow: Row {
   }
 }
 
-private func sliceFields(gpus: Double, others: [String: Int64]) -> [Field] {
+private func sliceFields(gpus: Double, others: [String: Int64], nodes: Int32) -> [Field] {
   [
     Field("gpus", .thousandths(gpus.millis)),
     Field("resources", .object(others.sorted { $0.key < $1.key }.map { Field($0.key, .integer($0.value)) })),
+    Field("nodes", .integer(nodes)),
   ]
 }
 
@@ -107,7 +108,7 @@ package struct OfferRow: Row {
       Field("disk", .integer(offer.resources.diskBytes)),
       Field("age", .thousandths(offer.age.span.milliseconds)),
       Field("expires", .thousandths(offer.ttl.span.milliseconds)),
-    ] + sliceFields(gpus: offer.gpus, others: offer.customResources)
+    ] + sliceFields(gpus: offer.gpus, others: offer.customResources, nodes: offer.nodeCount)
   }
 
   package static var columns: [Table.Column] {
@@ -129,6 +130,9 @@ package struct OfferRow: Row {
   }
 
   package func wideCells(at now: WallTime) -> [String] { [] }
+
+  package static var optionalColumns: [String] { ["NODES"] }
+  package var optionalCells: [String] { [offer.nodeCount > 1 ? "\(offer.nodeCount)" : ""] }
 }
 
 /// A role in `reeve roles`.

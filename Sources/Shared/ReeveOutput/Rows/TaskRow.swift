@@ -55,11 +55,16 @@ package struct TaskRow: Row {
       Field("memoryMax", details.maxMemoryBytes > 0 ? .integer(details.maxMemoryBytes) : .null),
       Field("reusedFrom", .word(task.reusedFrom)),
       Field("powerCut", task.powerCut ? .flag(true) : .null),
+      Field("nodes", .integer(task.nodeCount)),
+      Field("sameRack", details.sameRack ? .flag(true) : .null),
     ]
     guard task.hasDetails, !details.settingsOnly else { return fields }
-    return fields + self.fields(of: details) + Self.liveFields(of: details) + [
-      Field("container", Self.container(of: details))
+    let launchFields = [
+      Field("container", Self.container(of: details)),
+      Field("perNode", details.perNode > 0 ? .integer(details.perNode) : .null),
+      Field("members", .list(details.members.enumerated().map { .object(AttemptFields.of($1, rank: $0)) })),
     ]
+    return fields + self.fields(of: details) + Self.liveFields(of: details) + launchFields
   }
 
   private func fields(of details: Reeve_Api_V1_TaskDetails) -> [Field] {
@@ -126,6 +131,11 @@ package struct TaskRow: Row {
     !task.hasUsage && task.hasStartTime && (task.state.isTerminal || task.details.hasContainer)
   }
 
+  /// The first node and the number of others, such as `n1+3`.
+  private var nodeWord: String {
+    task.nodeCount > 1 && !task.node.isEmpty ? "\(task.node)+\(task.nodeCount - 1)" : task.node
+  }
+
   private var index: Value { task.hasArrayIndex ? .integer(task.arrayIndex) : .null }
 
   /// Uses literals. Getting the name of a case by reflection costs a microsecond per row.
@@ -162,7 +172,7 @@ package struct TaskRow: Row {
 
   package func cells(at now: WallTime) -> [String] {
     [
-      selector, state, Cell.word(task.node), exit,
+      selector, state, Cell.word(nodeWord), exit,
       Cell.length(from: task.startTime.wall, to: task.endTime.wall, now: now),
       task.usage.cpuTime.span == .zero ? "-" : Amounts.span(task.usage.cpuTime.span),
       task.usage.peakMemoryBytes == 0 ? "-" : Amounts.size(task.usage.peakMemoryBytes),
@@ -175,16 +185,17 @@ package struct TaskRow: Row {
     if case let millis = task.details.gpus.millis, millis > 0 {
       request += ", \(Quantity.text(unitMillis: millis)) GPU\(millis == 1_000 ? "" : "s")"
     }
+    if task.nodeCount > 1 { request = "\(task.nodeCount) x (\(request))" }
     return [
       phase, Cell.word(task.rack), "\(task.attemptCount)", request, Cell.time(task.createTime.wall),
       Cell.time(task.startTime.wall), Cell.time(task.endTime.wall),
     ]
   }
 
-  package static var optionalColumn: String { "VALUE" }
+  package static var optionalColumns: [String] { ["VALUE"] }
 
   /// Line breaks and escape sequences would damage the table.
-  package var optionalCell: String { TailText.plain(task.arrayValuePreview[...]) }
+  package var optionalCells: [String] { [TailText.plain(task.arrayValuePreview[...])] }
 
   /// The exit code, or the number of the signal.
   package var exit: String {

@@ -16,7 +16,9 @@ private struct ChunkWriter<Element: Sendable>: RPCWriterProtocol {
   }
 }
 
-private let chunkMethods: Set = ["Read", "ReadData", "ReadFiles", "ReadLog", "ReadStored", "StreamLogs"]
+private let chunkMethods: Set = [
+  "Enter", "Read", "ReadData", "ReadFiles", "ReadLog", "ReadStored", "StreamLogs",
+]
 
 extension RPCWriter {
   /// Returns a `ChunkWriter` if the method sends files or output. `headers` are those of the request.

@@ -121,6 +121,8 @@ extension Reeve_V1_EndDetail {
     message = detail.message
     missingInputs = detail.missingInputs
     inputDigest = detail.inputDigest
+    members = detail.members.map { Reeve_V1_MemberResult($0) }
+    disconnected = detail.isDisconnected
     stdoutTail = Data(detail.stdoutTail)
     stderrTail = Data(detail.stderrTail)
     if let imageUse = detail.image { image = Reeve_V1_ImageUse(imageUse) }
@@ -134,6 +136,8 @@ extension TaskEnd.Detail {
   init(wire: Reeve_V1_EndDetail) throws(WireError) {
     self.init(message: wire.message, stdoutTail: wire.stdoutTail, stderrTail: wire.stderrTail)
     inputDigest = wire.inputDigest
+    members = try parts("members", Array(wire.members.prefix(Limits.gangNodes)), MemberResult.init(wire:))
+    isDisconnected = wire.disconnected
     if wire.hasImage { image = ImageUse(wire: wire.image) }
     if wire.hasLocality { locality = try LocalityCounts("locality", wire: wire.locality) }
     missingInputs = wire.missingInputs

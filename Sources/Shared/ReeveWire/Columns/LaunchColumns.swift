@@ -16,6 +16,7 @@ extension Reeve_V1_LaunchColumns {
     priorities = sparse(batch.launches) { $0.priority }
     if !batch.values.isEmpty { values = Reeve_V1_PackedStrings(batch.values) }
     outputs = batch.outputs.map { Reeve_V1_LaunchOutputs($0) }
+    gangs = batch.gangs.map { Reeve_V1_GangLaunch($0) }
   }
 }
 
@@ -55,6 +56,7 @@ extension LaunchBatch {
       }
       refer(to: [ReferredOutput](wire: wireOutputs.values), from: first..<end)
     }
+    for gang in wire.gangs { add(GangLaunch(wire: gang)) }
     for template in newTemplates { carry(template) }
   }
 

@@ -17,6 +17,8 @@ extension Reeve_V1_AttemptMetadata {
     graceMicros = metadata.grace.microseconds
     if let warning = metadata.warning { self.warning = Reeve_V1_TimeWarning(warning) }
     usesData = metadata.hasData
+    if let rank = metadata.memberRank { memberRank = UInt32(clamping: rank) }
+    usesStepServer = metadata.hasStepServer
     if let rule = metadata.checkpoint { checkpoint = Reeve_V1_CheckpointRule(rule) }
     if metadata.outputFiles != .none { outputFiles = Reeve_V1_OutputFiles(metadata.outputFiles) }
     user = metadata.user
@@ -45,6 +47,8 @@ extension AttemptMetadata {
       name: wire.name
     )
     hasMemoryLimit = wire.limitsMemory
+    if wire.hasMemberRank { memberRank = Int(wire.memberRank) }
+    hasStepServer = wire.usesStepServer
     user = wire.user
     if wire.hasImage { image = ImageUse(wire: wire.image) }
     if wire.hasLocality { locality = try LocalityCounts("locality", wire: wire.locality) }

@@ -8,9 +8,11 @@ extension Reeve_V1_Fact {
     case .termBegan(let term): termBegan.term = term.rawValue
     case .jobSubmitted(let job): jobSubmitted = Reeve_V1_JobSubmitted(job)
     case .assigned(let rack, let first, let tasks):
-      assigned.rack = rack.rawValue
-      assigned.firstAttempt = first.rawValue
+      (assigned.rack, assigned.firstAttempt) = (rack.rawValue, first.rawValue)
       assigned.tasks = tasks.map { $0.rawValue }
+    case .gangAssigned(let task, let first, let nodes): gangAssigned = .init(task, first: first, nodes: nodes)
+    case .membersStarted(let starts): membersStarted = Reeve_V1_StartColumns(starts)
+    case .membersEnded(let ends): membersEnded = Reeve_V1_EndColumns(ends)
     case .returned(let attempts): returned = Reeve_V1_AttemptColumns(attempts)
     case .lost(let attempts, let wall):
       (lost.attempts, lost.wallMicros) = (Reeve_V1_AttemptColumns(attempts), wall.microseconds)
@@ -20,16 +22,14 @@ extension Reeve_V1_Fact {
     case .retried(let ends): retried = Reeve_V1_EndColumns(ends)
     case .calledOff(let runs, let reason, let wall):
       calledOff.tasks = Reeve_V1_TaskRuns(runs)
-      calledOff.reason = UInt32(reason.rawValue)
-      calledOff.wallMicros = wall.microseconds
+      (calledOff.reason, calledOff.wallMicros) = (UInt32(reason.rawValue), wall.microseconds)
     case .endOrdered(let tasks, let reason):
       endOrdered.tasks = tasks.map { $0.rawValue }
       endOrdered.reason = UInt32(reason.rawValue)
     case .held(let runs): held = Reeve_V1_TaskRuns(runs)
     case .released(let runs): released = Reeve_V1_TaskRuns(runs)
     case .prioritySet(let runs, let priority):
-      prioritySet.tasks = Reeve_V1_TaskRuns(runs)
-      prioritySet.priority = priority
+      (prioritySet.tasks, prioritySet.priority) = (Reeve_V1_TaskRuns(runs), priority)
     case .roundBegan(let runs): roundBegan = Reeve_V1_TaskRuns(runs)
     case .resized(let runs, let change):
       (resized.tasks, resized.change) = (Reeve_V1_TaskRuns(runs), Reeve_V1_ResourceChange(change))
@@ -48,8 +48,7 @@ extension Reeve_V1_Fact {
     case .roleForgotten(let name): roleForgotten.name = name
     case .rackGranted(let grant): rackGranted = Reeve_V1_RackGranted(grant)
     case .nodePlaced(let node, let rack):
-      nodePlaced.node = node.number.rawValue
-      nodePlaced.name = node.name
+      (nodePlaced.node, nodePlaced.name) = (node.number.rawValue, node.name)
       nodePlaced.rack = rack.rawValue
       if node.lowestGeneration != .none { nodePlaced.since = Reeve_V1_Generation(node.lowestGeneration) }
     case .nodeMarked(let node, let isLost): (nodeMarked.node, nodeMarked.lost) = (node.rawValue, isLost)
@@ -82,6 +81,9 @@ extension JournalEntry {
       self = .jobSubmitted(try part("job_submitted") { () throws(WireError) in try SubmittedJob(wire: job) })
     case .assigned(let assigned):
       self = try part("assigned") { () throws(WireError) in try JournalEntry(assigned: assigned) }
+    case .gangAssigned(let gang): self = try JournalEntry(gang: gang)
+    case .membersStarted(let rows): self = .membersStarted(try [TaskStart]("members_started", wire: rows))
+    case .membersEnded(let columns): self = .membersEnded(try [TaskEnd]("members_ended", wire: columns))
     case .returned(let columns): self = .returned(try [TaskAttempt]("returned", wire: columns))
     case .lost(let row):
       self = try .lost([TaskAttempt]("lost", wire: row.attempts), at: WallTime("lost", wire: row.wallMicros))
@@ -104,10 +106,7 @@ extension JournalEntry {
     case .policySet(let set):
       self = .policySet(try part("policy_set") { () throws(WireError) in try PolicySetting(wire: set) })
     case .jobClosed(let closedJob): self = try JournalEntry(closed: closedJob)
-    case .frameworkSubscribed(let framework):
-      self = .frameworkSubscribed(
-        try part("framework_subscribed") { () throws(WireError) in try SubscribedFramework(wire: framework) }
-      )
+    case .frameworkSubscribed(let framework): self = try JournalEntry(subscribed: framework)
     case .frameworkRemoved(let removed):
       self = .frameworkRemoved(FrameworkNumber(removed.framework), try FrameworkEnd(wire: removed.end))
     case .endsAcknowledged(let list):
@@ -143,6 +142,12 @@ extension JournalEntry {
     case .poolChanged(let change): self = .poolChanged(try PoolChange("pool_changed", wire: change))
     case nil: throw WireError("fact", "missing, or unknown to this version")
     }
+  }
+
+  private init(subscribed: Reeve_V1_SubscribedFramework) throws(WireError) {
+    self = .frameworkSubscribed(
+      try part("framework_subscribed") { () throws(WireError) in try SubscribedFramework(wire: subscribed) }
+    )
   }
 
   private init(closed: Reeve_V1_JobClosed) throws(WireError) {

@@ -63,6 +63,7 @@ extension Reeve_V1_KnownAttempts {
     attempts = facts.map(\.attempt.rawValue)
     roles = facts.map(\.role.rawValue)
     priorities = sparse(facts) { $0.priority }
+    otherNodes = sparse(facts) { UInt32(max(1, $0.nodes) - 1) }
   }
 }
 
@@ -73,6 +74,7 @@ extension [AttemptFacts] {
       try check("roles", length: roles.count, is: attempts.count)
       let priorities = wire.priorities
       try check("priorities", sparse: priorities.count, is: attempts.count)
+      try check("other_nodes", sparse: wire.otherNodes.count, is: attempts.count)
       var facts: [AttemptFacts] = []
       facts.reserveCapacity(attempts.count)
       for i in attempts.indices {
@@ -80,7 +82,8 @@ extension [AttemptFacts] {
           AttemptFacts(
             attempt: AttemptID(attempts[i]),
             role: RoleNumber(roles[i]),
-            priority: entry(i, of: priorities)
+            priority: entry(i, of: priorities),
+            nodes: UInt16(clamping: Int(entry(i, of: wire.otherNodes)) + 1)
           )
         )
       }

@@ -3,7 +3,7 @@ import SwiftProtobuf
 
 /// The format version of snapshot parts. The manifest contains it, so that other versions of Reeve reject the
 /// snapshot.
-package let snapshotContentVersion: UInt32 = 12
+package let snapshotContentVersion: UInt32 = 13
 
 /// Encodes a part of a snapshot for its file.
 package func encodeSnapshotPart(_ part: SnapshotPart) throws -> [UInt8] {
@@ -22,6 +22,7 @@ extension Reeve_V1_SnapshotPart {
     case .head(let head): self.head = Reeve_V1_SnapshotHead(head)
     case .jobs(let jobs): self.jobs = Reeve_V1_SnapshotJobs(jobs)
     case .active(let rows): active = Reeve_V1_SnapshotActive(rows)
+    case .gang(let task, let record): gang = Reeve_V1_SnapshotGang(record, of: task)
     case .setbacks(let rows): setbacks = Reeve_V1_SnapshotSetbacks(rows)
     case .awaited(let rows): awaited = Reeve_V1_SnapshotAwaited(rows)
     case .unacknowledged(let rows): unacknowledged = Reeve_V1_SnapshotUnacknowledged(rows)
@@ -44,6 +45,7 @@ extension SnapshotPart {
       self = .active(
         try part("active") { () throws(WireError) in try [NumberedTask<ActiveTask>](wire: rows) }
       )
+    case .gang(let gang): self = try part("gang") { () throws(WireError) in try SnapshotPart(gang: gang) }
     case .setbacks(let rows):
       self = .setbacks(
         try part("setbacks") { () throws(WireError) in try [NumberedTask<RetryState>](wire: rows) }

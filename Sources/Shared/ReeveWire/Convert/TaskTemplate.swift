@@ -67,12 +67,16 @@ extension Reeve_V1_TaskTemplate {
     if !inheritsAlike { inheritedEnvironment = template.inheritedEnvironment.map { Reeve_V1_Variable($0) } }
     if case .bytes(let bytes) = template.standardInput { standardInput = Data(bytes) }
     streamsInput = template.standardInput == .stream
+    terminal = template.hasTerminal
     umaskPlusOne = template.umask.map { $0 + 1 } ?? 0
     resources = Reeve_V1_Resources(template.resources)
     memoryLimit = template.memoryLimit ?? 0
     memoryMax = template.memoryMax ?? 0
     constraints = template.constraints.map { Reeve_V1_AttributeConstraint($0) }
     if template.placement != .none { placement = Reeve_V1_PlacementRequest(template.placement) }
+    otherNodes = UInt32(clamping: template.nodes - 1)
+    sameRack = template.sameRack
+    ranksPerNode = UInt32(clamping: template.ranksPerNode ?? 0)
     timeLimitMicros = template.timeLimit?.microseconds ?? 0
     deadlineMicros = template.deadline?.microseconds ?? 0
     beginMicros = template.beginTime?.microseconds ?? 0
@@ -161,12 +165,16 @@ extension TaskTemplate {
       secrets: wire.secrets,
       inheritedEnvironment: wire.inheritedEnvironment.map { Variable(wire: $0) },
       umask: wire.umaskPlusOne == 0 ? nil : wire.umaskPlusOne - 1,
+      hasTerminal: wire.terminal,
       standardInput: TaskInput(wire: wire),
       resources: try Resources("resources", wire: wire.resources, in: Limits.amounts),
       memoryLimit: wire.memoryLimit > 0 ? wire.memoryLimit : nil,
       memoryMax: wire.memoryMax > 0 ? wire.memoryMax : nil,
       constraints: wire.constraints.map { AttributeConstraint(wire: $0) },
       placement: try PlacementRequest("placement", wire: wire.placement),
+      nodes: Int(wire.otherNodes) + 1,
+      sameRack: wire.sameRack,
+      ranksPerNode: wire.ranksPerNode == 0 ? nil : Int(wire.ranksPerNode),
       timeLimit: try TimeSpan.limit("time_limit_micros", wire: wire.timeLimitMicros),
       deadline: try TimeSpan.limit("deadline_micros", wire: wire.deadlineMicros),
       beginTime: wire.beginMicros == 0 ? nil : try WallTime("begin_micros", wire: wire.beginMicros),

@@ -109,6 +109,21 @@ package nonisolated struct Reeve_V1_AttemptMetadata: @unchecked Sendable {
     set {_uniqueStorage()._usesData = newValue}
   }
 
+  /// absent: no gang
+  package var memberRank: UInt32 {
+    get {_storage._memberRank ?? 0}
+    set {_uniqueStorage()._memberRank = newValue}
+  }
+  /// Returns true if `memberRank` has been explicitly set.
+  package var hasMemberRank: Bool {_storage._memberRank != nil}
+  /// Clears the value of `memberRank`. Subsequent reads from it will return its default value.
+  package mutating func clearMemberRank() {_uniqueStorage()._memberRank = nil}
+
+  package var usesStepServer: Bool {
+    get {_storage._usesStepServer}
+    set {_uniqueStorage()._usesStepServer = newValue}
+  }
+
   /// absent: none
   package var checkpoint: Reeve_V1_CheckpointRule {
     get {_storage._checkpoint ?? Reeve_V1_CheckpointRule()}
@@ -178,7 +193,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AttemptMetadata"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}node\0\u{1}name\0\u{1}resources\0\u{3}memory_max\0\u{3}limits_memory\0\u{1}units\0\u{1}exclusive\0\u{3}anti_affinity\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}warning\0\u{3}uses_data\0\u{1}checkpoint\0\u{3}output_files\0\u{1}user\0\u{1}image\0\u{3}engine_user\0\u{1}locality\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}node\0\u{1}name\0\u{1}resources\0\u{3}memory_max\0\u{3}limits_memory\0\u{1}units\0\u{1}exclusive\0\u{3}anti_affinity\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}warning\0\u{3}uses_data\0\u{1}checkpoint\0\u{3}output_files\0\u{1}user\0\u{1}image\0\u{3}engine_user\0\u{1}locality\0\u{4}\u{b}member_rank\0\u{3}uses_step_server\0")
 
   fileprivate class _StorageClass {
     var _task: UInt64 = 0
@@ -194,6 +209,8 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
     var _graceMicros: Int64 = 0
     var _warning: Reeve_V1_TimeWarning? = nil
     var _usesData: Bool = false
+    var _memberRank: UInt32? = nil
+    var _usesStepServer: Bool = false
     var _checkpoint: Reeve_V1_CheckpointRule? = nil
     var _outputFiles: Reeve_V1_OutputFiles? = nil
     var _user: String = String()
@@ -223,6 +240,8 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
       _graceMicros = source._graceMicros
       _warning = source._warning
       _usesData = source._usesData
+      _memberRank = source._memberRank
+      _usesStepServer = source._usesStepServer
       _checkpoint = source._checkpoint
       _outputFiles = source._outputFiles
       _user = source._user
@@ -266,6 +285,8 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._image) }()
         case 18: try { try decoder.decodeSingularUInt32Field(value: &_storage._engineUser) }()
         case 19: try { try decoder.decodeSingularMessageField(value: &_storage._locality) }()
+        case 30: try { try decoder.decodeSingularUInt32Field(value: &_storage._memberRank) }()
+        case 31: try { try decoder.decodeSingularBoolField(value: &_storage._usesStepServer) }()
         default: break
         }
       }
@@ -335,6 +356,12 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
       try { if let v = _storage._locality {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
       } }()
+      try { if let v = _storage._memberRank {
+        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 30)
+      } }()
+      if _storage._usesStepServer != false {
+        try visitor.visitSingularBoolField(value: _storage._usesStepServer, fieldNumber: 31)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -357,6 +384,8 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
         if _storage._graceMicros != rhs_storage._graceMicros {return false}
         if _storage._warning != rhs_storage._warning {return false}
         if _storage._usesData != rhs_storage._usesData {return false}
+        if _storage._memberRank != rhs_storage._memberRank {return false}
+        if _storage._usesStepServer != rhs_storage._usesStepServer {return false}
         if _storage._checkpoint != rhs_storage._checkpoint {return false}
         if _storage._outputFiles != rhs_storage._outputFiles {return false}
         if _storage._user != rhs_storage._user {return false}

@@ -79,6 +79,8 @@ package nonisolated struct Reeve_V1_LaunchColumns: Sendable {
   /// sparse
   package var outputs: [Reeve_V1_LaunchOutputs] = []
 
+  package var gangs: [Reeve_V1_GangLaunch] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -86,6 +88,24 @@ package nonisolated struct Reeve_V1_LaunchColumns: Sendable {
   fileprivate var _names: Reeve_V1_PackedStrings? = nil
   fileprivate var _arguments: Reeve_V1_PackedLists? = nil
   fileprivate var _values: Reeve_V1_PackedStrings? = nil
+}
+
+/// The members of a gang have consecutive attempts.
+package nonisolated struct Reeve_V1_GangLaunch: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var firstAttempt: UInt64 = 0
+
+  package var count: UInt32 = 0
+
+  /// of the agents by rank, comma-separated
+  package var addresses: String = String()
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// The outputs of earlier tasks that consecutive launches refer to.
@@ -432,12 +452,47 @@ package nonisolated struct Reeve_V1_EndDetail: Sendable {
   /// 0: no inputs from outside the job
   package var inputDigest: UInt64 = 0
 
+  /// of a gang, by rank; set by the master
+  package var members: [Reeve_V1_MemberResult] = []
+
+  /// the connection to another member broke
+  package var disconnected: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _image: Reeve_V1_ImageUse? = nil
   fileprivate var _locality: Reeve_V1_LocalityCounts? = nil
+}
+
+/// The fields are those of EndColumns.
+package nonisolated struct Reeve_V1_MemberResult: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var node: UInt32 = 0
+
+  package var startedMicros: Int64 = 0
+
+  package var endedMicros: Int64 = 0
+
+  package var reason: UInt32 = 0
+
+  package var status: Int32 = 0
+
+  package var cpuMicros: Int64 = 0
+
+  package var memoryPeak: Int64 = 0
+
+  package var readBytes: Int64 = 0
+
+  package var writeBytes: Int64 = 0
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 package nonisolated struct Reeve_V1_AttemptColumns: Sendable {
@@ -895,7 +950,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_LaunchColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".LaunchColumns"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}tasks\0\u{1}templates\0\u{1}names\0\u{1}arguments\0\u{3}new_templates\0\u{1}indices\0\u{1}values\0\u{1}priorities\0\u{1}outputs\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}tasks\0\u{1}templates\0\u{1}names\0\u{1}arguments\0\u{3}new_templates\0\u{1}indices\0\u{1}values\0\u{1}priorities\0\u{1}outputs\0\u{1}gangs\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -913,6 +968,7 @@ nonisolated extension Reeve_V1_LaunchColumns: SwiftProtobuf.Message, SwiftProtob
       case 8: try { try decoder.decodeSingularMessageField(value: &self._values) }()
       case 9: try { try decoder.decodeRepeatedSInt32Field(value: &self.priorities) }()
       case 10: try { try decoder.decodeRepeatedMessageField(value: &self.outputs) }()
+      case 11: try { try decoder.decodeRepeatedMessageField(value: &self.gangs) }()
       default: break
       }
     }
@@ -953,6 +1009,9 @@ nonisolated extension Reeve_V1_LaunchColumns: SwiftProtobuf.Message, SwiftProtob
     if !self.outputs.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.outputs, fieldNumber: 10)
     }
+    if !self.gangs.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.gangs, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -967,6 +1026,47 @@ nonisolated extension Reeve_V1_LaunchColumns: SwiftProtobuf.Message, SwiftProtob
     if lhs._values != rhs._values {return false}
     if lhs.priorities != rhs.priorities {return false}
     if lhs.outputs != rhs.outputs {return false}
+    if lhs.gangs != rhs.gangs {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_GangLaunch: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GangLaunch"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}first_attempt\0\u{1}count\0\u{1}addresses\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.firstAttempt) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.addresses) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.firstAttempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.firstAttempt, fieldNumber: 1)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 2)
+    }
+    if !self.addresses.isEmpty {
+      try visitor.visitSingularStringField(value: self.addresses, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_GangLaunch, rhs: Reeve_V1_GangLaunch) -> Bool {
+    if lhs.firstAttempt != rhs.firstAttempt {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs.addresses != rhs.addresses {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1508,7 +1608,7 @@ nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EndDetail"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0\u{1}locality\0\u{4}\u{7}missing_inputs\0\u{4}\u{14}input_digest\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0\u{1}locality\0\u{4}\u{7}missing_inputs\0\u{4}\u{14}input_digest\0\u{1}members\0\u{1}disconnected\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1526,6 +1626,8 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
       case 43: try { try decoder.decodeSingularMessageField(value: &self._locality) }()
       case 50: try { try decoder.decodeRepeatedStringField(value: &self.missingInputs) }()
       case 70: try { try decoder.decodeSingularFixed64Field(value: &self.inputDigest) }()
+      case 71: try { try decoder.decodeRepeatedMessageField(value: &self.members) }()
+      case 72: try { try decoder.decodeSingularBoolField(value: &self.disconnected) }()
       default: break
       }
     }
@@ -1566,6 +1668,12 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
     if self.inputDigest != 0 {
       try visitor.visitSingularFixed64Field(value: self.inputDigest, fieldNumber: 70)
     }
+    if !self.members.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.members, fieldNumber: 71)
+    }
+    if self.disconnected != false {
+      try visitor.visitSingularBoolField(value: self.disconnected, fieldNumber: 72)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1580,6 +1688,78 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs._locality != rhs._locality {return false}
     if lhs.missingInputs != rhs.missingInputs {return false}
     if lhs.inputDigest != rhs.inputDigest {return false}
+    if lhs.members != rhs.members {return false}
+    if lhs.disconnected != rhs.disconnected {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_MemberResult: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".MemberResult"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{3}started_micros\0\u{3}ended_micros\0\u{1}reason\0\u{1}status\0\u{3}cpu_micros\0\u{3}memory_peak\0\u{3}read_bytes\0\u{3}write_bytes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.node) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.startedMicros) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.endedMicros) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.reason) }()
+      case 5: try { try decoder.decodeSingularSInt32Field(value: &self.status) }()
+      case 6: try { try decoder.decodeSingularInt64Field(value: &self.cpuMicros) }()
+      case 7: try { try decoder.decodeSingularInt64Field(value: &self.memoryPeak) }()
+      case 8: try { try decoder.decodeSingularInt64Field(value: &self.readBytes) }()
+      case 9: try { try decoder.decodeSingularInt64Field(value: &self.writeBytes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.node != 0 {
+      try visitor.visitSingularUInt32Field(value: self.node, fieldNumber: 1)
+    }
+    if self.startedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.startedMicros, fieldNumber: 2)
+    }
+    if self.endedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.endedMicros, fieldNumber: 3)
+    }
+    if self.reason != 0 {
+      try visitor.visitSingularUInt32Field(value: self.reason, fieldNumber: 4)
+    }
+    if self.status != 0 {
+      try visitor.visitSingularSInt32Field(value: self.status, fieldNumber: 5)
+    }
+    if self.cpuMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.cpuMicros, fieldNumber: 6)
+    }
+    if self.memoryPeak != 0 {
+      try visitor.visitSingularInt64Field(value: self.memoryPeak, fieldNumber: 7)
+    }
+    if self.readBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.readBytes, fieldNumber: 8)
+    }
+    if self.writeBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.writeBytes, fieldNumber: 9)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_MemberResult, rhs: Reeve_V1_MemberResult) -> Bool {
+    if lhs.node != rhs.node {return false}
+    if lhs.startedMicros != rhs.startedMicros {return false}
+    if lhs.endedMicros != rhs.endedMicros {return false}
+    if lhs.reason != rhs.reason {return false}
+    if lhs.status != rhs.status {return false}
+    if lhs.cpuMicros != rhs.cpuMicros {return false}
+    if lhs.memoryPeak != rhs.memoryPeak {return false}
+    if lhs.readBytes != rhs.readBytes {return false}
+    if lhs.writeBytes != rhs.writeBytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

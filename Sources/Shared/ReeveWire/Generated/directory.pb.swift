@@ -225,6 +225,11 @@ package nonisolated struct Reeve_V1_ReadSecretsRequest: Sendable {
 
   package var attempt: UInt64 = 0
 
+  /// of the node in its gang
+  package var rank: UInt32 = 0
+
+  package var wantsGangKey: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -237,6 +242,9 @@ package nonisolated struct Reeve_V1_ReadSecretsReply: Sendable {
 
   /// NAME=value
   package var variables: [String] = []
+
+  /// protects the connections between members
+  package var gangKey: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -696,7 +704,7 @@ nonisolated extension Reeve_V1_AdmitResizeReply: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_ReadSecretsRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReadSecretsRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}task\0\u{1}attempt\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}node\0\u{1}task\0\u{1}attempt\0\u{1}rank\0\u{3}wants_gang_key\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -707,6 +715,8 @@ nonisolated extension Reeve_V1_ReadSecretsRequest: SwiftProtobuf.Message, SwiftP
       case 1: try { try decoder.decodeSingularStringField(value: &self.node) }()
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
       case 3: try { try decoder.decodeSingularFixed64Field(value: &self.attempt) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.rank) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.wantsGangKey) }()
       default: break
       }
     }
@@ -722,6 +732,12 @@ nonisolated extension Reeve_V1_ReadSecretsRequest: SwiftProtobuf.Message, SwiftP
     if self.attempt != 0 {
       try visitor.visitSingularFixed64Field(value: self.attempt, fieldNumber: 3)
     }
+    if self.rank != 0 {
+      try visitor.visitSingularUInt32Field(value: self.rank, fieldNumber: 4)
+    }
+    if self.wantsGangKey != false {
+      try visitor.visitSingularBoolField(value: self.wantsGangKey, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -729,6 +745,8 @@ nonisolated extension Reeve_V1_ReadSecretsRequest: SwiftProtobuf.Message, SwiftP
     if lhs.node != rhs.node {return false}
     if lhs.task != rhs.task {return false}
     if lhs.attempt != rhs.attempt {return false}
+    if lhs.rank != rhs.rank {return false}
+    if lhs.wantsGangKey != rhs.wantsGangKey {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -736,7 +754,7 @@ nonisolated extension Reeve_V1_ReadSecretsRequest: SwiftProtobuf.Message, SwiftP
 
 nonisolated extension Reeve_V1_ReadSecretsReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ReadSecretsReply"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}variables\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}variables\0\u{3}gang_key\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -745,6 +763,7 @@ nonisolated extension Reeve_V1_ReadSecretsReply: SwiftProtobuf.Message, SwiftPro
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.variables) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.gangKey) }()
       default: break
       }
     }
@@ -754,11 +773,15 @@ nonisolated extension Reeve_V1_ReadSecretsReply: SwiftProtobuf.Message, SwiftPro
     if !self.variables.isEmpty {
       try visitor.visitRepeatedStringField(value: self.variables, fieldNumber: 1)
     }
+    if !self.gangKey.isEmpty {
+      try visitor.visitSingularStringField(value: self.gangKey, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_ReadSecretsReply, rhs: Reeve_V1_ReadSecretsReply) -> Bool {
     if lhs.variables != rhs.variables {return false}
+    if lhs.gangKey != rhs.gangKey {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -372,6 +372,23 @@ package nonisolated struct Reeve_V1_TaskTemplate: @unchecked Sendable {
   /// Clears the value of `placement`. Subsequent reads from it will return its default value.
   package mutating func clearPlacement() {_uniqueStorage()._placement = nil}
 
+  /// the number of nodes minus 1
+  package var otherNodes: UInt32 {
+    get {_storage._otherNodes}
+    set {_uniqueStorage()._otherNodes = newValue}
+  }
+
+  package var sameRack: Bool {
+    get {_storage._sameRack}
+    set {_uniqueStorage()._sameRack = newValue}
+  }
+
+  /// 0: the command runs once
+  package var ranksPerNode: UInt32 {
+    get {_storage._ranksPerNode}
+    set {_uniqueStorage()._ranksPerNode = newValue}
+  }
+
   /// bytes that it may use; 0: none
   package var memoryLimit: Int64 {
     get {_storage._memoryLimit}
@@ -415,6 +432,12 @@ package nonisolated struct Reeve_V1_TaskTemplate: @unchecked Sendable {
   package var inheritsAlike: Bool {
     get {_storage._inheritsAlike}
     set {_uniqueStorage()._inheritsAlike = newValue}
+  }
+
+  /// the command runs in a terminal, to which a client attaches
+  package var terminal: Bool {
+    get {_storage._terminal}
+    set {_uniqueStorage()._terminal = newValue}
   }
 
   package var standardInput: Data {
@@ -1456,7 +1479,7 @@ nonisolated extension Reeve_V1_PlacementRequest: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskTemplate"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{1}container\0\u{3}umask_plus_one\0\u{2}\u{19}secrets\0\u{4}2begin_micros\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}command\0\u{1}environment\0\u{1}resources\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}priority\0\u{1}directory\0\u{3}on_node_loss\0\u{1}retry\0\u{1}warning\0\u{1}labels\0\u{1}inputs\0\u{1}outputs\0\u{3}deadline_micros\0\u{1}constraints\0\u{1}placement\0\u{3}memory_limit\0\u{1}checkpoint\0\u{3}memory_max\0\u{4}\u{7}output_files\0\u{4}\u{4}inherited_environment\0\u{3}inherits_alike\0\u{3}standard_input\0\u{3}streams_input\0\u{1}container\0\u{3}umask_plus_one\0\u{2}\u{6}terminal\0\u{2}\u{13}secrets\0\u{4}\u{a}other_nodes\0\u{3}same_rack\0\u{3}ranks_per_node\0\u{4}&begin_micros\0")
 
   fileprivate class _StorageClass {
     var _command: [String] = []
@@ -1476,12 +1499,16 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
     var _deadlineMicros: Int64 = 0
     var _constraints: [Reeve_V1_AttributeConstraint] = []
     var _placement: Reeve_V1_PlacementRequest? = nil
+    var _otherNodes: UInt32 = 0
+    var _sameRack: Bool = false
+    var _ranksPerNode: UInt32 = 0
     var _memoryLimit: Int64 = 0
     var _checkpoint: Reeve_V1_CheckpointRule? = nil
     var _memoryMax: Int64 = 0
     var _outputFiles: Reeve_V1_OutputFiles? = nil
     var _inheritedEnvironment: [Reeve_V1_Variable] = []
     var _inheritsAlike: Bool = false
+    var _terminal: Bool = false
     var _standardInput: Data = Data()
     var _streamsInput: Bool = false
     var _beginMicros: Int64 = 0
@@ -1514,12 +1541,16 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       _deadlineMicros = source._deadlineMicros
       _constraints = source._constraints
       _placement = source._placement
+      _otherNodes = source._otherNodes
+      _sameRack = source._sameRack
+      _ranksPerNode = source._ranksPerNode
       _memoryLimit = source._memoryLimit
       _checkpoint = source._checkpoint
       _memoryMax = source._memoryMax
       _outputFiles = source._outputFiles
       _inheritedEnvironment = source._inheritedEnvironment
       _inheritsAlike = source._inheritsAlike
+      _terminal = source._terminal
       _standardInput = source._standardInput
       _streamsInput = source._streamsInput
       _beginMicros = source._beginMicros
@@ -1569,7 +1600,11 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         case 33: try { try decoder.decodeSingularBoolField(value: &_storage._streamsInput) }()
         case 34: try { try decoder.decodeSingularMessageField(value: &_storage._container) }()
         case 35: try { try decoder.decodeSingularUInt32Field(value: &_storage._umaskPlusOne) }()
+        case 41: try { try decoder.decodeSingularBoolField(value: &_storage._terminal) }()
         case 60: try { try decoder.decodeRepeatedStringField(value: &_storage._secrets) }()
+        case 70: try { try decoder.decodeSingularUInt32Field(value: &_storage._otherNodes) }()
+        case 71: try { try decoder.decodeSingularBoolField(value: &_storage._sameRack) }()
+        case 72: try { try decoder.decodeSingularUInt32Field(value: &_storage._ranksPerNode) }()
         case 110: try { try decoder.decodeSingularInt64Field(value: &_storage._beginMicros) }()
         default: break
         }
@@ -1661,8 +1696,20 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
       if _storage._umaskPlusOne != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._umaskPlusOne, fieldNumber: 35)
       }
+      if _storage._terminal != false {
+        try visitor.visitSingularBoolField(value: _storage._terminal, fieldNumber: 41)
+      }
       if !_storage._secrets.isEmpty {
         try visitor.visitRepeatedStringField(value: _storage._secrets, fieldNumber: 60)
+      }
+      if _storage._otherNodes != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._otherNodes, fieldNumber: 70)
+      }
+      if _storage._sameRack != false {
+        try visitor.visitSingularBoolField(value: _storage._sameRack, fieldNumber: 71)
+      }
+      if _storage._ranksPerNode != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._ranksPerNode, fieldNumber: 72)
       }
       if _storage._beginMicros != 0 {
         try visitor.visitSingularInt64Field(value: _storage._beginMicros, fieldNumber: 110)
@@ -1693,12 +1740,16 @@ nonisolated extension Reeve_V1_TaskTemplate: SwiftProtobuf.Message, SwiftProtobu
         if _storage._deadlineMicros != rhs_storage._deadlineMicros {return false}
         if _storage._constraints != rhs_storage._constraints {return false}
         if _storage._placement != rhs_storage._placement {return false}
+        if _storage._otherNodes != rhs_storage._otherNodes {return false}
+        if _storage._sameRack != rhs_storage._sameRack {return false}
+        if _storage._ranksPerNode != rhs_storage._ranksPerNode {return false}
         if _storage._memoryLimit != rhs_storage._memoryLimit {return false}
         if _storage._checkpoint != rhs_storage._checkpoint {return false}
         if _storage._memoryMax != rhs_storage._memoryMax {return false}
         if _storage._outputFiles != rhs_storage._outputFiles {return false}
         if _storage._inheritedEnvironment != rhs_storage._inheritedEnvironment {return false}
         if _storage._inheritsAlike != rhs_storage._inheritsAlike {return false}
+        if _storage._terminal != rhs_storage._terminal {return false}
         if _storage._standardInput != rhs_storage._standardInput {return false}
         if _storage._streamsInput != rhs_storage._streamsInput {return false}
         if _storage._beginMicros != rhs_storage._beginMicros {return false}

@@ -336,6 +336,30 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .writesSettled(newValue)}
   }
 
+  package var gangAssigned: Reeve_V1_GangAssigned {
+    get {
+      if case .gangAssigned(let v)? = fact {return v}
+      return Reeve_V1_GangAssigned()
+    }
+    set {fact = .gangAssigned(newValue)}
+  }
+
+  package var membersStarted: Reeve_V1_StartColumns {
+    get {
+      if case .membersStarted(let v)? = fact {return v}
+      return Reeve_V1_StartColumns()
+    }
+    set {fact = .membersStarted(newValue)}
+  }
+
+  package var membersEnded: Reeve_V1_EndColumns {
+    get {
+      if case .membersEnded(let v)? = fact {return v}
+      return Reeve_V1_EndColumns()
+    }
+    set {fact = .membersEnded(newValue)}
+  }
+
   package var resized: Reeve_V1_Resized {
     get {
       if case .resized(let v)? = fact {return v}
@@ -425,6 +449,9 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     case commanded(Reeve_V1_CommandRecord)
     case poolChanged(Reeve_V1_PoolChange)
     case writesSettled(Reeve_V1_WritesSettled)
+    case gangAssigned(Reeve_V1_GangAssigned)
+    case membersStarted(Reeve_V1_StartColumns)
+    case membersEnded(Reeve_V1_EndColumns)
     case resized(Reeve_V1_Resized)
     case outputsLost(Reeve_V1_LostOutputs)
     case limitChanged(Reeve_V1_LimitChange)
@@ -1115,6 +1142,23 @@ package nonisolated struct Reeve_V1_Assigned: Sendable {
   package init() {}
 }
 
+package nonisolated struct Reeve_V1_GangAssigned: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var task: UInt64 = 0
+
+  package var firstAttempt: UInt64 = 0
+
+  /// by rank
+  package var nodes: [UInt32] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
 package nonisolated struct Reeve_V1_TaskList: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
@@ -1412,7 +1456,7 @@ nonisolated extension Reeve_V1_JournalGroup: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Fact"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{2}\u{f}resized\0\u{3}outputs_lost\0\u{4}\u{13}files_deleted\0\u{3}limit_changed\0\u{4}1jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}outputs_lost\0\u{4}\u{13}files_deleted\0\u{3}limit_changed\0\u{4}1jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1875,6 +1919,45 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
           self.fact = .writesSettled(v)
         }
       }()
+      case 36: try {
+        var v: Reeve_V1_GangAssigned?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .gangAssigned(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .gangAssigned(v)
+        }
+      }()
+      case 37: try {
+        var v: Reeve_V1_StartColumns?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .membersStarted(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .membersStarted(v)
+        }
+      }()
+      case 38: try {
+        var v: Reeve_V1_EndColumns?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .membersEnded(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .membersEnded(v)
+        }
+      }()
       case 50: try {
         var v: Reeve_V1_Resized?
         var hadOneofValue = false
@@ -2106,6 +2189,18 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
     case .writesSettled?: try {
       guard case .writesSettled(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 35)
+    }()
+    case .gangAssigned?: try {
+      guard case .gangAssigned(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 36)
+    }()
+    case .membersStarted?: try {
+      guard case .membersStarted(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 37)
+    }()
+    case .membersEnded?: try {
+      guard case .membersEnded(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 38)
     }()
     case .resized?: try {
       guard case .resized(let v)? = self.fact else { preconditionFailure() }
@@ -3365,6 +3460,46 @@ nonisolated extension Reeve_V1_Assigned: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.rack != rhs.rack {return false}
     if lhs.firstAttempt != rhs.firstAttempt {return false}
     if lhs.tasks != rhs.tasks {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_GangAssigned: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".GangAssigned"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{3}first_attempt\0\u{1}nodes\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.firstAttempt) }()
+      case 3: try { try decoder.decodeRepeatedUInt32Field(value: &self.nodes) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.task != 0 {
+      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
+    }
+    if self.firstAttempt != 0 {
+      try visitor.visitSingularFixed64Field(value: self.firstAttempt, fieldNumber: 2)
+    }
+    if !self.nodes.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.nodes, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_GangAssigned, rhs: Reeve_V1_GangAssigned) -> Bool {
+    if lhs.task != rhs.task {return false}
+    if lhs.firstAttempt != rhs.firstAttempt {return false}
+    if lhs.nodes != rhs.nodes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -2552,6 +2552,344 @@ extension Reeve_V1_NodeFiles.ClientProtocol {
     }
 }
 
+// MARK: - reeve.internal.v1.NodeExec
+
+/// Namespace containing generated types for the "reeve.internal.v1.NodeExec" service.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+package enum Reeve_V1_NodeExec: Sendable {
+    /// Service descriptor for the "reeve.internal.v1.NodeExec" service.
+    package static let descriptor = GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.NodeExec")
+    /// Namespace for method metadata.
+    package enum Method: Sendable {
+        /// Namespace for "Enter" metadata.
+        package enum Enter: Sendable {
+            /// Request type for "Enter".
+            package typealias Input = Reeve_V1_EnterRequest
+            /// Response type for "Enter".
+            package typealias Output = Reeve_V1_EnterReply
+            /// Descriptor for "Enter".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.NodeExec"),
+                method: "Enter",
+                type: .bidirectionalStreaming
+            )
+        }
+        /// Descriptors for all methods in the "reeve.internal.v1.NodeExec" service.
+        package static let descriptors: [GRPCCore.MethodDescriptor] = [
+            Enter.descriptor
+        ]
+    }
+}
+
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension GRPCCore.ServiceDescriptor {
+    /// Service descriptor for the "reeve.internal.v1.NodeExec" service.
+    package static let reeve_v1_NodeExec = GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.NodeExec")
+}
+
+// MARK: reeve.internal.v1.NodeExec (server)
+
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_NodeExec {
+    /// Streaming variant of the service protocol for the "reeve.internal.v1.NodeExec" service.
+    ///
+    /// This protocol is the lowest-level of the service protocols generated for this service
+    /// giving you the most flexibility over the implementation of your service. This comes at
+    /// the cost of more verbose and less strict APIs. Each RPC requires you to implement it in
+    /// terms of a request stream and response stream. Where the RPC expects only a single
+    /// request or response message, you are responsible for ensuring your implementation
+    /// maintains this invariant.
+    ///
+    /// Where possible, prefer using the stricter, less-verbose ``ServiceProtocol``
+    /// or ``SimpleServiceProtocol`` instead.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lets the master start commands in running attempts.
+    package protocol StreamingServiceProtocol: GRPCCore.RegistrableRPCService {
+        /// Handle the "Enter" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts `reeve-relay` in an attempt, and passes its frames on in both directions.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_EnterRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_EnterReply` messages.
+        func enter(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_EnterRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_EnterReply>
+    }
+
+    /// Service protocol for the "reeve.internal.v1.NodeExec" service.
+    ///
+    /// This protocol is higher level than ``StreamingServiceProtocol`` but lower level than
+    /// the ``SimpleServiceProtocol``, it provides access to request and response metadata and
+    /// trailing response metadata. If you don't need these then consider using
+    /// the ``SimpleServiceProtocol``. If you need fine grained control over your RPCs then
+    /// use ``StreamingServiceProtocol``.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lets the master start commands in running attempts.
+    package protocol ServiceProtocol: Reeve_V1_NodeExec.StreamingServiceProtocol {
+        /// Handle the "Enter" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts `reeve-relay` in an attempt, and passes its frames on in both directions.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_EnterRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_EnterReply` messages.
+        func enter(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_EnterRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_EnterReply>
+    }
+
+    /// Simple service protocol for the "reeve.internal.v1.NodeExec" service.
+    ///
+    /// This is the highest level protocol for the service. The API is the easiest to use but
+    /// doesn't provide access to request or response metadata. If you need access to these
+    /// then use ``ServiceProtocol`` instead.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lets the master start commands in running attempts.
+    package protocol SimpleServiceProtocol: Reeve_V1_NodeExec.ServiceProtocol {
+        /// Handle the "Enter" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts `reeve-relay` in an attempt, and passes its frames on in both directions.
+        ///
+        /// - Parameters:
+        ///   - request: A stream of `Reeve_V1_EnterRequest` messages.
+        ///   - response: A response stream of `Reeve_V1_EnterReply` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        func enter(
+            request: GRPCCore.RPCAsyncSequence<Reeve_V1_EnterRequest, any Swift.Error>,
+            response: GRPCCore.RPCWriter<Reeve_V1_EnterReply>,
+            context: GRPCCore.ServerContext
+        ) async throws
+    }
+}
+
+// Default implementation of 'registerMethods(with:)'.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_NodeExec.StreamingServiceProtocol {
+    package func registerMethods<Transport>(with router: inout GRPCCore.RPCRouter<Transport>) where Transport: GRPCCore.ServerTransport {
+        router.registerHandler(
+            forMethod: Reeve_V1_NodeExec.Method.Enter.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_EnterRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_EnterReply>(),
+            handler: { request, context in
+                try await self.enter(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+    }
+}
+
+// Default implementation of streaming methods from 'StreamingServiceProtocol'.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_NodeExec.ServiceProtocol {
+}
+
+// Default implementation of methods from 'ServiceProtocol'.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_NodeExec.SimpleServiceProtocol {
+    package func enter(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_EnterRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_EnterReply> {
+        return GRPCCore.StreamingServerResponse<Reeve_V1_EnterReply>(
+            metadata: [:],
+            producer: { writer in
+                try await self.enter(
+                    request: request.messages,
+                    response: writer,
+                    context: context
+                )
+                return [:]
+            }
+        )
+    }
+}
+
+// MARK: reeve.internal.v1.NodeExec (client)
+
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_NodeExec {
+    /// Generated client protocol for the "reeve.internal.v1.NodeExec" service.
+    ///
+    /// You don't need to implement this protocol directly, use the generated
+    /// implementation, ``Client``.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lets the master start commands in running attempts.
+    package protocol ClientProtocol: Sendable {
+        /// Call the "Enter" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts `reeve-relay` in an attempt, and passes its frames on in both directions.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Reeve_V1_EnterRequest` messages.
+        ///   - serializer: A serializer for `Reeve_V1_EnterRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_EnterReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func enter<Result>(
+            request: GRPCCore.StreamingClientRequest<Reeve_V1_EnterRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_EnterRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_EnterReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_EnterReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+    }
+
+    /// Generated client for the "reeve.internal.v1.NodeExec" service.
+    ///
+    /// The ``Client`` provides an implementation of ``ClientProtocol`` which wraps
+    /// a `GRPCCore.GRPCCClient`. The underlying `GRPCClient` provides the long-lived
+    /// means of communication with the remote peer.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Lets the master start commands in running attempts.
+    package struct Client<Transport>: ClientProtocol where Transport: GRPCCore.ClientTransport {
+        private let client: GRPCCore.GRPCClient<Transport>
+
+        /// Creates a new client wrapping the provided `GRPCCore.GRPCClient`.
+        ///
+        /// - Parameters:
+        ///   - client: A `GRPCCore.GRPCClient` providing a communication channel to the service.
+        package init(wrapping client: GRPCCore.GRPCClient<Transport>) {
+            self.client = client
+        }
+
+        /// Call the "Enter" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Starts `reeve-relay` in an attempt, and passes its frames on in both directions.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request producing `Reeve_V1_EnterRequest` messages.
+        ///   - serializer: A serializer for `Reeve_V1_EnterRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_EnterReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func enter<Result>(
+            request: GRPCCore.StreamingClientRequest<Reeve_V1_EnterRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_EnterRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_EnterReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_EnterReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.bidirectionalStreaming(
+                request: request,
+                descriptor: Reeve_V1_NodeExec.Method.Enter.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+    }
+}
+
+// Helpers providing default arguments to 'ClientProtocol' methods.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_NodeExec.ClientProtocol {
+    /// Call the "Enter" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Starts `reeve-relay` in an attempt, and passes its frames on in both directions.
+    ///
+    /// - Parameters:
+    ///   - request: A streaming request producing `Reeve_V1_EnterRequest` messages.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func enter<Result>(
+        request: GRPCCore.StreamingClientRequest<Reeve_V1_EnterRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_EnterReply>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        try await self.enter(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_EnterRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_EnterReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+}
+
+// Helpers providing sugared APIs for 'ClientProtocol' methods.
+@available(macOS 15.0, iOS 18.0, watchOS 11.0, tvOS 18.0, visionOS 2.0, *)
+extension Reeve_V1_NodeExec.ClientProtocol {
+    /// Call the "Enter" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Starts `reeve-relay` in an attempt, and passes its frames on in both directions.
+    ///
+    /// - Parameters:
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - producer: A closure producing request messages to send to the server. Returning
+    ///       from the closure closes the request stream.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func enter<Result>(
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        requestProducer producer: @Sendable @escaping (GRPCCore.RPCWriter<Reeve_V1_EnterRequest>) async throws -> Void,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.StreamingClientResponse<Reeve_V1_EnterReply>) async throws -> Result
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.StreamingClientRequest<Reeve_V1_EnterRequest>(
+            metadata: metadata,
+            producer: producer
+        )
+        return try await self.enter(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+}
+
 // MARK: - reeve.internal.v1.NodeCheckpoints
 
 /// Namespace containing generated types for the "reeve.internal.v1.NodeCheckpoints" service.

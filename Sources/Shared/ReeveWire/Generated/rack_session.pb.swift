@@ -968,6 +968,9 @@ package nonisolated struct Reeve_V1_KnownAttempts: Sendable {
   /// empty if all are 0
   package var priorities: [Int32] = []
 
+  /// the nodes of the task minus 1; empty if all are 0
+  package var otherNodes: [UInt32] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -2616,7 +2619,7 @@ nonisolated extension Reeve_V1_HoldUses: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_KnownAttempts: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KnownAttempts"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}roles\0\u{2}\u{2}priorities\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}attempts\0\u{1}roles\0\u{2}\u{2}priorities\0\u{3}other_nodes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2627,6 +2630,7 @@ nonisolated extension Reeve_V1_KnownAttempts: SwiftProtobuf.Message, SwiftProtob
       case 1: try { try decoder.decodeRepeatedFixed64Field(value: &self.attempts) }()
       case 2: try { try decoder.decodeRepeatedUInt32Field(value: &self.roles) }()
       case 4: try { try decoder.decodeRepeatedSInt32Field(value: &self.priorities) }()
+      case 5: try { try decoder.decodeRepeatedUInt32Field(value: &self.otherNodes) }()
       default: break
       }
     }
@@ -2642,6 +2646,9 @@ nonisolated extension Reeve_V1_KnownAttempts: SwiftProtobuf.Message, SwiftProtob
     if !self.priorities.isEmpty {
       try visitor.visitPackedSInt32Field(value: self.priorities, fieldNumber: 4)
     }
+    if !self.otherNodes.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.otherNodes, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2649,6 +2656,7 @@ nonisolated extension Reeve_V1_KnownAttempts: SwiftProtobuf.Message, SwiftProtob
     if lhs.attempts != rhs.attempts {return false}
     if lhs.roles != rhs.roles {return false}
     if lhs.priorities != rhs.priorities {return false}
+    if lhs.otherNodes != rhs.otherNodes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -115,6 +115,14 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     set {part = .writes(newValue)}
   }
 
+  package var gang: Reeve_V1_SnapshotGang {
+    get {
+      if case .gang(let v)? = part {return v}
+      return Reeve_V1_SnapshotGang()
+    }
+    set {part = .gang(newValue)}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package nonisolated enum OneOf_Part: Equatable, Sendable {
@@ -129,10 +137,45 @@ package nonisolated struct Reeve_V1_SnapshotPart: Sendable {
     /// absent: the cluster never had a pool or a limit
     case pools(Reeve_V1_PoolSnapshot)
     case writes(Reeve_V1_SnapshotWrites)
+    case gang(Reeve_V1_SnapshotGang)
 
   }
 
   package init() {}
+}
+
+package nonisolated struct Reeve_V1_SnapshotGang: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var assigned: Reeve_V1_GangAssigned {
+    get {_assigned ?? Reeve_V1_GangAssigned()}
+    set {_assigned = newValue}
+  }
+  /// Returns true if `assigned` has been explicitly set.
+  package var hasAssigned: Bool {self._assigned != nil}
+  /// Clears the value of `assigned`. Subsequent reads from it will return its default value.
+  package mutating func clearAssigned() {self._assigned = nil}
+
+  /// by rank; 0: not started
+  package var startedMicros: [Int64] = []
+
+  package var ends: Reeve_V1_EndColumns {
+    get {_ends ?? Reeve_V1_EndColumns()}
+    set {_ends = newValue}
+  }
+  /// Returns true if `ends` has been explicitly set.
+  package var hasEnds: Bool {self._ends != nil}
+  /// Clears the value of `ends`. Subsequent reads from it will return its default value.
+  package mutating func clearEnds() {self._ends = nil}
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+
+  fileprivate var _assigned: Reeve_V1_GangAssigned? = nil
+  fileprivate var _ends: Reeve_V1_EndColumns? = nil
 }
 
 package nonisolated struct Reeve_V1_SnapshotCancellations: Sendable {
@@ -989,7 +1032,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotPart"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}jobs\0\u{1}active\0\u{1}setbacks\0\u{1}awaited\0\u{1}unacknowledged\0\u{1}outputs\0\u{1}cancellations\0\u{1}pools\0\u{1}writes\0\u{1}gang\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1127,6 +1170,19 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
           self.part = .writes(v)
         }
       }()
+      case 11: try {
+        var v: Reeve_V1_SnapshotGang?
+        var hadOneofValue = false
+        if let current = self.part {
+          hadOneofValue = true
+          if case .gang(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.part = .gang(v)
+        }
+      }()
       default: break
       }
     }
@@ -1178,6 +1234,10 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
       guard case .writes(let v)? = self.part else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
     }()
+    case .gang?: try {
+      guard case .gang(let v)? = self.part else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -1185,6 +1245,50 @@ nonisolated extension Reeve_V1_SnapshotPart: SwiftProtobuf.Message, SwiftProtobu
 
   package static func ==(lhs: Reeve_V1_SnapshotPart, rhs: Reeve_V1_SnapshotPart) -> Bool {
     if lhs.part != rhs.part {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_SnapshotGang: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".SnapshotGang"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}assigned\0\u{3}started_micros\0\u{1}ends\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._assigned) }()
+      case 2: try { try decoder.decodeRepeatedInt64Field(value: &self.startedMicros) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._ends) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._assigned {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.startedMicros.isEmpty {
+      try visitor.visitPackedInt64Field(value: self.startedMicros, fieldNumber: 2)
+    }
+    try { if let v = self._ends {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_SnapshotGang, rhs: Reeve_V1_SnapshotGang) -> Bool {
+    if lhs._assigned != rhs._assigned {return false}
+    if lhs.startedMicros != rhs.startedMicros {return false}
+    if lhs._ends != rhs._ends {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

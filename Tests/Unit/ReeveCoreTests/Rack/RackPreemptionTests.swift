@@ -111,6 +111,15 @@ import Testing
     #expect(killed == [6])
   }
 
+  @Test mutating func `a member weighs the work of its whole gang`() {
+    run([0, 0, 0, 0, 0, 0, 0, 0])
+    var commands = RackCommands()
+    commands.attemptFacts = [AttemptFacts(attempt: 8, role: 1, nodes: 2)]
+    story.at(10, .masterOrdered(1, commands))
+    hold(1, of: 0, below: 7, at: 20_000)
+    #expect(killed == [7])
+  }
+
   @Test mutating func `an offer lists the lowest priority of each role`() {
     run([5, 2, 5])
     run([7], from: 4, role: 2)

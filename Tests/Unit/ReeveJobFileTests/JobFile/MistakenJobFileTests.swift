@@ -64,6 +64,8 @@ import Testing
     .job(task("resources: {gpu: two}"), 3, "tasks[0].resources.gpu", "a whole number"),
     .job(task("gpus: 1.5"), 3, "tasks[0].gpus", "a fraction of one GPU"),
     .job(task("resources: {gpu: 0}"), 3, "tasks[0].resources.gpu", "out of range"),
+    .job(task("nodes: 0"), 3, "tasks[0].nodes"),
+    .job(task("perNode: 1.5"), 3, "tasks[0].perNode"),
     .job(task("exclusive: 1"), 3, "tasks[0].exclusive"),
     .job(task("apart: a b"), 3, "tasks[0].apart", "invalid group name \"a b\"", "such as web"),
     .job(task("placement: tight"), 3, "tasks[0].placement", #"invalid value "tight""#, "\"spread\""),

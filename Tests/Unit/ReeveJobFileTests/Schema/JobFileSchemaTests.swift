@@ -122,7 +122,7 @@ import Testing
     }
     let plain = try fields(#"{"tasks": [{"command": "x"}]}"#)
     // These fields come from the submitting process.
-    var unset = Set(plain.keys).subtracting(["inheritedEnvironment", "umask"])
+    var unset = Set(plain.keys).subtracting(["inheritedEnvironment", "umask", "hasTerminal"])
     for key in TaskKey.allCases {
       for value in Self.values {
         guard let own = try? fields(Self.file(key, value)) else { continue }

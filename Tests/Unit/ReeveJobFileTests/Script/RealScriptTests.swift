@@ -11,8 +11,8 @@ private let options = sharedData("sbatch-options.tsv")
   .enabled(if: options != nil, "REEVE_SHARED_DATA has no sbatch-options.tsv")
 )
 struct RealScriptTests {
-  /// Most of the others need several nodes. The rest has mistakes, or placeholders where names were removed.
-  private static let accepted = 660
+  /// The others have mistakes, or placeholders where names were removed.
+  private static let accepted = 830
 
   @Test func `most scripts from the guides of computing centres are accepted`() throws {
     let rows = try String(contentsOf: #require(options), encoding: .utf8).split(separator: "\n").filter {
@@ -32,7 +32,6 @@ struct RealScriptTests {
       rows.count - reasons.count >= Self.accepted,
       "\(rows.count - reasons.count) are accepted:\n\(shown)"
     )
-    #expect(reasons.count { $0.contains("Reeve runs a script on one node") } > 170)
   }
 
   /// Validates the task that the script becomes.
@@ -42,6 +41,7 @@ struct RealScriptTests {
     template.resources.memory = allocation.memoryBytes(cpuMillis: template.resources.cpuMillis) ?? 64 << 20
     template.placement.units = allocation.units.map { CustomResourceAmount($0.key, $0.value) }.inOrder
     template.placement.isExclusive = allocation.needsWholeNode
+    template.nodes = Int(allocation.nodes)
     try template.validate(at: "tasks[0]")
   }
 }

@@ -28,6 +28,7 @@ import Testing
       ("--gres=gpu:2", 2, ""), ("--gres=gpu", 1, ""), ("--gres=gres/gpu:a100:2", 2, "gpu=a100"),
       ("-G 3", 3, ""), ("--gpus=A100:3", 3, "gpu=A100,a100"), ("--gpus-per-node=1:a100", 1, "gpu=a100"),
       ("--gpus-per-task=2 -n 3", 6, ""), ("--gres=gpu:4 --gpus-per-node=4", 4, ""), ("--gres=none", 0, ""),
+      ("-N 2 --gpus=7", 4, ""), ("-N 2 --gres=gpu:3", 3, ""), ("-N 2 -n 4 --gpus-per-task=1", 2, ""),
     ] as [(String, Int64, String)]
   )
   func `GPUs are a custom resource, and their type is a constraint`(
@@ -64,23 +65,37 @@ import Testing
 
   @Test(
     arguments: [
-      ("-N 2", "-N: the script needs 2 nodes"), ("--nodes=4-8", "--nodes: the script needs 4 nodes"),
-      ("-n 32 --ntasks-per-node=8", "-n: 32 processes with 8 on each node need 4 nodes"),
-      ("-w 'n[1-3]'", "-w: the script needs 3 nodes"),
-    ] as [(String, String)]
+      ("-N 2", 2, "1(x2)", nil), ("--nodes=4-8 -c 2", 4, "1(x4)", 2_000), ("-N 3 -n 7", 3, "3,2(x2)", 3_000),
+      ("-n 32 --ntasks-per-node=8", 4, "8(x4)", 8_000),
+      ("-N 2-9 -n 6 --ntasks-per-node=2", 3, "2(x3)", 2_000),
+      ("-w 'n[1-3]'", 3, "1(x3)", nil), ("-N 2 -w 'n[1-3]'", 2, "1(x2)", nil),
+      ("-N 4 -n 2", 2, "1(x2)", 1_000),
+    ] as [(String, Int64, String, Int64?)]
   )
-  func `a script that needs several nodes is refused with the reason`(options: String, reason: String) throws
+  func `processes are divided among the nodes`(options: String, nodes: Int64, list: String, cpuMillis: Int64?)
+    throws
   {
-    let advice = "use --nodes=1 if one node is large enough, or --array for independent parts"
-    #expect(
-      try refusal(options) == "line 2: #SBATCH \(reason), but Reeve runs a script on one node; \(advice)"
-    )
+    let (allocation, told) = (try allocation(options), try variables(options))
+    #expect(allocation.nodes == nodes && allocation.cpuMillis == cpuMillis)
+    #expect(told["SLURM_TASKS_PER_NODE"] == list && told["SLURM_NNODES"] == "\(nodes)")
   }
 
   @Test(
     arguments: [
-      ("-N x", #"-N: invalid number of nodes "x"; use 1"#),
-      ("-N 0", #"-N: invalid number of nodes "0"; use 1"#),
+      ("-n 8", [2, 3, 4, 8]), ("-n 8 -N 2-3", [3]), ("-n 8 -N 1", []), ("-n 8 --ntasks-per-node=4", []),
+      ("-n 8 -w n1", []), ("-c 8", []),
+    ] as [(String, [Int64])]
+  )
+  func `only a script that leaves it open can get more nodes`(options: String, counts: [Int64]) throws {
+    #expect(try allocation(options).largerNodeCounts == counts)
+  }
+
+  @Test(
+    arguments: [
+      ("-N x", #"-N: invalid number of nodes "x"; use a form"#),
+      ("-N 0", #"-N: invalid number of nodes "0";"#), ("-N 3-2", #"-N: invalid number of nodes "3-2";"#),
+      ("--nodes=", #"--nodes: invalid number of nodes "";"#),
+      ("-N 3 -w n1", "-w: the script needs 3 nodes, but the list has 1;"),
       ("--gres=gpu:1:2", #"--gres: invalid resource "gpu:1:2";"#),
       ("--gres=:2", #"--gres: invalid resource name "2";"#),
       ("--gpus=", "--gpus: the number is missing; add a number, such as 2"),

@@ -69,6 +69,21 @@ import Testing
     }
   }
 
+  @Test func `the members of a gang are kept`() throws {
+    var last = end(1)
+    let member = MemberResult(last)
+    last.detail = TaskEnd.Detail(pastAttempts: [PastAttempt(last, on: RackNumber(1))])
+    last.detail?.members = [member, member]
+    let history = try FileHistory(directory: directory)
+    history.remember(Self.roster + [.ended([last])])
+    var filled = view(1)
+    try history.fill(&filled)
+    let expected = (0..<2).map {
+      MemberView(member, attempt: last.attempt.advanced(by: $0), node: "n", rack: "r", isOver: true)
+    }
+    #expect(filled.details?.members == expected && filled.details?.attempts.count == 2)
+  }
+
   @Test func `the driver and the digest of each attempt are kept`() throws {
     let images = [ImageUse(driver: "jail"), nil, ImageUse(driver: "docker", digest: "sha256:1")]
     let outputs = try TaskOutputs([.init(name: "rows", value: "1")])

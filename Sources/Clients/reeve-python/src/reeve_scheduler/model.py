@@ -72,6 +72,10 @@ class Demand:
     """The driver of the tasks, so that you get only nodes that have it."""
     allow_pending: bool = False
     """Whether slices that fit on no current node wait for one. Otherwise the demand is rejected."""
+    nodes: int = 1
+    """The number of nodes of one slice, each with `shape`. A slice on several nodes takes one task."""
+    same_rack: bool = False
+    """Whether these nodes must be in one rack."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -93,6 +97,8 @@ class Offer:
     """The name or IP address at which the cluster reaches `node`."""
     attributes: Mapping[str, str] = field(hash=False)
     """The attributes of `node`. Several values of one attribute are comma-separated."""
+    nodes: tuple[str, ...] = ()
+    """The nodes of a slice on several nodes. `node` and `rack` describe the first. Empty: each slice has one."""
 
 
 class InverseOfferReason(enum.StrEnum):

@@ -30,6 +30,8 @@ def demand(demands: Iterable[Demand]) -> pb.SetDemand:
                 image=encode_image(demand.image, "image"),
                 driver=demand.driver,
                 allow_pending=demand.allow_pending,
+                nodes=demand.nodes,
+                same_rack=demand.same_rack,
             )
             for index, demand in enumerate(demands)
         ]
@@ -49,6 +51,7 @@ def offer(message: pb.Offer) -> Offer:
         node=message.node,
         expires=time.monotonic() + message.ttl.ToNanoseconds() / 1e9,
         host=message.host,
+        nodes=tuple(message.nodes),
         attributes=dict(message.attributes),
     )
 

@@ -11,6 +11,8 @@ extension JobAnalysis {
   private static let binsMax: Int32 = 500
   /// More bars would be thinner than a pixel.
   private static let barsMax = 2_000
+  /// A gang has a bar on each of its nodes. More would exceed the size that gRPC clients accept.
+  private static let memberBarsMax = 8_000
 
   private struct Lane {
     var taskCount: Int32 = 0
@@ -63,9 +65,8 @@ extension JobAnalysis {
     )
     var (places, lanes) = (RowNames(), [Lane](repeating: Lane(), count: RowNames.countMax + 1))
     let states: [TaskState] = isByStep ? TaskState.allCases : [.succeeded, .running, .failed, .cancelled]
-    let steps = try await forEachTask(in: states, withNames: hasBars) { view, step in
-      guard !view.needsOutcome, isByStep || !view.node.isEmpty else { return }
-      let row = isByStep ? step : places.index(of: request.rows == .node ? view.node : view.rack)
+    var barCount = 0
+    func add(_ view: TaskView, to row: Int) {
       let (state, end) = (Reeve_Api_V1_TaskState(view.state), seconds(view.ended))
       let start = min(seconds(view.started), end)
       let created = min(seconds(view.submitted), start)
@@ -76,16 +77,30 @@ extension JobAnalysis {
         binCount: binCount
       )
       lanes[row].series[state.rawValue].add(from: start * scale, to: end * scale, binCount: binCount)
-      guard hasBars else { return }
+      barCount += 1
+      guard hasBars, barCount <= Self.memberBarsMax else { return }
       var bar = Reeve_Api_V1_TimelineBar()
       (bar.taskID, bar.state) = (view.name, state)
       (bar.createSeconds, bar.startSeconds, bar.endSeconds) = (created, start, end)
       lanes[row].bars.append(bar)
     }
+    let steps = try await forEachTask(in: states, withNames: hasBars, withMembers: !isByStep) { view, step in
+      guard !view.needsOutcome, isByStep || !view.node.isEmpty else { return }
+      guard let members = view.details?.members, !members.isEmpty else {
+        return add(
+          view,
+          to: isByStep ? step : places.index(of: request.rows == .node ? view.node : view.rack)
+        )
+      }
+      let rows = Set(members.map { places.index(of: request.rows == .node ? $0.node : $0.rack) })
+      for row in rows { add(view, to: row) }
+    }
     var rows = zip(isByStep ? steps : places.names, lanes).map { name, lane in
       func means(_ state: Reeve_Api_V1_TaskState) -> [Double] { lane.series[state.rawValue].means }
       var row = Reeve_Api_V1_TimelineRow()
-      (row.name, row.taskCount, row.bars) = (name, lane.taskCount, lane.bars)
+      (row.name, row.taskCount, row.bars) = (
+        name, lane.taskCount, barCount <= Self.memberBarsMax ? lane.bars : []
+      )
       (row.waiting, row.running, row.completed) = (means(.pending), means(.running), means(.completed))
       (row.failed, row.cancelled) = (means(.failed), means(.cancelled))
       return row

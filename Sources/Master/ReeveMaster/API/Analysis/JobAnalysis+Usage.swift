@@ -17,7 +17,8 @@ extension JobAnalysis {
       requested.memory = max(requested.memory, view.resources.memory)
       requested.disk = max(requested.disk, view.resources.disk)
       gpuMillis = max(gpuMillis, view.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0)
-      cpuMicroseconds += Double(view.usage.cpu.microseconds)
+      // The request is that of one node.
+      cpuMicroseconds += Double(view.usage.cpu.microseconds) / Double(view.nodes)
       runMicroseconds.append(runTime)
       memoryPeaks.append(view.usage.memoryPeak)
     }

@@ -27,13 +27,19 @@ struct JobAnalysis: Sendable {
   /// Passes the tasks in some states to `body`, each with the index of its step. Reused tasks are left out.
   ///
   /// A view has only the state, the times, the node, the request, the result, and a name if `withNames` is set.
+  /// With `withMembers`, the details of a gang have its members.
   /// - Returns: the names of the steps.
-  func forEachTask(in states: [TaskState], withNames: Bool = false, _ body: (TaskView, Int) -> Void)
+  func forEachTask(
+    in states: [TaskState],
+    withNames: Bool = false,
+    withMembers: Bool = false,
+    _ body: (TaskView, Int) -> Void
+  )
     async throws -> [String]
   {
     let pass = states.reduce(0) { $0 + job.counts[$1] } > Self.smallJobMax ? await Self.largeJobs.pass() : nil
     defer { pass?.release() }
-    var (steps, batch) = (RowNames(), Batch())
+    var (steps, batch) = (RowNames(), Batch(needsMembers: withMembers))
     for part in parts {
       var (entry, step) = (-1, 0)
       var view = TaskView(number: part.firstTask, name: "", job: job.id, state: .blocked)
@@ -49,6 +55,7 @@ struct JobAnalysis: Sendable {
           let template = Int(part.spec.taskTemplates[entry])
           view.resources = part.spec.templates[template].resources
           view.placement = part.spec.templates[template].placement
+          view.nodes = part.spec.templates[template].nodes
         }
         (view.number, view.state) = (TaskNumber(part.firstTask.rawValue + UInt64(i)), part.states[i])
         (view.reason, view.ended) = (unstarted?.reason ?? .none, unstarted?.at ?? .none)
@@ -66,6 +73,7 @@ struct JobAnalysis: Sendable {
   }
 
   private struct Batch {
+    let needsMembers: Bool
     var views: [TaskView] = []
     var steps: [Int] = []
     /// The indices of the views that only the core can complete.
@@ -77,12 +85,33 @@ struct JobAnalysis: Sendable {
       let views = await call.cluster.views(of: batch.inCore.map { batch.views[$0].number })
       for (i, view) in zip(batch.inCore, views) { batch.views[i] = view }
     }
+    for i in batch.views.indices where batch.needsMembers && batch.views[i].nodes > 1 {
+      await prepareMembers(of: &batch.views[i])
+    }
     try call.runtime.history.fill(&batch.views)
     for i in batch.views.indices { body(batch.views[i], batch.steps[i]) }
     batch.views.removeAll(keepingCapacity: true)
     (batch.steps, batch.inCore) = ([], [])
     try Task.checkCancellation()
     await Task.yield()
+  }
+
+  /// Adds the details of a running gang, or empty ones that the history fills.
+  private func prepareMembers(of view: inout TaskView) async {
+    guard !view.needsOutcome else {
+      view.details = TaskView.Details(command: [], environment: [], after: [], end: nil)
+      return
+    }
+    guard !view.node.isEmpty else { return }
+    let selector = TaskSelector(job: "", user: job.user)
+    let query = Query.tasks(
+      Query.TaskFilter(selector: selector, after: view.number.rawValue - 1, limit: 1, details: true)
+    )
+    // `runtime.answer` would wait for the usage from all nodes.
+    let answer = await call.runtime.queryCore(call.runtime.answers) { .asked($0, query) }.value
+    if case .tasks(let views, _) = call.runtime.complete(answer), views.first?.number == view.number {
+      view.details = views[0].details
+    }
   }
 }
 

@@ -7,7 +7,7 @@ extension Reeve_Api_V1_Node {
   package init(_ node: NodeView) {
     self.init()
     let status = node.status
-    (name, rack) = (status.name, node.rack)
+    (name, rack, plannedFor) = (status.name, node.rack, node.plannedFor)
     address = (try? NodeAddress(parsing: status.address))?.direct.description ?? ""
     state = Reeve_Api_V1_NodeState(node)
     problem = status.health.isHealthy || status.state == .lost ? status.trialReason : status.health.problem

@@ -156,6 +156,7 @@ extension Reeve_Api_V1_DemandStatus {
     self.init()
     (key, resources) = (view.key, Reeve_Api_V1_Resources(view.resources))
     (gpus, customResources) = view.units.gpusAndOthers
+    nodeCount = Int32(clamping: view.nodes)
     constraints = view.constraints.map { Reeve_Api_V1_Constraint($0) }
     (count, offeredCount, declineCount) = (
       Int64(view.count), Int64(view.offered), Int32(clamping: view.declines)
@@ -170,6 +171,7 @@ extension Reeve_Api_V1_OpenOffer {
     (offerID, frameworkID, role, rack) = (view.id.rawValue, view.framework.text, view.role, view.rack)
     (resources, count) = (Reeve_Api_V1_Resources(view.resources), Int64(view.count))
     (gpus, customResources) = view.units.gpusAndOthers
+    nodeCount = Int32(clamping: view.nodes)
     (age, ttl) = (Google_Protobuf_Duration(view.age), Google_Protobuf_Duration(view.expires))
   }
 }

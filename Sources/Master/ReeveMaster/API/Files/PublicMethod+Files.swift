@@ -23,6 +23,7 @@ extension PublicMethod {
         (request: Reeve_Api_V1_ReadFilesRequest, call, writer: RPCWriter<Reeve_Api_V1_ReadFilesResponse>) in
         try await call.readFiles(request, to: writer)
       },
+      .bidirectional(FileRPC.Exec.descriptor, .enterJob) { try await $1.exec($0, to: $2) },
     ]
   }
 }

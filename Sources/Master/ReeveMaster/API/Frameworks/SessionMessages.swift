@@ -149,6 +149,11 @@ extension ShapeDemand {
     try resources.validate(at: "")
     try constraints.validate(field: "constraints")
     mayWaitForNodes = demand.allowPending
+    nodes = max(1, try Refusal.check(Int(demand.nodes), in: 0...Limits.gangNodes, field: "nodes"))
+    sameRack = demand.sameRack
+    if nodes > 1, !racks.isEmpty || !inputs.isEmpty {
+      throw .mutuallyExclusive(racks.isEmpty ? "inputs" : "preferred_racks", and: "nodes")
+    }
     guard
       demand.gpus != 0 || !demand.customResources.isEmpty || !demand.image.isEmpty || !demand.driver.isEmpty
     else { return }
@@ -236,7 +241,7 @@ extension Reeve_Api_V1_Offer {
     self.init()
     (offerID, demandKey, rack, node) = (offer.id.rawValue, offer.key, offer.rack, offer.node ?? "")
     (resources, count) = (Reeve_Api_V1_Resources(offer.resources), Int32(clamping: offer.count))
-    ttl = Google_Protobuf_Duration(offer.expires)
+    (ttl, nodes) = (Google_Protobuf_Duration(offer.expires), offer.nodes)
     if !offer.units.isEmpty { (gpus, customResources) = offer.units.gpusAndOthers }
     guard offer.node != nil else { return }
     attributes = offer.attributes.joinedByName.byName

@@ -1,5 +1,6 @@
 package import ReeveAPI
 package import ReeveModel
+import SwiftProtobuf
 
 extension Reeve_Api_V1_Explanation {
   package init(_ explanation: Explanation) {
@@ -8,6 +9,7 @@ extension Reeve_Api_V1_Explanation {
     prioritySource = explanation.prioritySource?.task ?? ""
     code = Reeve_Api_V1_ExplanationCode(explanation.code)
     message = explanation.sentence
+    if let time = explanation.plannedStart { plannedStartTime = Google_Protobuf_Timestamp(time) }
     queuePosition = Int32(clamping: explanation.ahead)
     unmetDependencies = explanation.waitsFor.map { ancestor in
       var message = Reeve_Api_V1_UnmetDependency()

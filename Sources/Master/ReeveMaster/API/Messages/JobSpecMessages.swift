@@ -48,6 +48,7 @@ extension Reeve_Api_V1_GetJobSpecResponse {
     if !isOwner, !isShared || !inherited.isEmpty {
       warnings.append("The variables that the job inherited from its owner, such as PATH, are left out.")
     }
+    if templates.contains(where: \.hasTerminal) { warnings.append("The terminal of the task is left out.") }
     if templates.contains(where: { $0.standardInput == .stream }) {
       warnings.append("The standard input came from a client, so it is left out.")
     }
@@ -114,6 +115,9 @@ extension Reeve_Api_V1_TaskSpec {
     if request.isExclusive { exclusive = true }
     if !request.antiAffinity.isEmpty { apart = request.antiAffinity }
     if request.antiAffinityDomain == .rack { apartBy = .rack }
+    if template.isGang { nodes = Int32(clamping: template.nodes) }
+    if template.sameRack { sameRack = true }
+    if let ranks = template.ranksPerNode { perNode = Int32(clamping: ranks) }
     guard let container = template.container else { return }
     let details = Reeve_Api_V1_TaskDetails.with { $0.add(container) }
     if template.hasImage { (image, pull) = (details.image, details.pull) }

@@ -87,6 +87,7 @@ extension Refusal {
     "id": "task_id", "after": "dependencies", "values": "array.values", "memory": "memory_bytes",
     "disk": "disk_bytes", "resources": "custom_resources", "time": "time_limit", "grace": "grace_period",
     "begin": "begin_time", "retries": "retry", "stdout": "stdout_path", "stderr": "stderr_path",
-    "appendOutput": "append_output", "apartBy": "apart_by",
+    "appendOutput": "append_output", "apartBy": "apart_by", "perNode": "per_node", "sameRack": "same_rack",
+    "onNodeLoss": "on_node_loss",
   ]
 }

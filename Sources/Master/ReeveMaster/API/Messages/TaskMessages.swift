@@ -21,7 +21,7 @@ extension Reeve_Api_V1_Task {
     let exit = ExitReport(view)
     if let code = exit.code { exitCode = code }
     if let number = exit.signal { signal = number }
-    (node, rack) = (view.node, view.rack)
+    (node, rack, nodeCount) = (view.node, view.rack, Int32(clamping: view.nodes))
     if view.attempt != .none { attemptID = view.attempt.description }
     attemptCount = Int32(clamping: view.attempts)
     priority = view.priority
@@ -113,6 +113,11 @@ extension Reeve_Api_V1_TaskDetails {
     }
     dependencies = details.after
     attempts = details.attempts.map { Reeve_Api_V1_Attempt($0) }
+    for i in attempts.indices where view.nodes > 1 && !attempts[i].node.isEmpty {
+      attempts[i].placementMessage = "the first of \(view.nodes) nodes in as few racks as possible"
+    }
+    perNode = Int32(clamping: details.ranksPerNode ?? 0)
+    members = details.members.map { Reeve_Api_V1_TaskMember($0) }
     if let reportedProgress = details.live?.progress {
       (progress, progressMessage) = (reportedProgress.fraction, reportedProgress.message)
     }
@@ -136,6 +141,7 @@ extension Reeve_Api_V1_TaskDetails {
     if let rule = view.placement.rule { placement = Reeve_Api_V1_PlacementRule(rule) }
     (exclusive, apart) = (view.placement.isExclusive, view.placement.withoutOwner.antiAffinity)
     if !apart.isEmpty { apartBy = view.placement.antiAffinityDomain == .rack ? .rack : .node }
+    sameRack = view.sameRack
     appendOutput = view.outputFiles.appends
     maxMemoryBytes = view.memoryMax ?? 0
     gpus = Double(view.placement.units[CustomResourceAmount.gpuName]?.millis ?? 0) / 1_000
@@ -143,6 +149,25 @@ extension Reeve_Api_V1_TaskDetails {
     constraints = view.constraints.map { Reeve_Api_V1_Constraint($0) }
     (inputs, outputs) = (view.inputs.filter { !DataName.isUpload($0) }, view.outputs)
     (stdoutPath, stderrPath) = (view.outputFiles.stdout ?? "", view.outputFiles.stderr ?? "")
+  }
+}
+
+extension Reeve_Api_V1_TaskMember {
+  fileprivate init(_ member: MemberView) {
+    self.init()
+    var view = AttemptView(
+      attempt: member.attempt,
+      node: member.node,
+      rack: member.rack,
+      isOver: member.isOver
+    )
+    (view.started, view.ended) = (member.started, member.ended)
+    (view.reason, view.status) = (member.reason, member.status)
+    attempt = Reeve_Api_V1_Attempt(view)
+    if member.usage != TaskEnd.Usage() { usage = Reeve_Api_V1_TaskUsage(member.usage) }
+    guard var live = member.live else { return }
+    (live.cpuMillis, live.memory) = (live.cpuMillis.suffix(1), live.memory.suffix(1))
+    liveUsage = Reeve_Api_V1_LiveUsage(live)
   }
 }
 
@@ -189,7 +214,7 @@ extension Reeve_Api_V1_Attempt {
 
 extension TaskView {
   fileprivate var hasSettings: Bool {
-    memoryMax != nil || placement != .none || outputFiles != .none
+    memoryMax != nil || placement != .none || outputFiles != .none || sameRack
       || !(constraints.isEmpty && inputs.isEmpty && outputs.isEmpty)
   }
 
@@ -208,6 +233,6 @@ extension TaskView {
       return 8 + ((try? Reeve_Api_V1_Task(self).serializedBytes() as [UInt8])?.count ?? 0)
     }
     let texts = job.text.utf8.count + name.utf8.count + node.utf8.count + rack.utf8.count
-    return 232 + texts + shortValue.utf8.count + JobSpec.bytesMax(of: labels)
+    return 236 + texts + shortValue.utf8.count + JobSpec.bytesMax(of: labels)
   }
 }

@@ -98,6 +98,12 @@ extension TaskTemplate {
     case .spread: placement.rule = .spread
     case .UNRECOGNIZED: throw .invalidEnum(spec.placement, field: "placement")
     }
+    if spec.hasNodes { nodes = try Refusal.check(Int(spec.nodes), in: 1...Limits.gangNodes, field: "nodes") }
+    if spec.hasSameRack { sameRack = spec.sameRack }
+    if spec.hasPerNode {
+      let ranks = try Refusal.check(Int(spec.perNode), in: 0...Limits.ranksPerNode, field: "per_node")
+      ranksPerNode = ranks > 0 ? ranks : nil
+    }
     if spec.hasExclusive { placement.isExclusive = spec.exclusive }
     if spec.hasApart { placement.antiAffinity = spec.apart }
     switch spec.apartBy {

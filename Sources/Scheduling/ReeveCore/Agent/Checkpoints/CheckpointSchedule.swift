@@ -14,6 +14,7 @@ package struct CheckpointSchedule: Sendable {
 
   private struct Row: Sendable {
     let rule: CheckpointRule
+    let isSavedElsewhere: Bool
     var step = Step.idle
     /// The end of `step`. `nil`: a save is in progress.
     var due: Instant?
@@ -42,8 +43,15 @@ package struct CheckpointSchedule: Sendable {
 
   package init() {}
 
-  package mutating func start(_ attempt: AttemptID, _ rule: CheckpointRule, at now: Instant) {
-    rows[attempt] = Row(rule: rule, saveBeganAt: now)
+  /// Adds an attempt. If another member of its gang saves the state, only its stop is delayed.
+  package mutating func start(
+    _ attempt: AttemptID,
+    _ rule: CheckpointRule,
+    isSavedElsewhere: Bool = false,
+    at now: Instant
+  ) {
+    rows[attempt] = Row(rule: rule, isSavedElsewhere: isSavedElsewhere, saveBeganAt: now)
+    guard !isSavedElsewhere else { return }
     scheduleStep(attempt, .idle, at: now + rule.timeToFirstStep)
   }
 
@@ -56,7 +64,7 @@ package struct CheckpointSchedule: Sendable {
   package mutating func saveNow(_ attempt: AttemptID, at now: Instant) { save(attempt, from: now) }
 
   private mutating func save(_ attempt: AttemptID, from dueAt: Instant) {
-    guard let row = rows[attempt] else { return }
+    guard let row = rows[attempt], !row.isSavedElsewhere else { return }
     if row.step == .saving {
       rows[attempt]?.nextSaveDue = dueAt
     } else {
@@ -93,7 +101,7 @@ package struct CheckpointSchedule: Sendable {
     rows[attempt]?.endDue = writtenAt + Self.lastSaveMax
     deadlines.insert(attempt, at: writtenAt + Self.lastSaveMax)
     save(attempt, from: writtenAt)
-    return rule.warning?.signal
+    return rows[attempt]?.isSavedElsewhere == true ? nil : rule.warning?.signal
   }
 
   /// Limits the delay of a stop: the last save begins by `saveBy`, and the attempt is stopped by `endBy`.
@@ -148,7 +156,8 @@ package struct CheckpointSchedule: Sendable {
   /// Describes each attempt without a planned checkpoint. Empty: there is none.
   package func violations() -> [String] {
     let scheduledAttempts = deadlines.attempts
-    return rows.filter { $0.value.step != .saving && !scheduledAttempts.contains($0.key) }.keys.sorted().map {
+    let waiting = rows.filter { $0.value.step != .saving && !$0.value.isSavedElsewhere }
+    return waiting.filter { !scheduledAttempts.contains($0.key) }.keys.sorted().map {
       "attempt \($0) has a checkpoint that nobody makes"
     }
   }

@@ -61,6 +61,11 @@ package struct VirtualTasks: Sendable {
     return nil
   }
 
+  /// Starts a further member of a gang. It runs until it is killed, because the first one has the command.
+  package mutating func startMember(_ attempt: AttemptID, of task: TaskNumber, on node: Int, at now: Now) {
+    running[attempt] = VirtualTask(node: node, task: task, started: now.wall, fails: false)
+  }
+
   /// Ends an attempt at once, as a program would that obeys SIGTERM.
   /// - Returns: its result. `nil`: it has ended before.
   package mutating func kill(_ attempt: AttemptID, _ reason: FailureReason, at wall: WallTime) -> TaskEnd? {

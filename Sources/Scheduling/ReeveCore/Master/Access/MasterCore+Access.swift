@@ -183,11 +183,15 @@ extension MasterCore {
       commit(.accessChanged(.dropped([record.id])), into: &effects)
     }
     guard let node = cluster.state.registry.node(named: name) else { return 0 }
-    let attempts = cluster.state.active.filter { $0.value.node == node }.sorted { $0.key < $1.key }
-      .map { LostAttempt(TaskAttempt(attempt: $0.value.attempt, task: $0.key), on: node) }
+    let members = cluster.state.members { $0 == node }
+    let attempts = cluster.state.active.filter {
+      $0.value.node == node && !cluster.state.isActiveGang($0.key)
+    }
+    .sorted { $0.key < $1.key }
+    .map { LostAttempt(TaskAttempt(attempt: $0.value.attempt, task: $0.key), on: node) }
     unregister(node, at: now, into: &effects)
     lose(attempts, at: now, into: &effects)
-    return attempts.count
+    return attempts.count + members.count
   }
 
   /// Whether a joined node reports an attempt that it can't have.

@@ -42,10 +42,17 @@ extension MasterCore {
   }
 
   /// An attempt on a node. Before its start, the master knows only its rack, and believes each node there.
+  ///
+  /// A member must be on its own node. The result is then the attempt of its task.
   func verifiedAttempt(_ task: TaskNumber, _ attempt: AttemptID, on name: String) throws(Refusal)
     -> ActiveTask
   {
-    guard let active = cluster.state.active[task], active.attempt == attempt,
+    if let member = cluster.state.member(task, attempt), let active = cluster.state.active[task],
+      member.node == cluster.state.registry.node(named: name)
+    {
+      return active
+    }
+    guard let active = cluster.state.current(task, attempt), !cluster.state.isActiveGang(task),
       let node = cluster.state.registry.node(named: name),
       active.hasStarted ? active.node == node : active.rack == cluster.state.registry[node].rack
     else {

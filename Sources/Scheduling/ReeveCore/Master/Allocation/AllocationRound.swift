@@ -45,6 +45,12 @@ struct AllocationRound: Sendable {
   var slices: [Slices: (count: Int, charges: UInt64)] = [:]
   /// The placements of this round, each with its first attempt.
   var launches: [(first: AttemptID, placement: PredictedPlacement)] = []
+  /// The number of gangs that were assigned or offered.
+  var gangCount = 0
+  /// The value of `placementCount` when a gang last got the plan. `nil`: none has in this round.
+  var plannedAfter: Int?
+  /// How often the plan may still be revised. Each time examines all suitable nodes.
+  var plansLeft = 16
 
   /// Requests that fitted on no node, in fair order.
   private(set) var blocked: [AllocationRequest] = []
@@ -80,6 +86,7 @@ struct AllocationRound: Sendable {
     self.now = now
   }
 
+  var placementCount: Int { launches.count + slices.count + gangCount }
   var blockedLaneCount: Int { blocked.count - blockedDemands.count }
 
   /// Frameworks with a request that fitted on no node.
@@ -106,6 +113,12 @@ struct AllocationRound: Sendable {
   mutating func bind(_ node: Int) {
     binding[node] = true
     bindingCount += 1
+  }
+
+  mutating func unbind(_ node: Int) {
+    guard binding[node] else { return }
+    binding[node] = false
+    bindingCount -= 1
   }
 
   mutating func timeline(of node: Int, in cluster: inout Cluster) -> ReleaseTimeline {

@@ -12,6 +12,7 @@ struct Allocator: Sendable {
   /// Frameworks with demand that fitted on no rack in the last allocation.
   var contenders: Set<FrameworkNumber> = []
   var plan = ReservationPlan()
+  var gangs = GangPlanner()
   /// The first task of the queue that waits for its role's limit. Later tasks leave enough of that for it.
   var limitedShape: ShapeNumber?
   /// The first task of each user that waits for the user's limit.
@@ -89,7 +90,8 @@ extension Allocator {
 
   /// The next time at which a round is needed without an event.
   var nextDeadline: Instant? {
-    [nextRound, plan.nextDeadline, failedPreemptions.nextDeadline].compactMap(\.self).min()
+    gangs.pause.deadline
+      ?? [nextRound, plan.nextDeadline, failedPreemptions.nextDeadline].compactMap(\.self).min()
   }
 }
 

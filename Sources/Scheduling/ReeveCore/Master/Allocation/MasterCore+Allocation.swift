@@ -13,6 +13,9 @@ extension MasterCore {
   /// small one that fits.
   mutating func allocate(at now: Now, into effects: inout [MasterEffect]) {
     expireOffers(at: now.boot, into: &effects)
+    rescindIncompleteOffers(into: &effects)
+    allocator.gangs.pause.review(in: cluster.state, at: now.boot)
+    guard allocator.gangs.pause.deadline == nil else { return }
     runAllocationRound(at: now, into: &effects)
     // Rescinded offers have freed resources that others wait for.
     if rescindHoarded(at: now.boot, into: &effects) { runAllocationRound(at: now, into: &effects) }
@@ -31,6 +34,7 @@ extension MasterCore {
       queueWants: !queue.ready.isEmpty,
       at: now.boot
     )
+    chargeReturnedGangs()
     reviewReservedNodes(in: &round)
     weighOwners(in: &round)
     while let framework = round.shares.next {
@@ -47,8 +51,9 @@ extension MasterCore {
     preempt(after: round)
     reclaim(after: round, at: now)
     settleReservedNodes(after: round)
+    settleGangs(after: round)
     announceReservedNodes(after: round)
-    guard !round.postponed.isEmpty else { return }
+    guard !round.postponed.isEmpty || !allocator.gangs.launched.isEmpty else { return }
     for rack in cluster.state.registry.rackList { cluster.nodes.removeCharges(of: rack) { $0 == .round } }
   }
 
@@ -62,6 +67,13 @@ extension MasterCore {
   ) -> Bool {
     for shape in frameworks[framework].returned.shapes {
       let name = StarvationTable.Name(framework: framework, key: nil, shape: shape)
+      if cluster.shapes.isGang(shape) {
+        let request = AllocationRequest(name: name)
+        guard self.allowance(for: request, in: round) > 0,
+          placeGang(of: request, in: &round, at: now, into: &effects)
+        else { continue }
+        return true
+      }
       guard
         case (var search, let allowance)? = searchNodes(
           for: AllocationRequest(name: name),
@@ -89,6 +101,12 @@ extension MasterCore {
       let request = request(for: name, at: now.boot)
       if !request.racks.isEmpty || request.nodes != nil {
         allocator.scheduleRound(at: demand.declaredAt + demand.declared.wait)
+      }
+      if cluster.shapes.isGang(demand.shape) {
+        guard self.allowance(for: request, in: round) > 0,
+          placeGang(of: request, by: preference, in: &round, at: now, into: &effects)
+        else { continue }
+        return true
       }
       guard
         case (var search, let allowance)? = searchNodes(
@@ -151,16 +169,20 @@ extension MasterCore {
     by preference: NodePreference? = nil,
     withinShareOf round: inout AllocationRound
   ) -> (NodeSearch, allowance: Int)? {
-    let name = request.name
-    guard !round.blockedDemands.contains(name) else { return nil }
-    let allowance = min(
-      round.shares.allowance(of: name.framework, for: cluster.shapes.amounts(of: name.shape)),
-      countWithinLimit(of: request)
-    )
+    let allowance = allowance(for: request, in: round)
     guard allowance > 0 else { return nil }
     if let search = searchNodes(for: request, by: preference, in: &round) { return (search, allowance) }
     block(request, in: &round)
     return nil
+  }
+
+  private func allowance(for request: AllocationRequest, in round: AllocationRound) -> Int {
+    let name = request.name
+    guard !round.blockedDemands.contains(name) else { return 0 }
+    return min(
+      round.shares.allowance(of: name.framework, for: cluster.shapes.amounts(of: name.shape)),
+      countWithinLimit(of: request)
+    )
   }
 
   /// A framework's request. It is limited to the preferred racks and nodes while these are worth waiting for.

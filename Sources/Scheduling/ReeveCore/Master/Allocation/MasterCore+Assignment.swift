@@ -52,6 +52,47 @@ extension MasterCore {
     launch(run, from: start, of: job, on: rack, at: now, into: &effects)
   }
 
+  /// Assigns the members of a gang to different nodes, by rank. Their racks start them there or return them.
+  mutating func assignGang(
+    _ task: TaskNumber,
+    to nodes: [NodeNumber],
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    let first = cluster.state.firstFreeAttempt
+    commit(.gangAssigned(task, first: first, nodes: nodes), into: &effects)
+    let job = cluster.state.jobs.job(of: task)
+    let taskIndex = cluster.state.jobs[job].taskIndex(task)
+    let template = cluster.state.launchTemplate(of: task, at: taskIndex, in: job, queue.suspicion)
+    var (referredValues, values) = (ReferredValues(), [ReferredOutput]())
+    let needsVersions = cluster.state.mayReadOutdatedFiles(taskIndex, in: job)
+    if needsVersions || !cluster.state.jobs[job].references.isEmpty {
+      values = referredValues.launchValues(of: taskIndex, in: job, cluster.state)
+      if needsVersions { values = cluster.state.addingVersions(to: values, of: taskIndex, in: job) }
+    }
+    let addresses = nodes.map { cluster.racks[cluster.state.registry[$0].rack].nodes[$0]?.address ?? "" }
+    let gang = GangLaunch(first: first, addresses: addresses)
+    for (rank, node) in nodes.enumerated() {
+      let (attempt, rack) = (first.advanced(by: rank), cluster.state.registry[node].rack)
+      var member = LaunchBatch.Launch(
+        attempt: attempt,
+        task: task,
+        template: carry(template, of: job, to: rack)
+      )
+      member.priority = rackPriority(of: task, at: taskIndex, in: job)
+      launch([member], from: taskIndex, of: job, on: rack, at: now, into: &effects)
+      cluster.racks.attach(values, on: rack)
+      cluster.racks.attach(gang, on: rack)
+      cluster.racks.suggest(NodeSuggestion(attempt: attempt, node: node, cause: .bestFit), to: rack)
+      cluster.occupancy.add(
+        member: TaskAttempt(attempt: attempt, task: task),
+        on: node,
+        since: now.boot,
+        cluster.state
+      )
+    }
+  }
+
   /// Adds launches of adjacent tasks with the same template to the next message to a rack.
   ///
   /// A few long command lines can fill a message. The rest then goes into further ones.
@@ -91,7 +132,9 @@ extension MasterCore {
     let sharedTemplate = cluster.sharedTemplate(jobTemplate.submitted, of: job)
     let template = jobTemplate.isAlone ? sharedTemplate.alone : sharedTemplate
     guard cluster.racks[rack].mustCarry(template) else { return template }
-    cluster.define(cluster.shapes.number(of: cluster.state.shape(of: jobTemplate)), on: rack)
+    // A rack would take the shape of a gang for that of single tasks, and report their backlog under its number.
+    let shape = cluster.state.shape(of: jobTemplate)
+    if !shape.isGang { cluster.define(cluster.shapes.number(of: shape), on: rack) }
     let numberedTemplate = NumberedTemplate(
       number: template,
       job: cluster.state.jobs[job].spec.id,

@@ -90,7 +90,7 @@ extension MasterCore {
     for node in cluster.nodes.fittingNodes(for: shape, in: cluster.shapes, by: .pack).lazy.map(\.index) {
       let other = cluster.nodes.rows[node].rack
       // Tasks that wait although they fit are waiting for a node with their data.
-      if other == rack, !allocator.plan.nodes[node] { return 0 }
+      if other == rack, !allocator.plan.isClosedToRack(node) { return 0 }
       count += min(
         cluster.nodes.rooms[node].count(of: cluster.shapes.needs(of: shape)),
         cluster.antiAffinityLimit(shape, on: other)

@@ -14,6 +14,8 @@ struct NodeSearch {
 
   /// The nodes that may still have room, in no particular order.
   var nodes: [Int] { candidates.unordered.map { $0.index } }
+  /// The same nodes, the best first.
+  var rankedNodes: [Int] { candidates.unordered.sorted().map { $0.index } }
 }
 
 // Predicts the nodes that racks will choose. The rack with the best node gets the task.
@@ -37,6 +39,7 @@ extension MasterCore {
       candidates.removeAll { !cluster.isAllowed($0.index, for: request) }
       guard !candidates.isEmpty else { return nil }
     }
+    refreshGangPlan(in: &round)
     if !round.unreserved.isEmpty {
       // A request that the present reservations already stop passes no other.
       guard
@@ -119,6 +122,8 @@ extension MasterCore {
         placement.cause = allocator.plan[node]?.request == search.request.key ? .gathered : .bestFit
         allocator.plan.release(node)
       }
+    } else if allocator.plan.isClosedToRack(node) {
+      placement.cause = .beside
     }
     let rack = cluster.nodes.rows[node].rack
     let charge = NodeCharge(

@@ -16,7 +16,8 @@ extension MasterCore {
     var nodesLeft = AllocationRound.forecastsMax
     for request in round.blocked {
       guard let run = request.run else { continue }
-      if let preemption = preemption(for: run), let starvingSince = allocator.starvation[request.name],
+      if !cluster.shapes.isGang(run.shape), let preemption = preemption(for: run),
+        let starvingSince = allocator.starvation[request.name],
         let retryAt = allocator.failedPreemptions.nextSearch(
           for: run.shape,
           priority: preemption.below,
@@ -123,8 +124,10 @@ extension MasterCore {
     var (room, candidates) = (cluster.nodes.rooms[node], [VictimSelection.Preemptible]())
     for occupant in cluster.occupants(of: node, at: now) {
       guard let active = cluster.state.active[occupant.name.task] else { continue }
-      if active.killReason != .none
-        || earlierRequests.contains(where: { $0.victims.contains(active.attempt) })
+      if isStopping(occupant.name.task)
+        || earlierRequests.contains(where: {
+          $0.victims.contains(active.attempt) || $0.victims.contains(occupant.name.attempt)
+        })
       {
         room.remove(occupant.needs)
         continue
@@ -148,6 +151,8 @@ extension MasterCore {
           sequence: active.attempt.rawValue
         )
       )
+      // A gang loses the work of all members.
+      candidates[candidates.count - 1].work *= Double(occupant.nodes)
     }
     for row in earlierRequests { room.add(cluster.shapes.needs(of: row.shape)) }
     return PreemptionSite(node: node, room: room, candidates: candidates)

@@ -47,6 +47,7 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) -> Bool {
+    if cluster.shapes.isGang(run.shape) { return placeGang(of: request, in: &round, at: now, into: &effects) }
     let wait = run.readsData ? cluster.localityWait : nil
     if wait != nil { data.extendWindow(of: run, in: &queue.ready, &cluster, at: now.boot) }
     if var search = searchNodes(for: request, in: &round) {

@@ -46,12 +46,16 @@ extension MasterCore {
       guard count > 0, let starvingSince = allocator.starvation[request.name] else { continue }
       let time = max(starvingSince + settings.reclaimAfter, allocator.reclaims.next)
       starving.insert(request.name)
+      // A gang reclaims resources when it gets the plan.
+      let isGang = cluster.shapes.isGang(request.shape)
       // Resources that become free at once shouldn't cost a framework its workers.
       if starvingSince + settings.reserveAfter > round.now {
         allocator.scheduleRound(at: starvingSince + settings.reserveAfter)
-      } else if allocator.announcedReclaims[request.name]?.count ?? 0 < min(count, Self.announcedMax) {
+      } else if !isGang, allocator.announcedReclaims[request.name]?.count ?? 0 < min(count, Self.announcedMax)
+      {
         announceReclaim(of: min(count, Self.announcedMax), for: request, due: time, at: now)
       }
+      guard !isGang else { continue }
       if time <= round.now { dueRequests.append((request, count)) } else { allocator.scheduleRound(at: time) }
     }
     withdrawReclaims(besides: starving)
@@ -131,14 +135,19 @@ extension MasterCore {
         sites[site] = preemptionSite(sites[site].node, allowing: hasSurplus, after: rows, at: now.boot)
       }
     }
+    let reclaim = AnnouncedReclaim(count: count, victims: rows.flatMap(\.victims), racks: rows.map(\.rack))
+    announce(reclaim, for: request, due: due, at: now)
+  }
+
+  mutating func announce(
+    _ reclaim: AnnouncedReclaim,
+    for request: AllocationRequest,
+    due: Instant,
+    at now: Now
+  ) {
     let deadline = WallTime(microseconds: now.wall.microseconds + (due - now.boot).microseconds)
-    let victims = rows.flatMap(\.victims)
-    allocator.announcedReclaims[request.name] = AnnouncedReclaim(
-      count: count,
-      victims: victims,
-      racks: rows.map(\.rack)
-    )
-    frameworks.evictions.reclaims.merge(victims.map { ($0, deadline) }, uniquingKeysWith: min)
+    allocator.announcedReclaims[request.name] = reclaim
+    frameworks.evictions.reclaims.merge(reclaim.victims.map { ($0, deadline) }, uniquingKeysWith: min)
   }
 
   /// Forgets the victims of requests that no longer wait below their guarantee.

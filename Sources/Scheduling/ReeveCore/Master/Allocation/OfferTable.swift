@@ -14,6 +14,8 @@ struct OfferTable: Sendable {
     /// The node and the reservation of each slice, if the slices are pinned.
     var node: NodeNumber?
     var reservations: [ReservationID] = []
+    /// The indices in `OfferedNodes` of a gang's nodes, by rank. Empty: each slice has one node.
+    var members: [Int] = []
     /// The number of its charges in `OfferedNodes`. `nil`: the slices are pinned.
     var charges: UInt64?
     var createdAt: Instant

@@ -39,7 +39,7 @@ struct ReclaimableShares: Sendable {
     }
     guard remainingByRole.values.contains(where: { $0 != .zero }) else { return }
     var sizesByRole: [String: Set<Resources>] = [:]
-    for attempt in state.active.values {
+    for (_, attempt) in state.attemptsOnNodes {
       let role = state.role(ofJob: attempt.job)
       guard remainingByRole[role] ?? .zero != .zero else { continue }
       let size = state.templates[attempt.template.index].resources
@@ -77,6 +77,12 @@ struct ReclaimableShares: Sendable {
     return usageByRackAndRole.keys.filter { reclaimableAmount($0) > 0 }.sorted {
       (reclaimableAmount($1), $0) < (reclaimableAmount($0), $1)
     }
+  }
+
+  /// The resources to take from each role in the whole cluster.
+  func limitsOfAllRacks(_ roles: inout RoleNumbers) -> VictimSelection.Limits {
+    let surpluses = remainingByRole.filter { $0.value != .zero }.sorted { $0.key < $1.key }
+    return Dictionary(uniqueKeysWithValues: surpluses.map { (roles.number(of: $0.key), $0.value) })
   }
 
   /// The resources to take from each role on a rack.

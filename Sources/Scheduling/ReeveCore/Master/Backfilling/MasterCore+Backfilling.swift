@@ -10,13 +10,14 @@ extension MasterCore {
 
   /// Reserves nodes for the blocked tasks that come before a request.
   mutating func reserveNodes(before overtaker: AllocationRequest, in round: inout AllocationRound) {
+    refreshGangPlan(in: &round)
     guard !round.unreserved.isEmpty, round.bindingCount < cluster.nodes.rows.count else { return }
     var unreserved: [Int] = []
     for index in round.unreserved {
       let blocked = round.blocked[index]
       let isProtected =
         blocked.run != nil && overtaker.run != nil
-        ? cluster.state.policy.backfills
+        ? cluster.state.policy.backfills || cluster.shapes.isGang(blocked.shape)
         : allocator.starvation.hasWaited(blocked.name, for: settings.reserveAfter, at: round.now)
       if !isProtected || reserveNodes(for: blocked, before: overtaker, in: &round) {
         unreserved.append(index)
@@ -32,6 +33,10 @@ extension MasterCore {
     before overtaker: AllocationRequest,
     in round: inout AllocationRound
   ) -> Bool {
+    guard !cluster.shapes.isGang(blocked.shape) else {
+      planGang(blocked, in: &round)
+      return false
+    }
     let limit = blocked.run == nil ? .max : cluster.state.policy.reservationsMax ?? .max
     guard round.forecastsLeft > 0, round.bindingCount < min(limit, cluster.nodes.rows.count) else {
       return false
@@ -115,6 +120,9 @@ extension MasterCore {
     -> Int
   {
     guard let owner = allocator.plan[node]?.request else { return .max }
+    if let plan = allocator.gangs.plan, plan.request.key == owner {
+      return backfillCount(of: request, on: node, beside: plan, at: round.now)
+    }
     // Without backfilling, the queue's reservations only protect it against frameworks.
     guard cluster.state.policy.backfills || owner.lane == nil || request.run == nil else { return .max }
     let revision = cluster.revision(of: node)
@@ -185,7 +193,7 @@ extension MasterCore {
         || cluster.antiAffinityLimit(shape, on: cluster.nodes.rows[node].rack) == 0
       {
         allocator.plan.release(node)
-      } else if allocator.plan[node]?.due ?? round.now <= round.now {
+      } else if let due = allocator.plan[node]?.due, due <= round.now {
         reviewReservation(on: node, in: &round)
       }
     }
@@ -196,7 +204,7 @@ extension MasterCore {
       var best = rankForReservation([node], for: row.request, raisesShare: row.raisesShare, in: &round).first
     else { return allocator.plan.release(node) }
     allocator.plan[node]?.validUntil = best.validUntil
-    guard row.reviewAt <= round.now else { return }
+    guard let reviewAt = row.reviewAt, reviewAt <= round.now else { return }
     // Half of the round's work is left for new reservations.
     if best.shortage >= row.shortage, round.forecastsLeft > AllocationRound.forecastsMax / 2 {
       let request = request(for: row.request.name, at: round.now)
@@ -232,6 +240,7 @@ extension MasterCore {
     var owners: Set<AllocationRequest.Owner> = []
     for request in round.blocked where !allocator.plan.nodes(of: request.key).isEmpty {
       neededRequests.insert(request.key)
+      guard !cluster.shapes.isGang(request.shape) else { continue }
       allocator.plan.trim(request.key, to: waitingCount(of: request))
       for (index, node) in allocator.plan.nodes(of: request.key).enumerated() {
         let isFirst = index == 0 && owners.insert(request.key.owner).inserted
@@ -247,12 +256,12 @@ extension MasterCore {
   /// Tells racks which of their nodes are reserved, and suggests the nodes of this round's launches there.
   mutating func announceReservedNodes(after round: AllocationRound) {
     for rack in Set(allocator.plan.changedNodes.map { cluster.nodes.rows[$0].rack }) {
-      let reserved = cluster.nodes.nodes(of: rack).filter { allocator.plan.nodes[$0] }
+      let reserved = cluster.nodes.nodes(of: rack).filter { allocator.plan.isClosedToRack($0) }
       cluster.racks.reserve(reserved.map { cluster.nodes.rooms[$0].number }, on: rack)
     }
     allocator.plan.changedNodes.removeAll(keepingCapacity: true)
     for (first, placement) in round.launches
-    where placement.cause != nil || allocator.plan.nodes[placement.node] {
+    where placement.cause != nil || allocator.plan.isClosedToRack(placement.node) {
       cluster.suggest(placement, from: first)
     }
   }
@@ -284,7 +293,7 @@ private struct NodeForecast {
 
 extension NodeCapacity {
   /// The largest share of one of the node's resources that a task lacks.
-  fileprivate func shortage(of needs: TaskNeeds) -> Double {
+  func shortage(of needs: TaskNeeds) -> Double {
     let missingShare = ((needs.isExclusive ? total : needs.resources) - free).orZero.dominantShare(of: total)
     return gpuCount > 0
       ? max(missingShare, Double(needs.gpuMillis - largestGPURequest) / Double(gpuCount * 1_000))

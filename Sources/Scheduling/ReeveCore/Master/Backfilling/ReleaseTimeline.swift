@@ -33,6 +33,35 @@ struct ReleaseTimeline: Sendable {
     return hasEndless ? nil : (start - now + Self.unknownWait, validUntil)
   }
 
+  /// When the node has room for a member of a gang.
+  ///
+  /// The gang waits for an attempt without a limit for at least as long as it had waited when that started.
+  /// Its patience therefore doubles until it outlasts the attempts, but never for the same one.
+  func forecast(forMember needs: TaskNeeds, on node: Int, waitingSince: Instant) -> MemberForecast {
+    var (futureRoom, forecast) = (room, MemberForecast(node: node, ready: now))
+    for (end, index) in latestEnds where !futureRoom.fits(needs) {
+      futureRoom.remove(occupants[index].needs)
+      (forecast.ready, forecast.blocker) = (end, occupants[index].name.task)
+    }
+    guard !futureRoom.fits(needs) else { return forecast }
+    forecast = MemberForecast(node: node, shortage: futureRoom.shortage(of: needs))
+    let unlimited = occupants.compactMap { occupant in
+      occupant.endlessFrom.map { (end: max($0, occupant.since + (occupant.since - waitingSince)), occupant) }
+    }
+    for (end, occupant) in unlimited.sorted(by: { $0.end > $1.end })
+    where futureRoom.lacks(partOf: occupant.needs, for: needs) {
+      futureRoom.remove(occupant.needs)
+      (forecast.endlessFrom, forecast.blocker) = (end, occupant.name.task)
+    }
+    return forecast
+  }
+
+  /// The attempts with a time limit, in the order of these limits.
+  private var latestEnds: [(end: Instant, index: Int)] {
+    occupants.indices.compactMap { index in occupants[index].latestEnd.map { (end: $0, index: index) } }
+      .sorted { $0.end < $1.end }
+  }
+
   /// Whether the end of a single attempt of some jobs frees enough for a task.
   func hasSlot(for needs: TaskNeeds, groupsByNode isOwn: (JobNumber) -> Bool) -> Bool {
     occupants.indices.contains {
@@ -45,14 +74,13 @@ struct ReleaseTimeline: Sendable {
   private static let unknownWait = TimeSpan.seconds(1)
 
   /// The limits for other tasks on the node, so that they don't delay a reserved one.
-  func backfillWindow(for needs: TaskNeeds) -> BackfillWindow {
-    let latestEnds = occupants.indices.compactMap { index in
-      occupants[index].latestEnd.map { (end: $0, index: index) }
-    }
-    var (futureRoom, start) = (room, now)
+  ///
+  /// `notBefore` is the time until which the reserved task waits for other nodes anyway.
+  func backfillWindow(for needs: TaskNeeds, notBefore: Instant? = nil) -> BackfillWindow {
+    let latestEnds = latestEnds
+    var (futureRoom, start) = (room, max(now, notBefore ?? now))
     // Attempts that end at the same time count together.
-    for (end, index) in latestEnds.sorted(by: { $0.end < $1.end })
-    where !futureRoom.fits(needs) || end <= start {
+    for (end, index) in latestEnds where !futureRoom.fits(needs) || end <= start {
       futureRoom.remove(occupants[index].needs)
       start = max(start, end)
     }

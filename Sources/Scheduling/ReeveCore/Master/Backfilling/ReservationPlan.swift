@@ -1,25 +1,27 @@
 import ReeveModel
 
-/// The nodes that are reserved for tasks that don't fit yet, each for one task.
+/// The nodes that are reserved for tasks that don't fit yet, each for one task or one member of a gang.
 struct ReservationPlan: Sendable {
   struct ReservedNode: Sendable {
     let request: AllocationRequest.Key
     /// Whether the node was chosen so that the owner of the task catches up with the share of another.
-    let raisesShare: Bool
+    var raisesShare = false
     /// The rank of the task, if this is the first reservation of its user or framework.
     ///
     /// Only a better rank overrides such a reservation. Otherwise users with level shares would take each
     /// other's reserved nodes in turn, and no large task would start.
     var protectedRank: Double?
     /// The share of the node that the task lacked at the last review.
-    var shortage: Double
+    var shortage = 0.0
     /// The next time at which the reservation may move. The interval doubles, so that it stays in the end.
-    var reviewAt: Instant
-    var reviewInterval: TimeSpan
+    ///
+    /// `nil`: the node belongs to the plan of a gang, which each round reviews.
+    var reviewAt: Instant?
+    var reviewInterval = TimeSpan.zero
     /// The time at which an attempt in the task's way counts as endless.
     var validUntil: Instant?
 
-    var due: Instant { min(reviewAt, validUntil ?? reviewAt) }
+    var due: Instant? { reviewAt.map { min($0, validUntil ?? $0) } }
   }
 
   /// By index in `OfferedNodes`.
@@ -30,6 +32,8 @@ struct ReservationPlan: Sendable {
   private(set) var count = 0
   /// The nodes of each request, the oldest reservation first.
   private(set) var nodesByRequest: [AllocationRequest.Key: [Int]] = [:]
+  /// The number of open offers for gangs on each node.
+  private var offerCounts: [Int: Int] = [:]
   /// Nodes that were reserved or released since the racks were told.
   var changedNodes: [Int] = []
   /// Nodes on which an endless attempt was in the way of each shape. They are examined again later.
@@ -43,6 +47,20 @@ struct ReservationPlan: Sendable {
 
   func nodes(of request: AllocationRequest.Key) -> [Int] {
     count == 0 ? [] : nodesByRequest[request] ?? []
+  }
+
+  var hasOffers: Bool { !offerCounts.isEmpty }
+
+  /// Whether only the master may place tasks on a node, because it is reserved or offered for a gang.
+  func isClosedToRack(_ node: Int) -> Bool { nodes[node] || hasOffers && offerCounts[node] != nil }
+
+  /// Counts offers for a gang. Negative: they are over.
+  mutating func addOffers(_ count: Int, on members: [Int]) {
+    for node in members {
+      let sum = offerCounts[node, default: 0] + count
+      offerCounts[node] = sum > 0 ? sum : nil
+    }
+    changedNodes += members
   }
 
   /// Reserves a node. This replaces its earlier reservation.

@@ -62,6 +62,9 @@ extension RackSessions {
     self[rack].commands.launches.referLast(to: outputs)
   }
 
+  /// Makes the last launch a member of a gang.
+  mutating func attach(_ gang: GangLaunch, on rack: RackNumber) { self[rack].commands.launches.add(gang) }
+
   /// Sends a shape, unless the session has defined it.
   mutating func define(_ shape: ShapeNumber, in shapes: ShapeTable, on rack: RackNumber) {
     if self[rack].mustDefine(shape) {

@@ -40,6 +40,8 @@ package struct ShapeTable: Sendable {
   /// A number that all shapes with the same constraints share. `nil`: the shape has none.
   func constraintList(of number: ShapeNumber) -> Int? { constraintListByShape[number.index] }
 
+  func isGang(_ number: ShapeNumber) -> Bool { shapes[number.index].nodes > 1 }
+
   func has(_ number: ShapeNumber) -> Bool { number.index < shapes.count }
 
   /// The resources of a shape that count towards shares.

@@ -34,7 +34,7 @@ struct EvictionTable: Sendable {
   mutating func recordEntry(_ entry: JournalEntry, drains: [NodeNumber: Drain]) {
     switch entry {
     case .nodeDrained, .nodeResumed: hasChanged = true
-    case .started(let starts), .resumed(let starts):
+    case .started(let starts), .resumed(let starts), .membersStarted(let starts):
       guard !isEmpty || !drains.isEmpty else { return }
       if starts.contains(where: { eviction(of: $0.attempt, on: $0.node, drains: drains) != nil }) {
         hasChanged = true

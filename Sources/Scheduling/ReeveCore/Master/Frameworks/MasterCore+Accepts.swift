@@ -26,7 +26,9 @@ extension MasterCore {
       for id in ids where allocator.offers[id]?.framework == framework { takeBack(id) }
       return []
     }
+    rescindIncompleteOffers(into: &effects)
     let rows = try rows(ids, of: framework)
+    try applyNodes(of: rows, to: &spec)
     let rack = try rack(of: rows)
     let constraints = try constraints(of: rows)
     try apply(defaults, of: rows, to: &spec)
@@ -52,15 +54,7 @@ extension MasterCore {
     let placements = zip(rows, packing.used).flatMap { cluster.chargeLaunches(for: $0, usedSlices: $1) }
     for id in ids { takeBack(id) }
     frameworks[framework].offerCounts.accepted += ids.count
-    for (row, count) in zip(rows, packing.used) {
-      let node = nodeIndex(of: row)
-      frameworks[framework].changeDemand(row.key, row.shape) { demand in
-        demand.declared.count -= min(demand.declared.count, count)
-        (demand.declines, demand.pausedUntil) = (0, nil)
-        demand.preference.rackDeclines[row.rack] = nil
-        if let node { demand.preference.nodeDeclines[node] = nil }
-      }
-    }
+    lowerDemands(of: framework, by: packing.used, in: rows)
     let job = cluster.state.jobs.next
     let queuedBefore = queue.pending.count
     commit(
@@ -71,10 +65,30 @@ extension MasterCore {
     // The tasks have their resources and don't need the queue.
     queue.pending.removeSubrange(queuedBefore...)
     let first = cluster.state.firstFreeAttempt
+    guard rows[0].members.isEmpty else {
+      assignGang(cluster.state.jobs[job].task(0), in: rows[0], at: now, into: &effects)
+      return packing.used
+    }
     assign((0..<spec.count).map { cluster.state.jobs[job].task($0) }, to: rack, at: now, into: &effects)
     if isPinned { pin(job, from: first, to: rows, packing) }
-    cluster.suggest(placements.filter { allocator.plan.nodes[$0.node] }, from: first)
+    cluster.suggest(placements.filter { allocator.plan.isClosedToRack($0.node) }, from: first)
     return packing.used
+  }
+
+  private mutating func lowerDemands(
+    of framework: FrameworkNumber,
+    by usedSlices: [Int],
+    in rows: [OfferTable.OutstandingOffer]
+  ) {
+    for (row, count) in zip(rows, usedSlices) {
+      let node = nodeIndex(of: row)
+      frameworks[framework].changeDemand(row.key, row.shape) { demand in
+        demand.declared.count -= min(demand.declared.count, count)
+        (demand.declines, demand.pausedUntil) = (0, nil)
+        demand.preference.rackDeclines[row.rack] = nil
+        if let node { demand.preference.nodeDeclines[node] = nil }
+      }
+    }
   }
 
   /// Whether the same accept has succeeded before. Its offers are gone, so its tasks supply the defaults.
@@ -86,6 +100,9 @@ extension MasterCore {
     {
       for (i, earlier) in zip(defaults.indices, cluster.state.jobs[part].spec.templates) {
         defaults[i].apply(earlier.shape, to: &spec.templates[i])
+      }
+      for (i, earlier) in zip(spec.templates.indices, cluster.state.jobs[part].spec.templates) {
+        spec.templates[i].takeNodes(of: earlier.shape)
       }
     }
     return try isDuplicate(spec)
@@ -274,7 +291,7 @@ extension MasterCore {
         hint: "accept with fewer tasks at a time"
       )
     }
-    var packing = SlicePacking(rows.map { (cluster.shapes.amounts(of: $0.shape), $0.count) })
+    var packing = SlicePacking(rows.map { (cluster.shapes[$0.shape].amountsPerNode, $0.count) })
     guard let unplacedTasks = packing.put(tasks) else { return packing }
     let template = spec.templates.firstIndex { $0.amounts == unplacedTasks } ?? 0
     let task = spec.taskTemplates.firstIndex(of: UInt32(template)) ?? 0
@@ -283,10 +300,14 @@ extension MasterCore {
       field: "tasks[\(task)]",
       "the tasks request more than the offers hold: \(spec.taskNames[task].quoted) (\(unplacedTasks.words)) "
         + "doesn't fit \(spec.count > 1 ? "next to the others " : "")in "
-        + "\(rows.map { "\($0.count) x \(cluster.shapes.amounts(of: $0.shape).words)" }.joined(separator: " and "))",
+        + "\(rows.map { "\($0.count) x \(cluster.shapes[$0.shape].amountsPerNode.words)" }.joined(separator: " and "))",
       hint: "accept with fewer or smaller tasks; each amount that a task doesn't set is that of a whole slice"
     )
   }
+}
+
+extension Shape {
+  fileprivate var amountsPerNode: ResourceSet { ResourceSet(resources, placement.units) }
 }
 
 extension TaskTemplate {

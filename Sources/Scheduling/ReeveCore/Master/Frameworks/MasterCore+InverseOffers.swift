@@ -12,7 +12,9 @@ extension MasterCore {
     let evicted = evictedAttempts()
     for framework in cluster.state.frameworks.live {
       guard let session = frameworks[framework].session else { continue }
-      let attempts = evicted[framework, default: []].sorted { $0.name.task < $1.name.task }
+      let attempts = evicted[framework, default: []].sorted {
+        ($0.name.task, $0.name.attempt) < ($1.name.task, $1.name.attempt)
+      }
       let unannounced = attempts.filter { frameworks[framework].announced[$0.name.attempt] != $0.eviction }
       frameworks[framework].announced = Dictionary(
         uniqueKeysWithValues: attempts.map { ($0.name.attempt, $0.eviction) }
@@ -50,7 +52,8 @@ extension MasterCore {
       cluster.state.frameworks.live.contains(where: { frameworks[$0].session != nil })
     else { return [:] }
     var evicted: [FrameworkNumber: [EvictedAttempt]] = [:]
-    for (task, active) in cluster.state.active where active.hasStarted && active.killReason == .none {
+    for (task, active) in cluster.state.attemptsOnNodes where active.hasStarted && active.killReason == .none
+    {
       let framework = cluster.state.jobs[active.job].framework
       guard frameworks[framework].session != nil,
         let eviction = frameworks.evictions.eviction(of: active.attempt, on: active.node, drains: drains)

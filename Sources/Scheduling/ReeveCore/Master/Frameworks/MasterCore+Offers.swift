@@ -22,6 +22,7 @@ extension MasterCore {
       (template.resources, template.placement.units, template.timeLimit) = (
         demand.resources, demand.units, TimeSpan.zero
       )
+      template.takeNodes(of: demand.shape)
       return template
     }
     try admit(AddedWork(templates: slices), of: cluster.state.frameworks[framework].info.user)
@@ -127,7 +128,10 @@ extension MasterCore {
   /// Removes an offer that is answered or void, and frees its resources.
   @discardableResult mutating func takeBack(_ id: OfferID) -> OfferTable.OutstandingOffer? {
     guard let row = allocator.offers.remove(id) else { return nil }
-    if let charges = row.charges { cluster.nodes.removeCharges(of: row.rack) { $0 == .slices(charges) } }
+    if let charges = row.charges {
+      for rack in racks(of: row) { cluster.nodes.removeCharges(of: rack) { $0 == .slices(charges) } }
+    }
+    allocator.plan.addOffers(-1, on: row.members)
     for reservation in row.reservations { release(reservation) }
     frameworks[row.framework].offer(-row.count, of: row.key, row.shape, cluster.shapes.amounts(of: row.shape))
     return row
@@ -145,7 +149,8 @@ extension MasterCore {
     for row in allocator.reservations.pending where row.rack == rack && !row.victims.isEmpty {
       allocator.failedPreemptions.noteInterruption(of: row.shape, at: now)
     }
-    rescind(allocator.offers.all { $0.rack == rack }, for: .rackLost, into: &effects)
+    forgetGangVictims(on: rack, at: now)
+    rescind(allocator.offers.all { racks(of: $0).contains(rack) }, for: .rackLost, into: &effects)
     dropReservations { $0.rack == rack }
     for node in cluster.nodes.nodes(of: rack) { allocator.plan.release(node) }
   }

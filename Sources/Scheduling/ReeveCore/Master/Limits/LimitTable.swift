@@ -99,8 +99,8 @@ extension ClusterState {
   {
     guard holdings[template.index].isExclusive else { return }
     limits.addExclusive(
-      count,
-      requesting: holdings[template.index].resources.standard,
+      count * templates[template.index].nodes,
+      requesting: templates[template.index].resources,
       of: jobs[job].spec.user
     )
   }
@@ -142,7 +142,7 @@ extension Cluster {
   func chargedAmounts(of template: TemplateNumber, in job: JobNumber) -> ResourceSet {
     var amounts = state.holdings[template.index].resources
     if state.holdings[template.index].isExclusive, state.limits.hasSurcharges(state.jobs[job].spec.user) {
-      amounts.standard = amounts.standard.maximum(largestNodeSize)
+      amounts.standard = amounts.standard.maximum(largestNodeSize * state.templates[template.index].nodes)
     }
     return amounts
   }

@@ -104,7 +104,9 @@ extension MasterCore {
     guard let quota = limits.resources else { return }
     var amounts = template.shape.amounts
     amounts.standard.memory = template.memoryMax ?? amounts.standard.memory
-    if template.placement.isExclusive { amounts.standard = amounts.standard.maximum(cluster.largestNodeSize) }
+    if template.placement.isExclusive {
+      amounts.standard = amounts.standard.maximum(cluster.largestNodeSize * template.nodes)
+    }
     guard quota.count(of: amounts, usage: .zero) == 0 else { return }
     let subject = template.placement.isExclusive ? "an exclusive task counts as" : "one task requests"
     throw Refusal(

@@ -111,6 +111,7 @@ extension MasterCore {
     to resources: Resources,
     into effects: inout [MasterEffect]
   ) throws(Refusal) {
+    guard !cluster.state.isActiveGang(task) else { throw Refusal(resizingGang: "the task") }
     let user = cluster.state.jobs[active.job].spec.user
     let growth = (resources - cluster.state.templates[active.template.index].resources).orZero
     let counted = cluster.state.limits.growth[task] ?? .zero
@@ -128,10 +129,14 @@ extension MasterCore {
         cluster.state.holdings[active.template.index].isExclusive,
         cluster.state.limits.hasSurcharges(cluster.state.jobs[active.job].spec.user)
       else { continue }
-      let node = cluster.nodes.index(of: active.hasStarted ? active.node : end.node, in: active.rack)
-      let size: Resources =
-        if let node { cluster.nodes.rows[node].total.standard } else { cluster.largestNodeSize }
-      let growth = (size - cluster.state.templates[active.template.index].resources).orZero
+      var growth = Resources.zero
+      let members = cluster.state.gangs[end.task]?.nodes.map { ($0, cluster.state.registry[$0].rack) }
+      for (number, rack) in members ?? [(active.hasStarted ? active.node : end.node, active.rack)] {
+        let node = cluster.nodes.index(of: number, in: rack)
+        let size: Resources =
+          if let node { cluster.nodes.rows[node].total.standard } else { cluster.largestNodeSize }
+        growth += (size - cluster.state.templates[active.template.index].resources).orZero
+      }
       if growth != .zero { commit(.limitChanged(.growth(end.task, growth)), into: &effects) }
     }
   }

@@ -147,7 +147,7 @@ extension Cluster {
   mutating func chargeLaunches(for offer: OfferTable.OutstandingOffer, usedSlices: Int)
     -> [PredictedPlacement]
   {
-    guard let number = offer.charges else { return [] }
+    guard let number = offer.charges, offer.members.isEmpty else { return [] }
     var (remainingSlices, placements) = (usedSlices, [PredictedPlacement]())
     for var charge in nodes.removeCharges(of: offer.rack, where: { $0 == .slices(number) })
     where remainingSlices > 0 {

@@ -45,6 +45,17 @@ struct NodeOccupancy: Sendable {
     nodes[node.index].revision += 1
   }
 
+  /// Adds the member of a gang, or corrects its age. It occupies its node from the assignment on.
+  mutating func add(
+    member name: TaskAttempt,
+    on node: NodeNumber,
+    since: Instant,
+    _ state: borrowing ClusterState
+  ) {
+    if node.index < nodes.count { nodes[node.index].entries.removeAll { $0.name == name } }
+    add(name, on: node, since: since, isPredicted: false, state)
+  }
+
   /// Adds an attempt whose start was journaled earlier. Its age is estimated from the wall clock.
   mutating func add(registered start: TaskStart, _ state: borrowing ClusterState, at now: Now) {
     let age = max(0, now.wall.microseconds.saturatingSubtract(start.started.microseconds))
@@ -83,9 +94,12 @@ struct NodeOccupancy: Sendable {
   func revision(of node: NodeNumber) -> UInt64 { node.index < nodes.count ? nodes[node.index].revision : 0 }
 
   private mutating func prune(_ node: NodeNumber, _ state: borrowing ClusterState) {
-    let (mayRepeat, active) = (nodes[node.index].mayRepeat, state.active)
+    let (mayRepeat, active, gangs) = (nodes[node.index].mayRepeat, state.active, state.gangs)
     var seenAttempts: Set<AttemptID> = []
     nodes[node.index].entries.removeAll { entry in
+      if !gangs.isEmpty, let gang = gangs[entry.name.task], let rank = gang.rank(of: entry.name.attempt) {
+        return gang.members[rank].hasEnded || !seenAttempts.insert(entry.name.attempt).inserted
+      }
       guard let activeTask = active[entry.name.task], activeTask.attempt == entry.name.attempt else {
         return true
       }
@@ -129,7 +143,8 @@ struct NodeOccupancy: Sendable {
           expectedEnd: min(guess, latestEnd ?? guess),
           latestEnd: latestEnd,
           endlessFrom: latestEnd == nil
-            ? entry.since + max(waitLimit, expectedRunTime + expectedRunTime) : nil
+            ? entry.since + max(waitLimit, expectedRunTime + expectedRunTime) : nil,
+          nodes: state.templates[template.index].nodes
         )
       )
     }
@@ -148,4 +163,6 @@ struct NodeOccupant: Sendable {
   var latestEnd: Instant?
   /// The time from which no reservation waits for the attempt. `nil`: it has a time limit.
   var endlessFrom: Instant?
+  /// The number of nodes of the attempt's task.
+  var nodes = 1
 }

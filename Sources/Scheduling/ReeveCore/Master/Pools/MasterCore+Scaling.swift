@@ -7,6 +7,11 @@ extension MasterCore {
     if membership.observer.takeExpiry(at: now.boot) { releaseExpiredFiles(at: now.wall, into: &effects) }
     var observation = ScalerObservation()
     observation.nodes = membership.observer.observe(cluster, at: now.wall)
+    if let planned = plannedGang.map({ Set($0.nodes) }) {
+      for i in observation.nodes.indices where planned.contains(observation.nodes[i].status.number) {
+        observation.nodes[i].wasUsed = true
+      }
+    }
     noteNeededFiles(on: &observation.nodes, at: now, into: &effects)
     if !leadership.isDiskLow { observation.demands = backlogDemands() + queueDemands() + frameworkDemands() }
     var scalerEffects: [ScalerEffect] = []
@@ -66,7 +71,7 @@ extension MasterCore {
     }
     return counts.sorted { $0.key < $1.key }.prefix(Self.demandsMax).compactMap { template, count in
       let shape = cluster.state.templates[template.index].shape
-      guard shape.placement.rackAntiAffinity == nil else { return nil }
+      guard shape.placement.rackAntiAffinity == nil, shape.nodes == 1 else { return nil }
       return MachineDemand(shape, count: count, time: cluster.state.expectedRunTime(of: template))
     }
   }
@@ -169,7 +174,8 @@ extension MasterCore {
     switch explanation.code {
     case .noRack where hasRack, .constraints, .tooLarge:
       explanation.code = .awaitsMachine
-      explanation.sentence = "Waiting for a new machine. \(sentences)"
+      explanation.sentence =
+        "Waiting for \(shape.nodes > 1 ? shape.nodesText : "a new machine"). \(sentences)"
     case .noRack, .drained, .unhealthy, .failing, .gathering, .reserved, .priority, .resources:
       explanation.sentence += " \(sentences)"
     default: break

@@ -37,8 +37,9 @@ struct NodeObserver: Sendable {
     var attempts: [NodeNumber: [(task: TaskNumber, work: RemainingWork)]] = [:]
     var oldestUnstarted: [RackNumber: AttemptID] = [:]
     var waiting: [RackNumber: Set<TemplateNumber>] = [:]
-    for (task, attempt) in cluster.state.active {
-      if attempt.hasStarted {
+    for (task, attempt) in cluster.state.attemptsOnNodes {
+      // A member has its node from its assignment on.
+      if attempt.hasStarted || cluster.state.gangs[task] != nil {
         attempts[attempt.node, default: []].append((task, cluster.state.remainingWork(of: attempt, at: now)))
       } else {
         if cluster.state.awaited[task] == nil { waiting[attempt.rack, default: []].insert(attempt.template) }
@@ -99,13 +100,13 @@ extension ClusterState {
 
   /// An attempt that takes longer than expected is assumed to need as long again.
   fileprivate func remainingWork(of attempt: ActiveTask, at now: WallTime) -> RemainingWork {
-    let elapsed = TimeSpan.zero.adding(from: attempt.started, to: now)
+    let elapsed = attempt.started == .none ? .zero : TimeSpan.zero.adding(from: attempt.started, to: now)
     let expected = expectedRunTime(of: attempt.template)
     let isKnown = runTimes[kind(of: attempt.template)] != nil
     let time =
       isKnown && elapsed < expected
       ? TimeSpan(microseconds: expected.microseconds - elapsed.microseconds)
       : max(elapsed, isKnown ? .zero : expected)
-    return RemainingWork(templates[attempt.template.index].shape, time: time)
+    return RemainingWork(templates[attempt.template.index].shape.ofMember, time: time)
   }
 }

@@ -83,6 +83,7 @@ extension MasterCore {
   }
 
   private func running(_ view: TaskView) -> Explanation {
+    if let gang = cluster.state.gangs[view.number] { return explainMembers(of: gang, view) }
     let activeTask = cluster.state.active[view.number]
     let isCleaning = activeTask.flatMap { cluster.racks[$0.rack].awaitingDriver[$0.attempt] } != nil
     let sentence =
@@ -90,6 +91,27 @@ extension MasterCore {
       ? "The command has ended. Its result follows when the driver on node \(view.node.quoted) has cleaned up."
       : "The task is running on node \(view.node.quoted)."
     return Explanation(task: view, code: .running, sentence: sentence)
+  }
+
+  private func explainMembers(of gang: GangRecord, _ view: TaskView) -> Explanation {
+    func names(where isWanted: (GangRecord.Member) -> Bool) -> String {
+      let (members, shownMax) = (gang.members.filter(isWanted), 4)
+      let names = members.prefix(shownMax).map { cluster.state.registry[$0.node].name.quoted }
+      return names.joined(separator: ", ")
+        + (members.count > shownMax ? " and \(members.count - shownMax) more" : "")
+    }
+    let sentence: String
+    if let cause = gang.stopCause {
+      sentence =
+        "The task has ended on node \(cluster.state.registry[cause.node].name.quoted). "
+        + "Waiting for its other nodes to stop it, or to be lost: \(names { !$0.hasEnded })."
+    } else if view.state == .running {
+      sentence = "The task is running on \(gang.members.count) nodes: \(names { _ in true })."
+    } else {
+      sentence =
+        "The task is starting on \(gang.members.count) nodes. Waiting for \(names { !$0.hasStarted })."
+    }
+    return Explanation(task: view, code: view.state == .running ? .running : .starting, sentence: sentence)
   }
 
   private func awaitsNode(_ view: TaskView) -> Explanation {
@@ -116,6 +138,7 @@ extension MasterCore {
   }
 
   private func atRack(_ view: TaskView) -> Explanation {
+    if let gang = cluster.state.gangs[view.number] { return explainMembers(of: gang, view) }
     guard let rack = cluster.state.active[view.number]?.rack else {
       return Explanation(task: view, code: .starting, sentence: "The task is about to start.")
     }

@@ -53,6 +53,7 @@ extension MasterCore {
           key: shape.rawValue,
           resources: cluster.shapes.resources(of: shape),
           units: cluster.shapes[shape].placement.units,
+          nodes: cluster.shapes[shape].nodes,
           constraints: cluster.shapes[shape].constraints,
           count: queue.ready.readyCount(shape),
           offered: 0,
@@ -66,6 +67,7 @@ extension MasterCore {
         key: demand.declared.key,
         resources: demand.declared.resources,
         units: demand.declared.units,
+        nodes: demand.declared.nodes,
         constraints: demand.declared.constraints,
         count: demand.declared.count,
         offered: demand.offered,
@@ -156,6 +158,7 @@ extension MasterCore {
         rack: cluster.state.registry[row.rack].name,
         resources: row.resources,
         units: cluster.shapes[row.shape].placement.units,
+        nodes: cluster.shapes[row.shape].nodes,
         count: row.count,
         age: max(.zero, now - row.createdAt),
         expires: max(.zero, row.createdAt + settings.offerExpiry - now)

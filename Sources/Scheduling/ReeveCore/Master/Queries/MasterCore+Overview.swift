@@ -40,7 +40,7 @@ extension MasterCore {
     typealias Sum = (framework: FrameworkNumber, user: UserNumber, tasks: Int, cpuMillis: Int64)
     let state = cluster.state
     var sums = [[Sum]](repeating: [], count: state.registry.nodes.count + 1)
-    for attempt in state.active.values where attempt.hasStarted && attempt.node.index < sums.count {
+    for (_, attempt) in state.attemptsOnNodes where attempt.hasStarted && attempt.node.index < sums.count {
       let (framework, user) = (state.jobs[attempt.job].framework, state.jobs.user(of: attempt.job))
       let node = attempt.node.index
       let i = sums[node].firstIndex { $0.framework == framework && $0.user == user } ?? sums[node].count

@@ -210,6 +210,7 @@ extension MasterCore {
     view.constraints = sharedTemplate.nodeConstraints
     view.user = job.spec.user
     view.placement = sharedTemplate.placement
+    (view.nodes, view.sameRack) = (sharedTemplate.nodes, sharedTemplate.sameRack)
     view.timeLimit = sharedTemplate.timeLimit
     view.beginTime = sharedTemplate.beginTime
     view.labels = sharedTemplate.labels
@@ -282,17 +283,24 @@ extension MasterCore {
       var status =
         reportedStatus ?? NodeStatus(number: number, name: node.name, state: node.isLost ? .lost : .unknown)
       if !withImages { status.images = nil }
-      return NodeView(
+      var view = NodeView(
         status: status,
         rack: cluster.state.registry[node.rack].name,
         drain: cluster.state.registry.drains[number]
       )
+      view.plannedFor = plannedOwner(of: number)
+      return view
     }
   }
 
   private func view(of rack: RackNumber) -> RackView {
     let rackEntry = cluster.state.registry[rack]
     let row = cluster.racks[rack]
+    // The entry counts only the gangs that begin in the rack.
+    let otherGangs = cluster.state.gangs.count { task, gang in
+      cluster.state.active[task]?.rack != rack
+        && gang.members.contains { cluster.state.registry[$0.node].rack == rack }
+    }
     return RackView(
       number: rack,
       name: rackEntry.name,
@@ -301,7 +309,7 @@ extension MasterCore {
       nodes: rackEntry.nodeCount,
       total: cluster.nodes.sums(of: rack).total,
       free: cluster.nodes.sums(of: rack).free,
-      assigned: rackEntry.waitingCount + rackEntry.runningCount,
+      assigned: rackEntry.waitingCount + rackEntry.runningCount + otherGangs,
       generation: rackEntry.generation
     )
   }

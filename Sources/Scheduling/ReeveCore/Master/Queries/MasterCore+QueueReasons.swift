@@ -21,7 +21,7 @@ extension MasterCore {
     range.excessPriority = task.priority - cappedPriority
     let tasksAhead = queue.ready.count(before: range, of: user)
     let funnels = cluster.state.registry.rackList.map { funnel(of: $0, for: view.shape) }
-    var explanation = queueExplanation(view, tasksAhead: tasksAhead, funnels)
+    var explanation = queueExplanation(view, tasksAhead: tasksAhead, funnels, at: now)
     if let sentence = limitSentence(for: chargedAmounts(of: view.number), in: job, rank: range.rank) {
       (explanation.code, explanation.sentence) = (.limit, sentence)
     }
@@ -46,7 +46,12 @@ extension MasterCore {
     return explanation
   }
 
-  private func queueExplanation(_ view: TaskView, tasksAhead: Int, _ racks: [Explanation.RackFunnel])
+  private func queueExplanation(
+    _ view: TaskView,
+    tasksAhead: Int,
+    _ racks: [Explanation.RackFunnel],
+    at now: Now
+  )
     -> Explanation
   {
     if let explanation = noNode(for: view, racks) { return explanation }
@@ -57,10 +62,14 @@ extension MasterCore {
         sentence: "The master's disk is nearly full, so no tasks start."
       )
     }
+    guard view.shape.nodes == 1 else {
+      return beyondLimit(view) ?? reservedLimit(view)
+        ?? explainGang(view, tasksAhead: tasksAhead, racks, at: now)
+    }
     if let explanation = ownReservation(view, tasksAhead: tasksAhead) ?? beyondLimit(view) ?? waitsForInputs(
       view
     )
-      ?? reserved(view, racks)
+      ?? reservedLimit(view) ?? reserved(view, racks)
     {
       return explanation
     }
@@ -195,7 +204,7 @@ extension MasterCore {
     return Explanation(task: view, code: .limit, sentence: sentence)
   }
 
-  private func funnel(of rack: RackNumber, for shape: Shape) -> Explanation.RackFunnel {
+  func funnel(of rack: RackNumber, for shape: Shape) -> Explanation.RackFunnel {
     let row = cluster.racks[rack]
     let name = cluster.state.registry[rack].name
     let nodesUp = row.nodes.values.filter { $0.state == .up }
@@ -226,7 +235,7 @@ extension MasterCore {
   }
 
   /// The resources that a task asks for, custom ones included.
-  private static func text(_ view: TaskView) -> String {
+  static func text(_ view: TaskView) -> String {
     let unitsText = view.placement.units.map { ", \($0.words)" }.joined()
     let antiAffinity = view.placement.withoutOwner.antiAffinity
     return view.resources.words + unitsText + (view.placement.isExclusive ? ", an exclusive node" : "")

@@ -51,43 +51,51 @@ extension MasterCore {
     return queue.ready.tasks(at: lane).firstTasks(count).firstIndex { $0.first == view.number }
   }
 
-  /// Explains that the task would fit without a reservation for another task.
-  func reserved(_ view: TaskView, _ racks: [Explanation.RackFunnel]) -> Explanation? {
-    if let shape = allocator.limitedShape, shape != cluster.shapes.existingNumber(view.shape),
+  /// Explains that the rest of the role's limit is kept for another task.
+  func reservedLimit(_ view: TaskView) -> Explanation? {
+    guard let shape = allocator.limitedShape, shape != cluster.shapes.existingNumber(view.shape),
       countBesideReservedLimit(of: view.shape.amounts) == 0
-    {
-      let (role, owner) = (
-        cluster.state.frameworks.role(of: .batch), queue.ready.runs.filter { $0.shape == shape }.min()
-      )
-      return Explanation(
-        task: view,
-        code: .reserved,
-        sentence: "The rest of the limit of role \(role.name.quoted) is reserved for \(name(of: owner)), "
-          + "which is ahead in the queue."
-      )
-    }
-    guard !racks.contains(where: { $0.fitsNow > 0 }) else { return nil }
-    let fitting = cluster.state.registry.rackList.flatMap { cluster.room(for: view.shape, on: $0) }
-    guard let node = fitting.first?.node, let request = allocator.plan[node]?.request else { return nil }
-    let owner =
-      request.lane.map { name(of: queue.ready.run(at: $0)) }
-      ?? "framework \(cluster.state.frameworks[request.name.framework].info.id.text.quoted)"
-    let isStartKnown = allocator.plan.windows[node]?.limits.start != nil
+    else { return nil }
+    let role = cluster.state.frameworks.role(of: .batch)
+    let owner = name(ofTask: queue.ready.runs.filter { $0.shape == shape }.min()?.front.first)
     return Explanation(
       task: view,
       code: .reserved,
-      sentence: "Node \(name(of: node)) is reserved for \(owner), which comes first and needs "
-        + "\(cluster.shapes.amounts(of: request.name.shape).words)."
-        + (isStartKnown ? " With a short enough time limit, this task could start first." : "")
+      sentence: "The rest of the limit of role \(role.name.quoted) is reserved for \(owner), "
+        + "which is ahead in the queue."
     )
   }
 
-  private func name(of node: Int) -> String { cluster.nodes.rows[node].attributes.node.quoted }
+  /// Explains that the task would fit without a reservation for another task.
+  func reserved(_ view: TaskView, _ racks: [Explanation.RackFunnel]) -> Explanation? {
+    guard !racks.contains(where: { $0.fitsNow > 0 }) else { return nil }
+    let fitting = cluster.state.registry.rackList.flatMap { cluster.room(for: view.shape, on: $0) }
+    guard let node = fitting.first?.node, let sentence = reservationSentence(of: node) else { return nil }
+    return Explanation(task: view, code: .reserved, sentence: sentence)
+  }
 
-  private func name(of run: ReadyQueue.LaneRun?) -> String {
-    guard let frontRange = run?.front else { return "another task" }
-    let job = cluster.state.jobs[frontRange.job]
-    return "\(job.spec.id)/\(job.name(at: job.taskIndex(frontRange.first)))"
+  /// Names the request for which a node is reserved. `nil`: there is none.
+  func reservationSentence(of node: Int) -> String? {
+    guard let request = allocator.plan[node]?.request else { return nil }
+    let shape = cluster.shapes[request.name.shape]
+    let mayBackfill =
+      shape.nodes > 1 ? cluster.state.policy.backfills : allocator.plan.windows[node]?.limits.start != nil
+    return "Node \(name(of: node)) is reserved for \(ownerName(of: request)), which comes first and needs "
+      + "\(shape.nodes > 1 ? shape.nodesText : shape.amounts.words)."
+      + (mayBackfill ? " With a short enough time limit, this task could start first." : "")
+  }
+
+  func ownerName(of request: AllocationRequest.Key) -> String {
+    request.lane.map { name(ofTask: queue.ready.run(at: $0)?.front.first) }
+      ?? "framework \(cluster.state.frameworks[request.name.framework].info.id.text.quoted)"
+  }
+
+  func name(of node: Int) -> String { cluster.nodes.rows[node].attributes.node.quoted }
+
+  func name(ofTask task: TaskNumber?) -> String {
+    guard let task, let number = cluster.state.jobs.number(of: task) else { return "another task" }
+    let job = cluster.state.jobs[number]
+    return "\(job.spec.id)/\(job.name(at: job.taskIndex(task)))"
   }
 
   /// Explains that tasks of this shape wait for the location of their inputs, or for a node that has them.
@@ -107,7 +115,7 @@ extension MasterCore {
   func offered(_ view: TaskView) -> Explanation? {
     let needs = TaskNeeds(view.resources, view.placement)
     let blocking = allocator.offers.all { offer in
-      cluster.nodes.racks[offer.rack.index - 1].charges.contains { charge in
+      racks(of: offer).flatMap { cluster.nodes.racks[$0.index - 1].charges }.contains { charge in
         guard charge.owner == offer.charges.map({ .slices($0) }), let node = charge.node else { return false }
         var room = cluster.nodes.rooms[node]
         room.reset(to: cluster.nodes.rows[node].offer, isInService: true)

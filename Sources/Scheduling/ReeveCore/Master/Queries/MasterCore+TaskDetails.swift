@@ -15,7 +15,10 @@ extension MasterCore {
     )
     details.container = cluster.state.templates[job.template(at: taskIndex).index].container
     details.secrets = cluster.state.templates[job.template(at: taskIndex).index].secrets
+    details.ranksPerNode = cluster.state.templates[job.template(at: taskIndex).index].ranksPerNode
+    details.members = cluster.state.memberViews(of: job.task(taskIndex))
     details.queued = queue.enqueueTimes.time(of: job.task(taskIndex))
+    details.hasTerminal = cluster.state.templates[job.template(at: taskIndex).index].hasTerminal
     details.prioritySource = prioritySource(at: taskIndex, of: job)
     details.lostOutput = cluster.state.lostOutputs[job.task(taskIndex)]
     if job.states[taskIndex] == .failed, job.framework == .batch, job.unstartedEnds[taskIndex] == nil {

@@ -80,6 +80,7 @@ extension MasterCore {
 
   private func canStart(_ shape: Shape, at now: Now) -> Bool {
     guard cluster.state.frameworks.role(of: .batch).allows(.zero, and: shape.amounts) else { return false }
+    guard shape.nodes == 1 else { return canStart(gang: shape) }
     let registry = cluster.state.registry
     for rack in registry.rackList where cluster.racks[rack].isSynchronized {
       for node in cluster.racks[rack].nodes.values

@@ -20,7 +20,8 @@ extension MasterCore {
     }
     let drained = Set(nodes)
     evict { drained.contains($0.node) }
-    return cluster.state.active.values.count { $0.hasStarted && drained.contains($0.node) }
+    return Set(cluster.state.attemptsOnNodes.filter { drained.contains($0.attempt.node) }.map { $0.task })
+      .count
   }
 
   /// Returns nodes to service.
@@ -73,6 +74,7 @@ extension MasterCore {
   private mutating func evict(where isWanted: (ActiveTask) -> Bool) {
     guard !cluster.state.registry.drains.isEmpty else { return }
     for activeTask in membership.leaving(in: cluster, where: isWanted) { evict(activeTask) }
+    for task in cluster.state.gangs.keys.sorted() { evictGangIfDrained(task) }
   }
 
   /// Stops an attempt that has just started on a drained node, by the same rules as for earlier ones.

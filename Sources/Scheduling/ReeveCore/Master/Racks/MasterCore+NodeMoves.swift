@@ -29,6 +29,17 @@ extension MasterCore {
         hint: "try again in a moment"
       )
     }
+    let boundNodes = cluster.state.nodesBoundToRack
+    for (i, node) in nodes.enumerated() where cluster.state.registry[node].rack != rack {
+      guard let task = boundNodes[node] else { continue }
+      throw Refusal(
+        .conflict,
+        field: "nodes[\(i)]",
+        "node \(cluster.state.registry[node].name.quoted) runs task \(cluster.state.fullName(of: task)), "
+          + "which must stay in one rack",
+        hint: "drain the node, and move it when the task has ended"
+      )
+    }
     for node in nodes where !cluster.state.registry[node].isKept {
       commit(.nodeKept(node, true), into: &effects)
     }
@@ -41,7 +52,9 @@ extension MasterCore {
   ///
   /// Another move would then rely on outdated reports. A lost node can always move.
   private func isChangingRack(_ node: NodeNumber) -> Bool {
-    !cluster.state.registry[node].isLost && !cluster.isUp(node) && cluster.state.awaited.values.contains(node)
+    guard !cluster.state.registry[node].isLost, !cluster.isUp(node) else { return false }
+    return cluster.state.awaited.values.contains(node)
+      || membership.unreportedMembers.contains { cluster.state.member($0.value, $0.key)?.node == node }
   }
 
   /// The reason why a node can't move to the rack that its agent names. `nil`: it can.
@@ -91,8 +104,9 @@ extension MasterCore {
     cluster.racks.announceArrival(of: placed, on: rack)
     // A node in service is reported, too, because the rack may know an earlier drain of it.
     sendService(of: node)
+    expectMembers(cluster.state.members { $0 == node })
     let awaitedAttempts = cluster.state.active.filter {
-      $0.value.node == node && cluster.state.awaited[$0.key] == nil
+      $0.value.node == node && cluster.state.awaited[$0.key] == nil && !cluster.state.isActiveGang($0.key)
     }.sorted { $0.key < $1.key }
     guard !awaitedAttempts.isEmpty else { return }
     commit(

@@ -126,6 +126,9 @@ extension MasterCore {
     membership.mayBeUneven = true
     // The rack may have inputs of the waiting tasks.
     data.windows = [:]
+    expectMembers(cluster.state.members { cluster.state.registry[$0].rack == rack })
+    var registration = registration
+    let members = takeMembers(from: &registration)
     sendKnownAttempts(
       registration.started.filter { cluster.state.current($0.task, $0.attempt)?.hasStarted == false },
       to: rack
@@ -145,7 +148,8 @@ extension MasterCore {
     }
     let missingAttempts = attempts(on: rack, besides: reported)
     cluster.racks[rack].forgetImages()
-    handle(registration, on: session, at: now, into: &effects)
+    apply(registration, of: rack, at: now, into: &effects)
+    handle(members: members, on: rack, at: now, into: &effects)
     let unheard = Set(registration.nodes.lazy.filter { $0.state == .unknown }.map(\.number))
     abandon(missingAttempts, of: rack, unheard: unheard, at: now, into: &effects)
     repeatCancels(registration, on: rack)
@@ -163,6 +167,19 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     guard let rack = cluster.racks.rack(of: session), cluster.racks[rack].isSynchronized else { return }
+    guard !cluster.state.gangs.isEmpty else { return apply(report, of: rack, at: now, into: &effects) }
+    var report = report
+    let members = takeMembers(from: &report)
+    apply(report, of: rack, at: now, into: &effects)
+    handle(members: members, on: rack, at: now, into: &effects)
+  }
+
+  private mutating func apply(
+    _ report: RackReport,
+    of rack: RackNumber,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
     start(report.started, on: rack, at: now, into: &effects)
     end(report.ends, on: rack, at: now, into: &effects)
     recordStatuses(report.nodes, on: rack, at: now, into: &effects)
@@ -284,23 +301,6 @@ extension MasterCore {
     finish(counting, at: now, into: &effects)
   }
 
-  /// Sends the role and priority of attempts that the rack scheduler hasn't launched itself.
-  private mutating func sendKnownAttempts(_ starts: [TaskStart], to rack: RackNumber) {
-    for start in starts {
-      guard let activeTask = cluster.state.current(start.task, start.attempt) else { continue }
-      sendKnownAttempts(start.task, activeTask, to: rack)
-    }
-  }
-
-  mutating func sendKnownAttempts(_ task: TaskNumber, _ active: ActiveTask, to rack: RackNumber) {
-    let facts = AttemptFacts(
-      attempt: active.attempt,
-      role: cluster.roleNumber(of: active.job),
-      priority: rackPriority(of: task, at: cluster.state.jobs[active.job].taskIndex(task), in: active.job)
-    )
-    cluster.racks.send(facts, to: rack)
-  }
-
   /// The attempts that the journal assigns to a rack, except those of the reported tasks.
   ///
   /// This searches all active attempts. It is skipped if the counts match, as on most racks after a
@@ -308,8 +308,10 @@ extension MasterCore {
   private func attempts(on rack: RackNumber, besides reported: Set<TaskNumber>) -> [TaskNumber: AttemptID] {
     let rackEntry = cluster.state.registry[rack]
     guard reported.count < rackEntry.waitingCount + rackEntry.runningCount else { return [:] }
-    return cluster.state.active.filter { $0.value.rack == rack && !reported.contains($0.key) }
-      .mapValues(\.attempt)
+    return cluster.state.active.filter {
+      $0.value.rack == rack && !reported.contains($0.key) && !cluster.state.isActiveGang($0.key)
+    }
+    .mapValues(\.attempt)
   }
 
   /// Ends the attempts that a registration lacks. They are lost if they had started, and returned otherwise.

@@ -17,6 +17,8 @@ struct Membership: Sendable {
   private(set) var nextEviction: Instant?
   /// Nodes that have reported an interruption to this leader. A new rack scheduler doesn't know of it.
   var interrupted: Set<NodeNumber> = []
+  /// Members of gangs that their rack hasn't reported since its registration, or since their node has moved.
+  var unreportedMembers: [AttemptID: TaskNumber] = [:]
 }
 
 /// The lookup of a node whose rack has no rack scheduler at the moment.
@@ -76,8 +78,10 @@ extension Membership {
     let (registry, racks) = (cluster.state.registry, cluster.racks)
     let populations = registry.populations
     func population(_ rack: RackNumber) -> Int { populations[rack.index - 1] }
+    let boundNodes = cluster.state.nodesBoundToRack
     let movableNodes = unpinned.filter {
       registry.has($0) && !registry[$0].isKept && !registry[$0].isLost && cluster.isUp($0)
+        && boundNodes[$0] == nil
     }
     let sources = Set(movableNodes.map { registry[$0].rack }).filter { racks[$0].isSynchronized }
     let targets = registry.rackList.filter { racks[$0].isSynchronized }
@@ -121,7 +125,8 @@ extension Membership {
   func leaving(in cluster: Cluster, where isWanted: (ActiveTask) -> Bool) -> [ActiveTask] {
     var movableByTemplate: [TemplateNumber: Bool] = [:]
     let leavingAttempts = cluster.state.active.filter {
-      $0.value.hasStarted && isWanted($0.value) && mustLeave($0.value, in: cluster, &movableByTemplate)
+      $0.value.hasStarted && !cluster.state.isActiveGang($0.key) && isWanted($0.value)
+        && mustLeave($0.value, in: cluster, &movableByTemplate)
     }
     return leavingAttempts.sorted { $0.key < $1.key }.map(\.value)
   }
@@ -154,12 +159,16 @@ extension Membership {
 }
 
 extension Cluster {
-  /// Whether a shape fits on any node in service. Also true if not all nodes have reported yet.
+  /// Whether a shape fits on enough nodes in service. Also true if not all nodes have reported yet.
   fileprivate func mayRunInService(_ shape: Shape) -> Bool {
     var feasibility = NodeFeasibility(of: self)
-    return !feasibility.haveAllReported
-      || feasibility.nodes(meeting: shape.constraints).contains {
-        $0.state != .lost && state.registry.drains[$0.number] == nil && $0.isLargeEnough(for: shape)
-      }
+    guard feasibility.haveAllReported else { return true }
+    let suitable = feasibility.nodes(meeting: shape.constraints).filter {
+      $0.state != .lost && state.registry.drains[$0.number] == nil && $0.isLargeEnough(for: shape)
+    }
+    guard shape.sameRack else { return suitable.count >= shape.nodes }
+    return Dictionary(grouping: suitable) { state.registry[$0.number].rack }.values.contains {
+      $0.count >= shape.nodes
+    }
   }
 }

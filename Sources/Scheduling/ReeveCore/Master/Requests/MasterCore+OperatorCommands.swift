@@ -249,6 +249,7 @@ extension MasterCore {
   }
 
   private mutating func orderKill(of task: TaskNumber) {
+    guard !cluster.state.isActiveGang(task) else { return stopMembers(of: task) }
     guard let activeTask = cluster.state.active[task] else { return }
     cluster.racks.kill(activeTask.attempt, .cancelled, on: activeTask.rack)
   }

@@ -14,8 +14,10 @@ extension MasterCore {
 
   /// The ID and owner of the job of an active attempt. Empty: the attempt isn't active.
   func owners(of attempt: AttemptID) -> [JobProgress] {
-    guard let active = cluster.state.active.first(where: { $0.value.attempt == attempt }) else { return [] }
-    let spec = cluster.state.jobs[active.value.job].spec
+    guard let active = cluster.state.attemptsOnNodes.first(where: { $0.attempt.attempt == attempt }) else {
+      return []
+    }
+    let spec = cluster.state.jobs[active.attempt.job].spec
     return [JobProgress(id: spec.id, user: spec.user)]
   }
 

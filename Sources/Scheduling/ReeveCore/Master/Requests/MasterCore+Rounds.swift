@@ -22,6 +22,7 @@ extension MasterCore {
     let retried = (named + runs(unrun) { state, _ in state == .failed }).distinct
     let affected = (retried + cluster.state.markedSources(of: retried)).distinct
     try checkTargets(of: affected + runs(selected) { state, _ in state == .skipped })
+    try checkTerminals(of: named)
     try checkValues(for: affected)
     try checkInputs(of: affected)
     // Later steps have requests of their own, which weren't the problem.
@@ -67,6 +68,21 @@ extension MasterCore {
     cluster.state.jobs.taskIndices(of: tasks).flatMap { job, _ in
       cluster.state.jobs[job].unstartedEnds.runs.filter { $0.value.reason == .dependencyFailed }
         .map { cluster.state.jobs[job].run($0.indices) }
+    }
+  }
+
+  /// Rejects tasks with a terminal, because their client has left.
+  private func checkTerminals(of round: [TaskRange]) throws(Refusal) {
+    for (number, _) in cluster.state.jobs.taskIndices(of: round) {
+      // Such a task is alone in its job.
+      let job = cluster.state.jobs[number]
+      guard cluster.state.templates[job.template(at: 0).index].hasTerminal else { continue }
+      throw Refusal(
+        .conflict,
+        field: "task",
+        "job \(job.spec.id) had a terminal, so it can't be retried",
+        hint: "start it again with `reeve run --pty`"
+      )
     }
   }
 

@@ -54,6 +54,8 @@ extension ResumePlan {
     {
       return "variable \(name)"
     }
+    if now.nodes != before.nodes { return "number of nodes" }
+    if now.ranksPerNode != before.ranksPerNode { return "ranks per node" }
     if now.secrets != before.secrets { return "secrets" }
     if now.container?.image != before.container?.image { return "image" }
     if now.container?.mounts != before.container?.mounts { return "mounts" }
@@ -65,7 +67,7 @@ extension ResumePlan {
     }
     if Set(now.outputs) != Set(before.outputs) || now.outputFiles != before.outputFiles { return "outputs" }
     // A client has sent such an input while the task ran.
-    let isStreamed = now.standardInput == .stream && now.uploads.isEmpty
+    let isStreamed = now.standardInput == .stream && now.uploads.isEmpty || before.hasTerminal
     if now.standardInput != before.standardInput || isStreamed { return "standard input" }
     return spec.id != old.spec.id && Self.mentions(Self.jobWords, in: now.expandedTexts) ? "job ID" : nil
   }

@@ -25,6 +25,12 @@ extension ClusterState {
     nextAttempt = attempt.number
   }
 
+  mutating func assignGang(_ task: TaskNumber, to nodes: [NodeNumber], from first: AttemptID) {
+    assign([task], to: registry[nodes[0]].rack, from: first)
+    nextAttempt = first.advanced(by: nodes.count).number
+    gangs[task] = GangRecord(first: first, nodes: nodes)
+  }
+
   /// Adds the resources of new attempts of one template to the totals.
   private mutating func hold(_ count: Int, of template: TemplateNumber, on rack: RackNumber) {
     let job = jobs.job(of: template)
@@ -210,6 +216,7 @@ extension ClusterState {
       preconditionFailure("task \(task) has no attempt that could be over")
     }
     if !awaited.isEmpty { awaited[task] = nil }
+    if !gangs.isEmpty { gangs[task] = nil }
     let holding = holdings[attempt.template.index]
     registry[attempt.rack].release(holding, hasStarted: attempt.hasStarted)
     frameworks.release(holding.resources, jobs[attempt.job].framework)

@@ -36,6 +36,7 @@ extension ClusterState {
     try body(.head(head))
     try Self.forEachPart(of: jobs.jobs, size.bytes) { jobs in try body(.jobs(jobs.map { snapshot(of: $0) })) }
     try Self.forEachPart(of: active, size.tasks) { try body(.active($0)) }
+    for (task, gang) in sortedGangs { try body(.gang(task, gang)) }
     try Self.forEachPart(of: retryStates, size.tasks) { try body(.setbacks($0)) }
     try Self.forEachPart(of: awaited, size.tasks) { try body(.awaited($0)) }
     try Self.forEachPart(of: frameworks.unacknowledged, size.tasks) { try body(.unacknowledged($0)) }

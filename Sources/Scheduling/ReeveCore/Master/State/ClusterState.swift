@@ -15,6 +15,8 @@ package struct ClusterState: Equatable, Sendable {
   package internal(set) var jobs = JobTable()
   /// Current attempts of assigned and running tasks.
   package internal(set) var active: [TaskNumber: ActiveTask] = [:]
+  /// The members of the gangs in `active`. There, a gang counts towards the rack of its first member.
+  package internal(set) var gangs: [TaskNumber: GangRecord] = [:]
   package internal(set) var retryStates: [TaskNumber: RetryState] = [:]
   /// Tasks that wait for a lost node to return with their attempt. Node 0: any lost node of the rack.
   package internal(set) var awaited: [TaskNumber: NodeNumber] = [:]
@@ -89,6 +91,9 @@ package struct ClusterState: Equatable, Sendable {
     case .termBegan(let term): begin(term)
     case .jobSubmitted(let job): add(job, queued: &queued)
     case .assigned(let rack, let first, let tasks): assign(tasks, to: rack, from: first)
+    case .gangAssigned(let task, let first, let nodes): assignGang(task, to: nodes, from: first)
+    case .membersStarted(let starts): for start in starts { gangs[start.task]?.recordStart(start) }
+    case .membersEnded(let ends): for end in ends { gangs[end.task]?.recordEnd(end) }
     case .returned(let attempts): for a in attempts { putBack(a.task, lost: false, queued: &queued) }
     case .lost(let attempts, let wall): for a in attempts { lose(a.task, at: wall, queued: &queued) }
     case .nodeAwaited(let attempts): for a in attempts { awaited[a.name.task] = a.node }

@@ -51,10 +51,10 @@ extension MasterCore {
       )
     }
     let selectedIndices = try selector.job.isEmpty ? nil : taskIndices(of: selector)
-    let attemptsOnNode = cluster.state.active.lazy.filter { [last = page.last] task, attempt in
+    let attemptsOnNode = cluster.state.attemptsOnNodes.filter { [last = page.last] task, attempt in
       task.rawValue > last && attempt.node == number
     }
-    for task in attemptsOnNode.map(\.key).sorted() {
+    for task in attemptsOnNode.map(\.task).sorted() {
       let (job, taskRange) = (cluster.state.jobs.job(of: task), TaskRange(first: task, count: 1))
       let taskIndices = cluster.state.jobs[job].taskIndices(taskRange)
       if let selectedIndices,

@@ -49,7 +49,7 @@ extension MasterCore {
         in: job,
         queue.suspicion
       )
-      guard !activeTask.hasStarted,
+      guard !activeTask.hasStarted, !cluster.state.isActiveGang(TaskNumber(number)),
         let shape = cluster.shapes.existingNumber(cluster.state.shape(of: template))
       else {
         continue

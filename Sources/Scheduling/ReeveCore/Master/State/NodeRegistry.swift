@@ -8,10 +8,11 @@ package struct NodeRegistry: Equatable, Sendable {
     /// Tasks with the same name are spread over racks. `nil`: no anti-affinity.
     let antiAffinity: String?
     let isExclusive: Bool
+    let isGang: Bool
 
     init(of template: TaskTemplate) {
       (resources, antiAffinity) = (template.shape.amounts, template.placement.rackAntiAffinity)
-      isExclusive = template.placement.isExclusive
+      (isExclusive, isGang) = (template.placement.isExclusive, template.isGang)
     }
   }
 

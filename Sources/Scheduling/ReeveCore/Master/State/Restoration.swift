@@ -20,6 +20,7 @@ package struct Restoration: Sendable {
   private var resizedTemplates: ArraySlice<ResizedTemplate> = []
   private var registry = NodeRegistry()
   private var active: [TaskNumber: ActiveTask] = [:]
+  private var gangs: [TaskNumber: GangRecord] = [:]
   private var retryStates: [TaskNumber: RetryState] = [:]
   private var awaited: [TaskNumber: NodeNumber] = [:]
   private var outputs: [TaskNumber: TaskOutputs] = [:]
@@ -39,6 +40,7 @@ package struct Restoration: Sendable {
       let jobs = jobs.span
       for i in jobs.indices { try restore(jobs[i]) }
     case .active(let rows): for row in rows { try restore(row) }
+    case .gang(let task, let gang): try restore(gang, of: task)
     case .setbacks(let rows): for row in rows { try restore(row) }
     case .awaited(let rows): for row in rows { try restore(row) }
     case .unacknowledged(let rows): for row in rows { try restore(row) }
@@ -82,6 +84,7 @@ package struct Restoration: Sendable {
       frameworks: frameworks
     )
     state.cancellations = cancellations
+    state.gangs = gangs
     state.pools = pools
     state.writes = writes
     state.restoreLimits(head.limits)
@@ -258,6 +261,14 @@ package struct Restoration: Sendable {
     registry[attempt.rack].hold(holding, hasStarted: attempt.hasStarted)
     frameworks.hold(holding.resources, times: 1, jobs[job].framework)
     jobs.hold(holding.resources, times: 1, of: attempt.job)
+  }
+
+  private mutating func restore(_ gang: GangRecord, of task: TaskNumber) throws(SnapshotFlaw) {
+    guard let attempt = active[task], attempt.attempt == gang.first, gangs[task] == nil,
+      templates[attempt.template.index].nodes == gang.members.count,
+      gang.nodes.allSatisfy({ registry.has($0) || registry.wasRemoved($0) })
+    else { throw SnapshotFlaw("task \(task) can't have these \(gang.members.count) members") }
+    gangs[task] = gang
   }
 
   private mutating func restore(_ row: NumberedTask<RetryState>) throws(SnapshotFlaw) {

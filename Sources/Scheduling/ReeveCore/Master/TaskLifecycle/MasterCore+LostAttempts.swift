@@ -66,6 +66,7 @@ extension MasterCore {
   /// Resumes attempts that returned with their lost node, if their tasks are queued again.
   ///
   /// If the task has another attempt by now, the old one isn't resumed, and the caller stops it.
+  /// Members of gangs are never resumed, because the others have ended.
   mutating func resumeMissing(
     _ starts: some Sequence<TaskStart>,
     on rack: RackNumber,
@@ -77,7 +78,9 @@ extension MasterCore {
     for start in starts {
       guard cluster.state.retryStates[start.task]?.missing?.attempt == start.attempt,
         cluster.state.state(of: start.task) == .queued, cluster.state.registry.has(start.node),
-        cluster.state.registry[start.node].rack == rack, seenTasks.insert(start.task).inserted
+        cluster.state.registry[start.node].rack == rack,
+        !cluster.state.templates[cluster.state.template(of: start.task).index].isGang,
+        seenTasks.insert(start.task).inserted
       else { continue }
       resumedStarts.append(start)
     }
@@ -176,7 +179,7 @@ extension MasterCore {
     }.map { nodes[$0].movedBefore }.max() ?? .none
   }
 
-  private mutating func requeue(
+  mutating func requeue(
     _ attempts: [TaskAttempt],
     lostAt: WallTime?,
     into effects: inout [MasterEffect]
@@ -251,5 +254,6 @@ extension MasterCore {
     // All racks are notified, because the agent may have tickets for its former racks.
     for rack in cluster.state.registry.rackList { cluster.racks.announceRemoval(of: node, on: rack) }
     abandonAwaited(on: [node, NodeNumber(0)], at: now, into: &effects)
+    loseRemovedMembers(at: now, into: &effects)
   }
 }

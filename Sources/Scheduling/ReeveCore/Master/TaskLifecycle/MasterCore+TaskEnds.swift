@@ -59,7 +59,7 @@ extension MasterCore {
   /// Next memory step for a task that ran out of memory. 0: no retry with more memory.
   private func memoryStep(after end: TaskEnd) -> UInt8 {
     guard end.reason == .outOfMemory, let activeTask = cluster.state.active[end.task],
-      activeTask.killReason == .none
+      activeTask.killReason == .none, !cluster.state.templates[activeTask.template.index].hasTerminal
     else {
       return 0
     }
@@ -70,7 +70,10 @@ extension MasterCore {
     guard let activeTask = cluster.state.active[end.task], activeTask.killReason == .none else {
       return false
     }
-    if end.reason.isEviction || end.memoryStep > 0 || end.awaitsInputs { return true }
+    if end.awaitsInputs { return true }
+    if end.reason.isEviction || end.memoryStep > 0 {
+      return !cluster.state.templates[activeTask.template.index].hasTerminal
+    }
     if end.reason.isNodeLoss, cluster.state.templates[activeTask.template.index].onNodeLoss != .fail {
       // A node that was shut down in order isn't the fault of its tasks.
       return end.reason == .nodeLost

@@ -68,6 +68,10 @@ extension ClusterState {
     let longest = min(last - max(0, submitted - Self.skewMicroseconds), Limits.timeLimit.microseconds)
     let length = min(end.ended.microseconds - end.started.microseconds, longest)
     let first = last - length
+    var memory = Double(end.usage.memoryPeak)
+    if holdings[attempt.template.index].isGang, let members = end.detail?.members {
+      memory = members.reduce(0) { $0 + Double($1.usage.memoryPeak) }
+    }
     while last > first {
       let day = (last - 1) / dayLength
       if run.job != attempt.job || run.template != attempt.template || run.day != day {
@@ -78,7 +82,7 @@ extension ClusterState {
       run.seconds += seconds
       if end.reason != .none, end.reason.outcome == .failed { run.wastedSeconds += seconds }
       run.usedCPU += seconds * Double(end.usage.cpu.microseconds) / Double(length)
-      run.usedMemory += seconds * Double(end.usage.memoryPeak)
+      run.usedMemory += seconds * memory
       last = day * dayLength
     }
   }

@@ -4,6 +4,7 @@ extension Tally {
   mutating func recordEntry(_ entry: JournalEntry, before state: ClusterState) {
     switch entry {
     case .assigned(_, _, let tasks): assigned += tasks.count
+    case .gangAssigned: assigned += 1
     case .started(let starts):
       for start in starts { recordStart(of: start.task, at: start.started, in: state) }
     case .ended(let ends):

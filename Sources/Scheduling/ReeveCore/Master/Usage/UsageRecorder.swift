@@ -31,7 +31,7 @@ struct UsageRecorder: Sendable {
     for end in ends where end.reason == .preempted {
       guard let activeTask = state.active[end.task] else { continue }
       let role = state.role(ofJob: activeTask.job)
-      let cores = state.templates[activeTask.template.index].resources.cpuMillis
+      let cores = state.holdings[activeTask.template.index].resources.standard.cpuMillis
       let span = end.started == .none ? 0 : max(0, end.runTime.microseconds)
       let previousWaste = wastedWorkByRole[role] ?? WastedWork()
       // If the clock of a node was wrong, the times can be decades apart.

@@ -37,6 +37,8 @@ package struct RackAttempts: Sendable {
     package var phase = Phase.vacant
     /// Reason of a kill, which is sent again after a reconnect. `.none`: no kill.
     package var kill = FailureReason.none
+    /// The number of nodes of the attempt's task. Above 1, the attempt is the member of a gang.
+    package var taskNodes: UInt16 = 1
     /// Index in `NodeTable`. -1: the attempt is in the backlog.
     package var node = -1
     package var resources = Resources.zero
@@ -143,8 +145,13 @@ package struct RackAttempts: Sendable {
     guard let index = indexOf[facts.attempt] else { return }
     usageByPriority.remove(rows[index])
     (rows[index].role, rows[index].priority) = (facts.role, facts.priority)
+    rows[index].taskNodes = facts.nodes
     usageByPriority.add(rows[index])
     prioritiesVersion += 1
+  }
+
+  mutating func markMember(_ index: Int, of gang: GangLaunch) {
+    rows[index].taskNodes = UInt16(clamping: gang.count)
   }
 
   /// Marks a launch as waiting again, because it didn't arrive or was refused.

@@ -12,7 +12,10 @@ extension RackCore {
       }
       restoreTrust(in: node)
     } else if end.reason.mayBeNodeFault {
-      nodes.failures.failed(end.task, mayRunElsewhere(row, than: node) ? row.kind : 0, on: node, at: now)
+      // The command of a gang fails on its first node, whichever node is the cause.
+      let isOfGang = row.taskNodes > 1 && (end.reason == .exitCode || end.reason == .signal)
+      let isComparable = !isOfGang && mayRunElsewhere(row, than: node)
+      nodes.failures.failed(end.task, isComparable ? row.kind : 0, on: node, at: now)
       updateTrust(node, end, at: now)
       // This failure can show that a task fails on all nodes. Other nodes excluded for it are then
       // readmitted.
@@ -122,7 +125,7 @@ extension FailureReason {
     switch self {
     case .exitCode, .signal, .couldNotStart, .outOfDisk, .exitUnknown: true
     case .none, .timedOut, .outOfMemory, .nodeLost, .dependencyFailed, .cancelled, .jobStopped, .notNeeded,
-      .preempted, .interrupted, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
+      .preempted, .interrupted, .gangStopped, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
       false
     }
   }

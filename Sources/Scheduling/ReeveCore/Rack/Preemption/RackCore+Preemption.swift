@@ -84,7 +84,7 @@ extension RackCore {
     let claim = nodes.claims[.attempt(row.name.attempt, node: row.node)]
     var needs = claim?.needs ?? TaskNeeds(row.resources)
     needs.resources = row.resources
-    return VictimSelection.Preemptible(
+    var candidate = VictimSelection.Preemptible(
       index: index,
       role: row.role,
       priority: row.priority,
@@ -94,5 +94,8 @@ extension RackCore {
         ? TimeSpan(microseconds: now.wall.microseconds - row.started.microseconds) : .zero,
       sequence: row.sequence
     )
+    // A member takes its whole gang with it.
+    candidate.work *= Double(row.taskNodes)
+    return candidate
   }
 }

@@ -42,6 +42,13 @@ import Testing
     #expect(tasks.takeEnded(at: .ms(20_000)).isEmpty)
   }
 
+  @Test func `a further member of a gang runs until it is killed`() {
+    var tasks = VirtualTasks(.always(.zero), failureRate: 1)
+    tasks.startMember(2, of: TaskNumber(1), on: 0, at: .ms(0))
+    #expect(tasks.takeEnded(at: .ms(20_000)).isEmpty)
+    #expect(tasks.kill(2, .gangStopped, at: .ms(20_000))?.reason == .gangStopped)
+  }
+
   @Test func `a task that is lost with its node has no end`() {
     var tasks = VirtualTasks(.always(.milliseconds(10)))
     _ = begin(&tasks, 1...4)

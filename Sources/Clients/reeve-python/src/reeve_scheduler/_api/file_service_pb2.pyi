@@ -12,6 +12,62 @@ FILE_KIND_LINK: FileKind
 FILE_KIND_OTHER: FileKind
 FILE_KIND_UNSPECIFIED: FileKind
 
+class ExecExit(_message.Message):
+    __slots__ = ["exit_code", "signal"]
+    EXIT_CODE_FIELD_NUMBER: _ClassVar[int]
+    SIGNAL_FIELD_NUMBER: _ClassVar[int]
+    exit_code: int
+    signal: int
+    def __init__(self, exit_code: _Optional[int] = ..., signal: _Optional[int] = ...) -> None: ...
+
+class ExecRequest(_message.Message):
+    __slots__ = ["close_stdin", "resize", "signal", "start", "stdin"]
+    CLOSE_STDIN_FIELD_NUMBER: _ClassVar[int]
+    RESIZE_FIELD_NUMBER: _ClassVar[int]
+    SIGNAL_FIELD_NUMBER: _ClassVar[int]
+    START_FIELD_NUMBER: _ClassVar[int]
+    STDIN_FIELD_NUMBER: _ClassVar[int]
+    close_stdin: bool
+    resize: TerminalSize
+    signal: int
+    start: ExecStart
+    stdin: bytes
+    def __init__(self, start: _Optional[_Union[ExecStart, _Mapping]] = ..., stdin: _Optional[bytes] = ..., close_stdin: bool = ..., resize: _Optional[_Union[TerminalSize, _Mapping]] = ..., signal: _Optional[int] = ...) -> None: ...
+
+class ExecResponse(_message.Message):
+    __slots__ = ["exit", "started", "stderr", "stdin_taken_bytes", "stdout"]
+    EXIT_FIELD_NUMBER: _ClassVar[int]
+    STARTED_FIELD_NUMBER: _ClassVar[int]
+    STDERR_FIELD_NUMBER: _ClassVar[int]
+    STDIN_TAKEN_BYTES_FIELD_NUMBER: _ClassVar[int]
+    STDOUT_FIELD_NUMBER: _ClassVar[int]
+    exit: ExecExit
+    started: bool
+    stderr: bytes
+    stdin_taken_bytes: int
+    stdout: bytes
+    def __init__(self, started: bool = ..., stdout: _Optional[bytes] = ..., stderr: _Optional[bytes] = ..., stdin_taken_bytes: _Optional[int] = ..., exit: _Optional[_Union[ExecExit, _Mapping]] = ...) -> None: ...
+
+class ExecStart(_message.Message):
+    __slots__ = ["attach", "attempt_id", "command", "job_id", "node_rank", "task_id", "terminal", "terminal_type"]
+    ATTACH_FIELD_NUMBER: _ClassVar[int]
+    ATTEMPT_ID_FIELD_NUMBER: _ClassVar[int]
+    COMMAND_FIELD_NUMBER: _ClassVar[int]
+    JOB_ID_FIELD_NUMBER: _ClassVar[int]
+    NODE_RANK_FIELD_NUMBER: _ClassVar[int]
+    TASK_ID_FIELD_NUMBER: _ClassVar[int]
+    TERMINAL_FIELD_NUMBER: _ClassVar[int]
+    TERMINAL_TYPE_FIELD_NUMBER: _ClassVar[int]
+    attach: bool
+    attempt_id: str
+    command: _containers.RepeatedScalarFieldContainer[str]
+    job_id: str
+    node_rank: int
+    task_id: str
+    terminal: TerminalSize
+    terminal_type: str
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., attempt_id: _Optional[str] = ..., node_rank: _Optional[int] = ..., command: _Optional[_Iterable[str]] = ..., terminal: _Optional[_Union[TerminalSize, _Mapping]] = ..., terminal_type: _Optional[str] = ..., attach: bool = ...) -> None: ...
+
 class ListFilesRequest(_message.Message):
     __slots__ = ["attempt_id", "job_id", "path", "task_id"]
     ATTEMPT_ID_FIELD_NUMBER: _ClassVar[int]
@@ -79,6 +135,14 @@ class TaskFile(_message.Message):
     problem: str
     size_bytes: int
     def __init__(self, path: _Optional[str] = ..., kind: _Optional[_Union[FileKind, str]] = ..., size_bytes: _Optional[int] = ..., modify_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., executable: bool = ..., link_target: _Optional[str] = ..., problem: _Optional[str] = ...) -> None: ...
+
+class TerminalSize(_message.Message):
+    __slots__ = ["columns", "rows"]
+    COLUMNS_FIELD_NUMBER: _ClassVar[int]
+    ROWS_FIELD_NUMBER: _ClassVar[int]
+    columns: int
+    rows: int
+    def __init__(self, rows: _Optional[int] = ..., columns: _Optional[int] = ...) -> None: ...
 
 class WriteStdinRequest(_message.Message):
     __slots__ = ["attempt_id", "data", "job_id", "last", "offset", "task_id"]

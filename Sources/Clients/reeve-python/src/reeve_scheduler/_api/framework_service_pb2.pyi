@@ -45,7 +45,7 @@ class DeclineOffers(_message.Message):
     def __init__(self, offer_ids: _Optional[_Iterable[int]] = ...) -> None: ...
 
 class Demand(_message.Message):
-    __slots__ = ["allow_pending", "constraints", "count", "custom_resources", "driver", "gpus", "image", "inputs", "key", "pinned", "preference_timeout", "preferred_racks", "resources"]
+    __slots__ = ["allow_pending", "constraints", "count", "custom_resources", "driver", "gpus", "image", "inputs", "key", "nodes", "pinned", "preference_timeout", "preferred_racks", "resources", "same_rack"]
     class CustomResourcesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -62,10 +62,12 @@ class Demand(_message.Message):
     IMAGE_FIELD_NUMBER: _ClassVar[int]
     INPUTS_FIELD_NUMBER: _ClassVar[int]
     KEY_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
     PINNED_FIELD_NUMBER: _ClassVar[int]
     PREFERENCE_TIMEOUT_FIELD_NUMBER: _ClassVar[int]
     PREFERRED_RACKS_FIELD_NUMBER: _ClassVar[int]
     RESOURCES_FIELD_NUMBER: _ClassVar[int]
+    SAME_RACK_FIELD_NUMBER: _ClassVar[int]
     allow_pending: bool
     constraints: _containers.RepeatedCompositeFieldContainer[_common_pb2.Constraint]
     count: int
@@ -75,11 +77,13 @@ class Demand(_message.Message):
     image: str
     inputs: _containers.RepeatedScalarFieldContainer[str]
     key: int
+    nodes: int
     pinned: bool
     preference_timeout: _duration_pb2.Duration
     preferred_racks: _containers.RepeatedScalarFieldContainer[str]
     resources: _common_pb2.Resources
-    def __init__(self, key: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., count: _Optional[int] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., preferred_racks: _Optional[_Iterable[str]] = ..., preference_timeout: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., pinned: bool = ..., gpus: _Optional[float] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., inputs: _Optional[_Iterable[str]] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., allow_pending: bool = ...) -> None: ...
+    same_rack: bool
+    def __init__(self, key: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., count: _Optional[int] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., preferred_racks: _Optional[_Iterable[str]] = ..., preference_timeout: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., pinned: bool = ..., gpus: _Optional[float] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., inputs: _Optional[_Iterable[str]] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., allow_pending: bool = ..., nodes: _Optional[int] = ..., same_rack: bool = ...) -> None: ...
 
 class FileLocation(_message.Message):
     __slots__ = ["input", "nodes", "racks", "size_bytes"]
@@ -128,7 +132,7 @@ class LocateFiles(_message.Message):
     def __init__(self, inputs: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Offer(_message.Message):
-    __slots__ = ["attributes", "count", "custom_resources", "demand_key", "gpus", "host", "node", "offer_id", "rack", "resources", "ttl"]
+    __slots__ = ["attributes", "count", "custom_resources", "demand_key", "gpus", "host", "node", "nodes", "offer_id", "rack", "resources", "ttl"]
     class AttributesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -149,6 +153,7 @@ class Offer(_message.Message):
     DEMAND_KEY_FIELD_NUMBER: _ClassVar[int]
     GPUS_FIELD_NUMBER: _ClassVar[int]
     HOST_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     OFFER_ID_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
@@ -161,11 +166,12 @@ class Offer(_message.Message):
     gpus: float
     host: str
     node: str
+    nodes: _containers.RepeatedScalarFieldContainer[str]
     offer_id: int
     rack: str
     resources: _common_pb2.Resources
     ttl: _duration_pb2.Duration
-    def __init__(self, offer_id: _Optional[int] = ..., demand_key: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., count: _Optional[int] = ..., rack: _Optional[str] = ..., node: _Optional[str] = ..., ttl: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., gpus: _Optional[float] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., host: _Optional[str] = ...) -> None: ...
+    def __init__(self, offer_id: _Optional[int] = ..., demand_key: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., count: _Optional[int] = ..., rack: _Optional[str] = ..., node: _Optional[str] = ..., ttl: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., gpus: _Optional[float] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., host: _Optional[str] = ..., nodes: _Optional[_Iterable[str]] = ...) -> None: ...
 
 class Offers(_message.Message):
     __slots__ = ["offers"]

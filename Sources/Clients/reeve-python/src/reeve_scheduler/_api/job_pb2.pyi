@@ -263,7 +263,7 @@ class TaskCounts(_message.Message):
     def __init__(self, total: _Optional[int] = ..., pending: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ..., cancelled: _Optional[int] = ..., blocked: _Optional[int] = ..., dependency_failed: _Optional[int] = ..., not_needed: _Optional[int] = ..., queued: _Optional[int] = ...) -> None: ...
 
 class TaskSpec(_message.Message):
-    __slots__ = ["apart", "apart_by", "append_output", "array", "begin_time", "checkpoint", "command", "constraints", "cpus", "custom_resources", "deadline", "dependencies", "directory", "disk_bytes", "driver", "env", "exclusive", "gpus", "grace_period", "image", "inherited_env", "inputs", "labels", "max_memory_bytes", "memory_bytes", "mounts", "network", "on_node_loss", "outputs", "placement", "priority", "pull", "retry", "secrets", "shell_command", "stderr_path", "stdin", "stdout_path", "stream_stdin", "task_id", "time_limit", "umask", "uploads", "warning"]
+    __slots__ = ["apart", "apart_by", "append_output", "array", "begin_time", "checkpoint", "command", "constraints", "cpus", "custom_resources", "deadline", "dependencies", "directory", "disk_bytes", "driver", "env", "exclusive", "gpus", "grace_period", "image", "inherited_env", "inputs", "labels", "max_memory_bytes", "memory_bytes", "mounts", "network", "nodes", "on_node_loss", "outputs", "per_node", "placement", "priority", "pull", "retry", "same_rack", "secrets", "shell_command", "stderr_path", "stdin", "stdout_path", "stream_stdin", "task_id", "time_limit", "umask", "uploads", "warning"]
     class CustomResourcesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -319,12 +319,15 @@ class TaskSpec(_message.Message):
     MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
     MOUNTS_FIELD_NUMBER: _ClassVar[int]
     NETWORK_FIELD_NUMBER: _ClassVar[int]
+    NODES_FIELD_NUMBER: _ClassVar[int]
     ON_NODE_LOSS_FIELD_NUMBER: _ClassVar[int]
     OUTPUTS_FIELD_NUMBER: _ClassVar[int]
+    PER_NODE_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     PRIORITY_FIELD_NUMBER: _ClassVar[int]
     PULL_FIELD_NUMBER: _ClassVar[int]
     RETRY_FIELD_NUMBER: _ClassVar[int]
+    SAME_RACK_FIELD_NUMBER: _ClassVar[int]
     SECRETS_FIELD_NUMBER: _ClassVar[int]
     SHELL_COMMAND_FIELD_NUMBER: _ClassVar[int]
     STDERR_PATH_FIELD_NUMBER: _ClassVar[int]
@@ -363,12 +366,15 @@ class TaskSpec(_message.Message):
     memory_bytes: int
     mounts: _containers.RepeatedCompositeFieldContainer[_common_pb2.Mount]
     network: _common_pb2.NetworkMode
+    nodes: int
     on_node_loss: NodeLossAction
     outputs: _containers.RepeatedScalarFieldContainer[str]
+    per_node: int
     placement: _common_pb2.PlacementRule
     priority: int
     pull: _common_pb2.PullPolicy
     retry: RetryPolicy
+    same_rack: bool
     secrets: _containers.RepeatedScalarFieldContainer[str]
     shell_command: str
     stderr_path: str
@@ -380,7 +386,7 @@ class TaskSpec(_message.Message):
     umask: int
     uploads: _containers.RepeatedScalarFieldContainer[str]
     warning: SignalWarning
-    def __init__(self, task_id: _Optional[str] = ..., command: _Optional[_Iterable[str]] = ..., shell_command: _Optional[str] = ..., array: _Optional[_Union[ArraySpec, _Mapping]] = ..., dependencies: _Optional[_Iterable[_Union[Dependency, _Mapping]]] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., warning: _Optional[_Union[SignalWarning, _Mapping]] = ..., grace_period: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., deadline: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., priority: _Optional[int] = ..., retry: _Optional[_Union[RetryPolicy, _Mapping]] = ..., on_node_loss: _Optional[_Union[NodeLossAction, str]] = ..., env: _Optional[_Mapping[str, str]] = ..., inherited_env: _Optional[_Mapping[str, str]] = ..., secrets: _Optional[_Iterable[str]] = ..., umask: _Optional[int] = ..., directory: _Optional[str] = ..., stdin: _Optional[bytes] = ..., stream_stdin: bool = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., append_output: bool = ..., inputs: _Optional[_Iterable[str]] = ..., uploads: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., checkpoint: _Optional[_Union[CheckpointPolicy, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., placement: _Optional[_Union[_common_pb2.PlacementRule, str]] = ..., exclusive: bool = ..., apart: _Optional[str] = ..., apart_by: _Optional[_Union[FailureDomain, str]] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., mounts: _Optional[_Iterable[_Union[_common_pb2.Mount, _Mapping]]] = ..., network: _Optional[_Union[_common_pb2.NetworkMode, str]] = ..., pull: _Optional[_Union[_common_pb2.PullPolicy, str]] = ..., gpus: _Optional[float] = ...) -> None: ...
+    def __init__(self, task_id: _Optional[str] = ..., command: _Optional[_Iterable[str]] = ..., shell_command: _Optional[str] = ..., array: _Optional[_Union[ArraySpec, _Mapping]] = ..., dependencies: _Optional[_Iterable[_Union[Dependency, _Mapping]]] = ..., cpus: _Optional[float] = ..., memory_bytes: _Optional[int] = ..., max_memory_bytes: _Optional[int] = ..., disk_bytes: _Optional[int] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., warning: _Optional[_Union[SignalWarning, _Mapping]] = ..., grace_period: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., deadline: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., priority: _Optional[int] = ..., retry: _Optional[_Union[RetryPolicy, _Mapping]] = ..., on_node_loss: _Optional[_Union[NodeLossAction, str]] = ..., env: _Optional[_Mapping[str, str]] = ..., inherited_env: _Optional[_Mapping[str, str]] = ..., secrets: _Optional[_Iterable[str]] = ..., umask: _Optional[int] = ..., directory: _Optional[str] = ..., stdin: _Optional[bytes] = ..., stream_stdin: bool = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., append_output: bool = ..., inputs: _Optional[_Iterable[str]] = ..., uploads: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., checkpoint: _Optional[_Union[CheckpointPolicy, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., placement: _Optional[_Union[_common_pb2.PlacementRule, str]] = ..., exclusive: bool = ..., apart: _Optional[str] = ..., apart_by: _Optional[_Union[FailureDomain, str]] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., mounts: _Optional[_Iterable[_Union[_common_pb2.Mount, _Mapping]]] = ..., network: _Optional[_Union[_common_pb2.NetworkMode, str]] = ..., pull: _Optional[_Union[_common_pb2.PullPolicy, str]] = ..., gpus: _Optional[float] = ..., nodes: _Optional[int] = ..., same_rack: bool = ..., per_node: _Optional[int] = ...) -> None: ...
 
 class DependencyCondition(int, metaclass=_enum_type_wrapper.EnumTypeWrapper):
     __slots__ = []

@@ -160,7 +160,7 @@ class MoveRackResponse(_message.Message):
     def __init__(self, moved: bool = ...) -> None: ...
 
 class Node(_message.Message):
-    __slots__ = ["address", "attributes", "custom_resources", "data", "drain_deadline_time", "drained", "free", "free_custom_resources", "free_gpus", "loads", "name", "problem", "rack", "running_task_count", "state", "total", "usage"]
+    __slots__ = ["address", "attributes", "custom_resources", "data", "drain_deadline_time", "drained", "free", "free_custom_resources", "free_gpus", "loads", "name", "planned_for", "problem", "rack", "running_task_count", "state", "total", "usage"]
     class AttributesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -193,6 +193,7 @@ class Node(_message.Message):
     FREE_GPUS_FIELD_NUMBER: _ClassVar[int]
     LOADS_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
+    PLANNED_FOR_FIELD_NUMBER: _ClassVar[int]
     PROBLEM_FIELD_NUMBER: _ClassVar[int]
     RACK_FIELD_NUMBER: _ClassVar[int]
     RUNNING_TASK_COUNT_FIELD_NUMBER: _ClassVar[int]
@@ -210,13 +211,14 @@ class Node(_message.Message):
     free_gpus: float
     loads: _containers.RepeatedCompositeFieldContainer[NodeLoad]
     name: str
+    planned_for: str
     problem: str
     rack: str
     running_task_count: int
     state: NodeState
     total: _common_pb2.Resources
     usage: NodeUsage
-    def __init__(self, name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[NodeState, str]] = ..., problem: _Optional[str] = ..., drained: bool = ..., drain_deadline_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., running_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., address: _Optional[str] = ..., usage: _Optional[_Union[NodeUsage, _Mapping]] = ..., data: _Optional[_Union[NodeDataStats, _Mapping]] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., free_custom_resources: _Optional[_Mapping[str, int]] = ..., free_gpus: _Optional[float] = ..., loads: _Optional[_Iterable[_Union[NodeLoad, _Mapping]]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., rack: _Optional[str] = ..., state: _Optional[_Union[NodeState, str]] = ..., problem: _Optional[str] = ..., drained: bool = ..., drain_deadline_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., running_task_count: _Optional[int] = ..., total: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., free: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., attributes: _Optional[_Mapping[str, str]] = ..., address: _Optional[str] = ..., usage: _Optional[_Union[NodeUsage, _Mapping]] = ..., data: _Optional[_Union[NodeDataStats, _Mapping]] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., free_custom_resources: _Optional[_Mapping[str, int]] = ..., free_gpus: _Optional[float] = ..., loads: _Optional[_Iterable[_Union[NodeLoad, _Mapping]]] = ..., planned_for: _Optional[str] = ...) -> None: ...
 
 class NodeDataStats(_message.Message):
     __slots__ = ["cached_bytes", "fetched_bytes", "file_count", "local_bytes", "served_bytes", "stored_bytes"]

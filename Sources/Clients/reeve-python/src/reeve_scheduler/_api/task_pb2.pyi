@@ -100,9 +100,10 @@ class CheckpointStatus(_message.Message):
     def __init__(self, save_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., size_bytes: _Optional[int] = ..., resumed_save_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., problem: _Optional[str] = ...) -> None: ...
 
 class Explanation(_message.Message):
-    __slots__ = ["code", "message", "priority_source", "queue_position", "racks", "rank_terms", "task", "unmet_dependencies", "unmet_dependency_count"]
+    __slots__ = ["code", "message", "planned_start_time", "priority_source", "queue_position", "racks", "rank_terms", "task", "unmet_dependencies", "unmet_dependency_count"]
     CODE_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
+    PLANNED_START_TIME_FIELD_NUMBER: _ClassVar[int]
     PRIORITY_SOURCE_FIELD_NUMBER: _ClassVar[int]
     QUEUE_POSITION_FIELD_NUMBER: _ClassVar[int]
     RACKS_FIELD_NUMBER: _ClassVar[int]
@@ -112,6 +113,7 @@ class Explanation(_message.Message):
     UNMET_DEPENDENCY_COUNT_FIELD_NUMBER: _ClassVar[int]
     code: ExplanationCode
     message: str
+    planned_start_time: _timestamp_pb2.Timestamp
     priority_source: str
     queue_position: int
     racks: _containers.RepeatedCompositeFieldContainer[RackFit]
@@ -119,7 +121,7 @@ class Explanation(_message.Message):
     task: Task
     unmet_dependencies: _containers.RepeatedCompositeFieldContainer[UnmetDependency]
     unmet_dependency_count: int
-    def __init__(self, task: _Optional[_Union[Task, _Mapping]] = ..., code: _Optional[_Union[ExplanationCode, str]] = ..., message: _Optional[str] = ..., queue_position: _Optional[int] = ..., unmet_dependencies: _Optional[_Iterable[_Union[UnmetDependency, _Mapping]]] = ..., unmet_dependency_count: _Optional[int] = ..., racks: _Optional[_Iterable[_Union[RackFit, _Mapping]]] = ..., rank_terms: _Optional[_Iterable[_Union[RankTerm, _Mapping]]] = ..., priority_source: _Optional[str] = ...) -> None: ...
+    def __init__(self, task: _Optional[_Union[Task, _Mapping]] = ..., code: _Optional[_Union[ExplanationCode, str]] = ..., message: _Optional[str] = ..., queue_position: _Optional[int] = ..., unmet_dependencies: _Optional[_Iterable[_Union[UnmetDependency, _Mapping]]] = ..., unmet_dependency_count: _Optional[int] = ..., racks: _Optional[_Iterable[_Union[RackFit, _Mapping]]] = ..., rank_terms: _Optional[_Iterable[_Union[RankTerm, _Mapping]]] = ..., priority_source: _Optional[str] = ..., planned_start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ...) -> None: ...
 
 class LiveUsage(_message.Message):
     __slots__ = ["cpus", "memory_bytes", "process_count"]
@@ -166,7 +168,7 @@ class RankTerm(_message.Message):
     def __init__(self, name: _Optional[str] = ..., value: _Optional[float] = ..., weight: _Optional[float] = ...) -> None: ...
 
 class Task(_message.Message):
-    __slots__ = ["array_index", "array_value_preview", "attempt_count", "attempt_id", "awaits_node", "create_time", "details", "end_time", "exit_code", "held", "job_id", "labels", "node", "pending_phase", "power_cut", "priority", "rack", "reason", "resources", "reused_from", "signal", "start_time", "state", "task_id", "usage"]
+    __slots__ = ["array_index", "array_value_preview", "attempt_count", "attempt_id", "awaits_node", "create_time", "details", "end_time", "exit_code", "held", "job_id", "labels", "node", "node_count", "pending_phase", "power_cut", "priority", "rack", "reason", "resources", "reused_from", "signal", "start_time", "state", "task_id", "usage"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -186,6 +188,7 @@ class Task(_message.Message):
     HELD_FIELD_NUMBER: _ClassVar[int]
     JOB_ID_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
+    NODE_COUNT_FIELD_NUMBER: _ClassVar[int]
     NODE_FIELD_NUMBER: _ClassVar[int]
     PENDING_PHASE_FIELD_NUMBER: _ClassVar[int]
     POWER_CUT_FIELD_NUMBER: _ClassVar[int]
@@ -212,6 +215,7 @@ class Task(_message.Message):
     job_id: str
     labels: _containers.ScalarMap[str, str]
     node: str
+    node_count: int
     pending_phase: PendingPhase
     power_cut: bool
     priority: int
@@ -224,10 +228,10 @@ class Task(_message.Message):
     state: TaskState
     task_id: str
     usage: TaskUsage
-    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., array_index: _Optional[int] = ..., state: _Optional[_Union[TaskState, str]] = ..., pending_phase: _Optional[_Union[PendingPhase, str]] = ..., held: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., attempt_id: _Optional[str] = ..., attempt_count: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., details: _Optional[_Union[TaskDetails, _Mapping]] = ..., power_cut: bool = ..., awaits_node: bool = ..., array_value_preview: _Optional[str] = ..., reused_from: _Optional[str] = ...) -> None: ...
+    def __init__(self, job_id: _Optional[str] = ..., task_id: _Optional[str] = ..., array_index: _Optional[int] = ..., state: _Optional[_Union[TaskState, str]] = ..., pending_phase: _Optional[_Union[PendingPhase, str]] = ..., held: bool = ..., reason: _Optional[_Union[_common_pb2.FailureReason, str]] = ..., exit_code: _Optional[int] = ..., signal: _Optional[int] = ..., node: _Optional[str] = ..., rack: _Optional[str] = ..., attempt_id: _Optional[str] = ..., attempt_count: _Optional[int] = ..., priority: _Optional[int] = ..., resources: _Optional[_Union[_common_pb2.Resources, _Mapping]] = ..., labels: _Optional[_Mapping[str, str]] = ..., create_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., start_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., end_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., details: _Optional[_Union[TaskDetails, _Mapping]] = ..., power_cut: bool = ..., awaits_node: bool = ..., array_value_preview: _Optional[str] = ..., reused_from: _Optional[str] = ..., node_count: _Optional[int] = ...) -> None: ...
 
 class TaskDetails(_message.Message):
-    __slots__ = ["apart", "apart_by", "append_output", "array_value", "attempts", "begin_time", "cancelling_user", "checkpoint", "command", "commit_time", "constraints", "custom_resources", "dependencies", "driver", "env", "exclusive", "failure_hint", "gpus", "image", "inherited_priority", "inputs", "live_usage", "max_memory_bytes", "message", "mounts", "network", "outputs", "placement", "power_cut_message", "priority_source", "progress", "progress_message", "pull", "queue_time", "redacted", "rerun_message", "results", "secrets", "settings_only", "stderr_path", "stderr_tail", "stdout_path", "stdout_tail", "time_limit"]
+    __slots__ = ["apart", "apart_by", "append_output", "array_value", "attempts", "begin_time", "cancelling_user", "checkpoint", "command", "commit_time", "constraints", "custom_resources", "dependencies", "driver", "env", "exclusive", "failure_hint", "gpus", "image", "inherited_priority", "inputs", "live_usage", "max_memory_bytes", "members", "message", "mounts", "network", "outputs", "per_node", "placement", "power_cut_message", "priority_source", "progress", "progress_message", "pull", "queue_time", "redacted", "rerun_message", "results", "same_rack", "secrets", "settings_only", "stderr_path", "stderr_tail", "stdout_path", "stdout_tail", "time_limit"]
     class CustomResourcesEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -272,10 +276,12 @@ class TaskDetails(_message.Message):
     INPUTS_FIELD_NUMBER: _ClassVar[int]
     LIVE_USAGE_FIELD_NUMBER: _ClassVar[int]
     MAX_MEMORY_BYTES_FIELD_NUMBER: _ClassVar[int]
+    MEMBERS_FIELD_NUMBER: _ClassVar[int]
     MESSAGE_FIELD_NUMBER: _ClassVar[int]
     MOUNTS_FIELD_NUMBER: _ClassVar[int]
     NETWORK_FIELD_NUMBER: _ClassVar[int]
     OUTPUTS_FIELD_NUMBER: _ClassVar[int]
+    PER_NODE_FIELD_NUMBER: _ClassVar[int]
     PLACEMENT_FIELD_NUMBER: _ClassVar[int]
     POWER_CUT_MESSAGE_FIELD_NUMBER: _ClassVar[int]
     PRIORITY_SOURCE_FIELD_NUMBER: _ClassVar[int]
@@ -286,6 +292,7 @@ class TaskDetails(_message.Message):
     REDACTED_FIELD_NUMBER: _ClassVar[int]
     RERUN_MESSAGE_FIELD_NUMBER: _ClassVar[int]
     RESULTS_FIELD_NUMBER: _ClassVar[int]
+    SAME_RACK_FIELD_NUMBER: _ClassVar[int]
     SECRETS_FIELD_NUMBER: _ClassVar[int]
     SETTINGS_ONLY_FIELD_NUMBER: _ClassVar[int]
     STDERR_PATH_FIELD_NUMBER: _ClassVar[int]
@@ -316,10 +323,12 @@ class TaskDetails(_message.Message):
     inputs: _containers.RepeatedScalarFieldContainer[str]
     live_usage: LiveUsage
     max_memory_bytes: int
+    members: _containers.RepeatedCompositeFieldContainer[TaskMember]
     message: str
     mounts: _containers.RepeatedCompositeFieldContainer[_common_pb2.Mount]
     network: _common_pb2.NetworkMode
     outputs: _containers.RepeatedScalarFieldContainer[str]
+    per_node: int
     placement: _common_pb2.PlacementRule
     power_cut_message: str
     priority_source: str
@@ -330,6 +339,7 @@ class TaskDetails(_message.Message):
     redacted: bool
     rerun_message: str
     results: _containers.ScalarMap[str, str]
+    same_rack: bool
     secrets: _containers.RepeatedScalarFieldContainer[str]
     settings_only: bool
     stderr_path: str
@@ -337,7 +347,17 @@ class TaskDetails(_message.Message):
     stdout_path: str
     stdout_tail: bytes
     time_limit: _duration_pb2.Duration
-    def __init__(self, redacted: bool = ..., command: _Optional[_Iterable[str]] = ..., env: _Optional[_Mapping[str, str]] = ..., secrets: _Optional[_Iterable[str]] = ..., array_value: _Optional[str] = ..., results: _Optional[_Mapping[str, str]] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., dependencies: _Optional[_Iterable[str]] = ..., attempts: _Optional[_Iterable[_Union[Attempt, _Mapping]]] = ..., progress: _Optional[float] = ..., progress_message: _Optional[str] = ..., cancelling_user: _Optional[str] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., max_memory_bytes: _Optional[int] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., live_usage: _Optional[_Union[LiveUsage, _Mapping]] = ..., checkpoint: _Optional[_Union[CheckpointStatus, _Mapping]] = ..., power_cut_message: _Optional[str] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., mounts: _Optional[_Iterable[_Union[_common_pb2.Mount, _Mapping]]] = ..., network: _Optional[_Union[_common_pb2.NetworkMode, str]] = ..., pull: _Optional[_Union[_common_pb2.PullPolicy, str]] = ..., gpus: _Optional[float] = ..., settings_only: bool = ..., placement: _Optional[_Union[_common_pb2.PlacementRule, str]] = ..., exclusive: bool = ..., apart: _Optional[str] = ..., apart_by: _Optional[_Union[_job_pb2.FailureDomain, str]] = ..., append_output: bool = ..., priority_source: _Optional[str] = ..., inherited_priority: _Optional[int] = ..., commit_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., queue_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., failure_hint: _Optional[str] = ..., rerun_message: _Optional[str] = ...) -> None: ...
+    def __init__(self, redacted: bool = ..., command: _Optional[_Iterable[str]] = ..., env: _Optional[_Mapping[str, str]] = ..., secrets: _Optional[_Iterable[str]] = ..., array_value: _Optional[str] = ..., results: _Optional[_Mapping[str, str]] = ..., message: _Optional[str] = ..., stdout_tail: _Optional[bytes] = ..., stderr_tail: _Optional[bytes] = ..., dependencies: _Optional[_Iterable[str]] = ..., attempts: _Optional[_Iterable[_Union[Attempt, _Mapping]]] = ..., progress: _Optional[float] = ..., progress_message: _Optional[str] = ..., cancelling_user: _Optional[str] = ..., time_limit: _Optional[_Union[_duration_pb2.Duration, _Mapping]] = ..., begin_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., max_memory_bytes: _Optional[int] = ..., custom_resources: _Optional[_Mapping[str, int]] = ..., constraints: _Optional[_Iterable[_Union[_common_pb2.Constraint, _Mapping]]] = ..., inputs: _Optional[_Iterable[str]] = ..., outputs: _Optional[_Iterable[str]] = ..., stdout_path: _Optional[str] = ..., stderr_path: _Optional[str] = ..., live_usage: _Optional[_Union[LiveUsage, _Mapping]] = ..., checkpoint: _Optional[_Union[CheckpointStatus, _Mapping]] = ..., power_cut_message: _Optional[str] = ..., image: _Optional[str] = ..., driver: _Optional[str] = ..., mounts: _Optional[_Iterable[_Union[_common_pb2.Mount, _Mapping]]] = ..., network: _Optional[_Union[_common_pb2.NetworkMode, str]] = ..., pull: _Optional[_Union[_common_pb2.PullPolicy, str]] = ..., gpus: _Optional[float] = ..., settings_only: bool = ..., placement: _Optional[_Union[_common_pb2.PlacementRule, str]] = ..., exclusive: bool = ..., apart: _Optional[str] = ..., apart_by: _Optional[_Union[_job_pb2.FailureDomain, str]] = ..., append_output: bool = ..., priority_source: _Optional[str] = ..., inherited_priority: _Optional[int] = ..., commit_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., queue_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., failure_hint: _Optional[str] = ..., rerun_message: _Optional[str] = ..., same_rack: bool = ..., per_node: _Optional[int] = ..., members: _Optional[_Iterable[_Union[TaskMember, _Mapping]]] = ...) -> None: ...
+
+class TaskMember(_message.Message):
+    __slots__ = ["attempt", "live_usage", "usage"]
+    ATTEMPT_FIELD_NUMBER: _ClassVar[int]
+    LIVE_USAGE_FIELD_NUMBER: _ClassVar[int]
+    USAGE_FIELD_NUMBER: _ClassVar[int]
+    attempt: Attempt
+    live_usage: LiveUsage
+    usage: TaskUsage
+    def __init__(self, attempt: _Optional[_Union[Attempt, _Mapping]] = ..., usage: _Optional[_Union[TaskUsage, _Mapping]] = ..., live_usage: _Optional[_Union[LiveUsage, _Mapping]] = ...) -> None: ...
 
 class TaskUsage(_message.Message):
     __slots__ = ["cpu_time", "peak_memory_bytes", "read_bytes", "write_bytes"]

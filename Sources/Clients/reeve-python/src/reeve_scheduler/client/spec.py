@@ -78,6 +78,9 @@ class Settings(TypedDict, total=False):
         disk: The disk space to reserve and its limit (default: none).
         gpus: The number of GPUs, or a fraction of one, such as 0.25 (default: 0).
         resources: Custom resources, such as `{"licence": 2}`.
+        nodes: The number of nodes on which the task runs at once. Resources apply to each (default: 1).
+        per_node: The number of ranks on each node (default 0: the command runs once, on the first node).
+        same_rack: Whether all nodes must be in one rack (default: as few racks as possible).
         time_limit: The time limit of one attempt, such as "10m" (default: unlimited).
         warning: A signal before the time limit.
         grace_period: The time between SIGTERM and SIGKILL (default: 5s).
@@ -113,6 +116,9 @@ class Settings(TypedDict, total=False):
     disk: int | str | None
     gpus: float | None
     resources: Mapping[str, int] | None
+    nodes: int | None
+    per_node: int | None
+    same_rack: bool | None
     time_limit: Time | None
     warning: Signal | None
     grace_period: Time | None
@@ -433,6 +439,9 @@ _FIELDS: dict[str, tuple[str, Callable[[Any, str], Any]]] = {
     "disk": ("disk_bytes", quantity.size),
     "gpus": ("gpus", _same),
     "resources": ("custom_resources", _same),
+    "nodes": ("nodes", _same),
+    "per_node": ("per_node", _same),
+    "same_rack": ("same_rack", _same),
     "time_limit": ("time_limit", duration),
     "warning": ("warning", _signal),
     "grace_period": ("grace_period", duration),

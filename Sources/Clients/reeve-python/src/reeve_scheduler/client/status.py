@@ -54,6 +54,7 @@ class FailureReason(enum.StrEnum):
     NOT_NEEDED = "not-needed"
     PREEMPTED = "preempted"
     INTERRUPTED = "interrupted"
+    GANG_STOPPED = "gang-stopped"
     DATA_MISSING = "data-missing"
     DATA_UNAVAILABLE = "data-unavailable"
     IMAGE_MISSING = "image-missing"
@@ -156,6 +157,8 @@ class TaskDetails:
     """Why Reeve has repeated the completed task. Empty: it hasn't."""
     image: str = ""
     """The image of the task's container. Empty: none."""
+    nodes: tuple[str, ...] = ()
+    """The nodes of the latest attempt, by node rank. Empty: the task has one node, or is queued."""
 
 
 @dataclass(frozen=True, slots=True)
@@ -187,6 +190,8 @@ class TaskStatus:
     """The highest memory usage in bytes."""
     details: TaskDetails | None
     """Set by `Client.task`, and by other methods with `details=True`."""
+    node_count: int = 1
+    """The number of nodes. Each has `cpus` and `memory`, and `node` is the first."""
 
     @property
     def ended(self) -> bool:
@@ -302,6 +307,7 @@ def decode_task(task: task_pb2.Task) -> TaskStatus:
         cpu_time=usage.cpu_time.ToTimedelta(),
         peak_memory=usage.peak_memory_bytes,
         details=_decode_details(task.details) if has("details") else None,
+        node_count=task.node_count,
     )
 
 
@@ -317,6 +323,7 @@ def _decode_details(details: task_pb2.TaskDetails) -> TaskDetails:
         failure_hint=details.failure_hint,
         rerun_message=details.rerun_message,
         image=details.image,
+        nodes=tuple(member.attempt.node for member in details.members),
     )
 
 

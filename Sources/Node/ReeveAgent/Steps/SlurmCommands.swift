@@ -1,4 +1,6 @@
 import Glibc
+import ReeveModel
+import ReeveRuntime
 
 /// The command `srun` and the variables that describe the node, for scripts for Slurm.
 struct SlurmCommands: Sendable {
@@ -15,26 +17,31 @@ struct SlurmCommands: Sendable {
   init(in data: String, cpuMillis: Int64) {
     directory = data + "/slurm"
     let cpus = max(1, cpuMillis / 1_000)
-    let host = Self.hostName
+    let host = Address.machineName
     // `mpirun` compares these names with that of the machine, so the node's name in Reeve isn't enough.
     variables =
       ["SLURM_CPUS_ON_NODE=\(cpus)", "SLURM_JOB_CPUS_PER_NODE=\(cpus)"]
       + ["SLURMD_NODENAME", "SLURM_JOB_NODELIST", "SLURM_NODELIST"].map { "\($0)=\(host)" }
-    guard let programs = TaskEnvironment.programs else { return }
     mkdir(directory, 0o755)
     // Tasks may have another user, and this process any umask.
     chmod(directory, 0o755)
-    // `reeve` runs a step if it is started by this name. Tasks may use the old link until the new one exists.
+    // Tasks may use the old link until the new one exists.
     let link = "\(directory)/srun"
     unlink(link + ".new")
-    symlink("\(programs)/reeve", link + ".new")
+    symlink(StepServers.program, link + ".new")
     rename(link + ".new", link)
   }
 
-  private static var hostName: String {
-    var name = [CChar](repeating: 0, count: 65)
-    guard gethostname(&name, 64) == 0 else { return "localhost" }
-    return name.withUnsafeBufferPointer { $0.baseAddress.map { String(cString: $0) } ?? "localhost" }
+  /// The first substitute for job IDs. It is far above the numbers of real jobs.
+  private static let substituteIDMin: UInt64 = 1_000_000_000
+
+  /// Replaces a job ID that isn't a number, because JAX and Lightning compute a gang's port from it.
+  static func withNumericJobID(_ variables: [String], of task: TaskNumber) -> [String] {
+    let isNumeric = variables.contains {
+      $0.hasPrefix("\(mark)=") && UInt64($0.dropFirst(mark.count + 1)) != nil
+    }
+    let id = substituteIDMin + task.rawValue
+    return isNumeric ? variables : variables.overridden(by: ["\(mark)=\(id)", "SLURM_JOBID=\(id)"])
   }
 
   /// Puts `srun` before all other programs.
@@ -52,4 +59,8 @@ struct SlurmCommands: Sendable {
     }
     return variables
   }
+}
+
+extension TaskTemplate {
+  var isForSlurm: Bool { environment.contains { $0.name == SlurmCommands.mark } }
 }

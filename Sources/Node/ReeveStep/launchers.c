@@ -1,0 +1,170 @@
+#define _GNU_SOURCE
+#include "launchers.h"
+
+#include <sys/stat.h>
+
+#include "gang.h"
+#include "network.h"
+#include "step.h"
+
+#define MPI_LAUNCHERS "mpirun mpiexec mpirun.openmpi mpiexec.openmpi mpirun.mpich mpiexec.mpich mpiexec.hydra"
+
+/// Sets each of the variables, unless the user has.
+static void set_defaults(const char *names, const char *value) {
+  for (char **name = words_split(names, " ").items; *name != NULL; name++) setenv(*name, value, false);
+}
+
+// MARK: Preparing a member
+
+/// Reads a list such as `3,2(x2)`.
+static int slots_of(int rank) {
+  const char *part = getenv("SLURM_JOB_ID") == NULL ? "" : variable("SLURM_TASKS_PER_NODE", "");
+  for (int covered = 0; *part != 0; part += *part == ',') {
+    int slots = 1, repeats = 1;
+    sscanf(part, "%d(x%d)", &slots, &repeats);
+    if ((covered += repeats) > rank) return slots;
+    part += strcspn(part, ",");
+  }
+  return MAX(1, gang.members[rank].cpus);
+}
+
+static void describe_hosts(void) {
+  struct buffer hosts = {0}, open_mpi = {0}, hydra = {0};
+  int *slots = zeroed(gang.count, sizeof *slots);
+  for (int rank = 0; rank < gang.count; rank++) slots[first_on_host(rank)] += slots_of(rank);
+  for (int rank = 0; rank < gang.count; rank++) {
+    const char *host = gang.members[rank].host;
+    buffer_join(&hosts, ",", "%s", host);
+    if (slots[rank] == 0) continue;
+    buffer_join(&open_mpi, "", "%s slots=%d\n", host, slots[rank]);
+    buffer_join(&hydra, "", "%s:%d\n", host, slots[rank]);
+  }
+  write_file(gang_file("hosts"), open_mpi);
+  write_file(gang_file("hosts.hydra"), hydra);
+  setenv("REEVE_HOSTS", hosts.bytes, true);
+  setenv("REEVE_HOSTFILE", gang_file("hosts"), true);
+  if (getenv("SLURM_JOB_ID") == NULL) return;
+  setenv("SLURM_JOB_NODELIST", hosts.bytes, true);
+  setenv("SLURM_NODELIST", hosts.bytes, true);
+  setenv("SLURMD_NODENAME", gang.members[gang.rank].host, true);
+  setenv("SLURM_NODEID", formatted("%d", gang.rank), true);
+}
+
+/// Searches the PATH, but skips links to this program. NULL: not found.
+static char *find_other_program(const char *name) {
+  struct words directories = words_split(variable("PATH", ""), ":");
+  for (int index = 0; index < directories.count; index++) {
+    char *path = formatted("%s/%s", directories.items[index], name), target[PATH_MAX];
+    if (access(path, X_OK) == 0 && realpath(path, target) != NULL && !is_equal(target, own_program())) return path;
+  }
+  return NULL;
+}
+
+bool has_old_open_mpi(void) { return find_other_program("orted") != NULL; }
+
+static bool is_in_sandbox(void) {
+  char sandbox[PATH_MAX], current[PATH_MAX];
+  if (realpath(variable("REEVE_SANDBOX", ""), sandbox) == NULL || getcwd(current, sizeof current) == NULL) return false;
+  return has_prefix(formatted("%s/", current), formatted("%s/", sandbox));
+}
+
+static void link_programs(void) {
+  char *directory = gang_file("bin");
+  mkdir(directory, 0700);
+  for (char **name = words_split("srun reeve-rsh " MPI_LAUNCHERS, " ").items; *name != NULL; name++) {
+    char *path = formatted("%s/%s", directory, *name);
+    unlink(path);
+    if (is_mpi_launcher(*name) && (gang.count == 1 || !is_in_sandbox() || find_other_program(*name) == NULL)) continue;
+    if (symlink(own_program(), path) != 0) fail("cannot create %s: %m", path);
+  }
+  setenv("PATH", formatted("%s:%s", directory, variable("PATH", "/usr/local/bin:/usr/bin:/bin")), true);
+}
+
+/// Whether two hosts have the same address on some interface, such as docker0. Open MPI would use it, and hang.
+static bool has_ambiguous_address(void) {
+  for (int rank = 0; rank < gang.count; rank++) {
+    struct words addresses = words_split(gang.members[rank].all_addresses, " ");
+    for (int other = 0; other < rank; other++) {
+      if (is_equal(gang.members[other].address, gang.members[rank].address)) continue;
+      for (int index = 0; index < addresses.count; index++) {
+        if (is_listed(addresses.items[index], gang.members[other].all_addresses)) return true;
+      }
+    }
+  }
+  return false;
+}
+
+static void choose_interface(void) {
+  struct interfaces interfaces = network_interfaces(gang.members[gang.rank].address);
+  if (interfaces.name != NULL) set_defaults("GLOO_SOCKET_IFNAME REEVE_STEP_INTERFACE", interfaces.name);
+  if (interfaces.subnet == NULL || getenv("OMPI_MCA_btl_tcp_if_exclude") != NULL) return;
+  if (*interfaces.addresses == 0 || has_ambiguous_address()) set_defaults("OMPI_MCA_btl_tcp_if_include", interfaces.subnet);
+}
+
+void launchers_prepare(int torch_port) {
+  describe_hosts();
+  link_programs();
+  choose_interface();
+  set_defaults("OMPI_MCA_plm OMPI_MCA_ras PRTE_MCA_plm PRTE_MCA_ras", "^slurm");
+  set_defaults("OMPI_MCA_plm_rsh_agent PRTE_MCA_plm_ssh_agent HYDRA_LAUNCHER_EXEC I_MPI_HYDRA_BOOTSTRAP_EXEC", gang_file("bin/reeve-rsh"));
+  set_defaults("OMPI_MCA_orte_default_hostfile PRTE_MCA_prte_default_hostfile", gang_file("hosts"));
+  set_defaults("HYDRA_HOST_FILE I_MPI_HYDRA_HOST_FILE", gang_file("hosts.hydra"));
+  set_defaults("HYDRA_LAUNCHER I_MPI_HYDRA_BOOTSTRAP", "rsh");
+  set_defaults("HYDRA_RMK", "user");
+  // Hydra would give all ranks the GPUs and paths of the first node. reeve-rsh passes the other variables on.
+  set_defaults("HYDRA_ENV", "none");
+  if (number_variable("REEVE_STEP_PER_NODE", 0) == 0) return;
+  set_defaults("MASTER_ADDR PET_MASTER_ADDR", gang.members[0].address);
+  set_defaults("MASTER_PORT", formatted("%d", torch_port));
+  set_defaults("PET_MASTER_PORT", variable("MASTER_PORT", ""));
+  set_defaults("PET_NNODES", formatted("%d", gang.count));
+}
+
+// MARK: Running mpirun
+
+bool is_mpi_launcher(const char *program) { return is_listed(basename(program), MPI_LAUNCHERS); }
+
+noreturn void launchers_execute(char **command) {
+  bool is_launcher = is_mpi_launcher(command[0]);
+  const char *program = command[0];
+  if (is_launcher && strchr(program, '/') == NULL) program = find_other_program(program);
+  if (program == NULL) fail("the program %s isn't in the PATH; install MPI on all nodes", command[0]);
+  bool needs_directory = is_launcher && command[1] != NULL && is_in_sandbox();
+  for (char **word = command; *word != NULL; word++) needs_directory &= !is_listed(*word, "-wdir --wdir -wd --wd");
+  struct words words = {0};
+  words_add(&words, program);
+  if (needs_directory) {
+    // mpirun sends its own path to all nodes. reeve-rsh starts their daemons in the right directory.
+    words_add(&words, "-wdir");
+    words_add(&words, "/proc/self/cwd");
+  }
+  while (*++command != NULL) words_add(&words, *command);
+  execvp(program, words.items);
+  fail("cannot start %s: %m", program);
+}
+
+/// Launchers add options of ssh, such as `-x`.
+static char **skip_options(char **arguments) {
+  while (*arguments != NULL && **arguments == '-') arguments += is_listed(*arguments, "-o -l -p") && arguments[1] != NULL ? 2 : 1;
+  return arguments;
+}
+
+int remote_shell_main(char **arguments) {
+  char **host = skip_options(arguments), **words = *host == NULL ? host : skip_options(host + 1);
+  if (*words == NULL) fail("missing command; use `reeve-rsh HOST COMMAND`");
+  gang_load();
+  int rank = 0;
+  while (rank < gang.count && !is_equal(gang.members[rank].host, *host)) rank++;
+  for (int other = 0; other < gang.count && rank == gang.count; other++) {
+    if (member_has_name(other, *host)) rank = other;
+  }
+  if (rank == gang.count) fail("%s isn't a node of this task; use one of REEVE_HOSTS", *host);
+  struct step_options options = {.flags = STEP_IS_REMOTE_SHELL, .size = 1, .node_count = 1, .first_node = rank, .overlaps = true};
+  for (; arguments < words; arguments++) {
+    if (is_equal(*arguments, "-n")) options.input = "/dev/null";
+  }
+  struct buffer script = {0};
+  for (; *words != NULL; words++) buffer_join(&script, " ", "%s", *words);
+  options.command = (char *[]){"/bin/sh", "-c", script.bytes, NULL};
+  return exit_code_of(step_run(&options));
+}

@@ -1,0 +1,19 @@
+// Lets mpirun and torchrun find the nodes of the task without options.
+#pragma once
+
+#include "system.h"
+
+/// Writes the host files and links of this member, and sets its variables.
+void launchers_prepare(int torch_port);
+
+/// Whether the program is mpirun or mpiexec.
+bool is_mpi_launcher(const char *program);
+
+/// Whether the PATH has Open MPI 4 or older.
+bool has_old_open_mpi(void);
+
+/// Replaces this process by a command. In a sandbox, it tells mpirun to use the sandbox of each node.
+noreturn void launchers_execute(char **command);
+
+/// The program `reeve-rsh`.
+int remote_shell_main(char **arguments);

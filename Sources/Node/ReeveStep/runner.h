@@ -1,0 +1,34 @@
+// Runs the ranks of one step on one node, and connects them with the client.
+#pragma once
+
+#include "environment.h"
+#include "link.h"
+
+/// Call this in a new process.
+noreturn void runner_main(struct link *client);
+
+// MARK: Between the files of the runner
+
+enum { CHANNEL_INPUT, CHANNEL_OUTPUT, CHANNEL_ERROR, CHANNEL_PMI, CHANNEL_COUNT };
+
+struct rank {
+  int number;
+  struct words variables;
+  pid_t pid;                 // 0: it doesn't run
+  int files[CHANNEL_COUNT];  // -1: closed
+  size_t input_offset;
+};
+
+extern struct runner {
+  struct link *client, *pmix;
+  struct rank *ranks;
+  int rank_count, running_count, flags;
+  bool shares_input;  // all ranks get the input
+  pid_t pmix_pid;
+  char *pmix_directory;
+} runner;
+
+#define EACH_RANK(rank) for (struct rank *rank = runner.ranks; rank < runner.ranks + runner.rank_count; rank++)
+
+/// Reads the request of the client, and starts its ranks. Returns a message if that fails, or else NULL.
+const char *runner_start(void);

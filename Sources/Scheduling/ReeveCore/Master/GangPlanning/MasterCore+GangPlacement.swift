@@ -1,0 +1,107 @@
+import ReeveModel
+
+// Chooses the nodes of gangs that can start now.
+extension MasterCore {
+  /// Assigns the first gang of a request, or offers its nodes. If it doesn't fit, the request is blocked.
+  /// - Returns: whether it has fitted.
+  mutating func placeGang(
+    of request: AllocationRequest,
+    by preference: NodePreference? = nil,
+    in round: inout AllocationRound,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) -> Bool {
+    guard case (var search, let nodes)? = searchGangNodes(for: request, by: preference, in: &round) else {
+      blockGang(request, in: &round, at: now)
+      return false
+    }
+    if let key = request.name.key {
+      offerGang(on: nodes, for: key, in: &search, at: now.boot, into: &effects)
+    } else {
+      guard let task = takeGang(of: request) else { return true }
+      if gangPlan?.request.key == request.key {
+        allocator.gangs.launched.append(TaskAttempt(attempt: cluster.state.firstFreeAttempt, task: task))
+      }
+      for node in nodes { _ = charge(1, to: node, in: &search) }
+      assignGang(task, to: nodes.map { cluster.nodes.rooms[$0].number }, at: now, into: &effects)
+    }
+    round.shares.addUsage(cluster.shapes.amounts(of: request.shape), request.name.framework)
+    round.gangCount += 1
+    allocator.plan.trim(request.key, to: 0)
+    allocator.gangs.waiting[request.key] = nil
+    return true
+  }
+
+  /// Lets the allocator wait for all members of some gangs, if further gangs are queued.
+  mutating func pauseAllocation(forEndsOf tasks: [TaskNumber], at now: Instant) {
+    guard queue.ready.readyShapes.contains(where: cluster.shapes.isGang) else { return }
+    for task in tasks {
+      guard let gang = cluster.state.gangs[task], gang.ends.isEmpty else { continue }
+      allocator.gangs.pause.add(TaskAttempt(attempt: gang.first, task: task), at: now)
+    }
+  }
+
+  /// Keeps the nodes of a planned gang that a rack has returned, until its last member has ended.
+  ///
+  /// Otherwise later tasks would take them before the gang is back in the queue.
+  mutating func chargeReturnedGangs() {
+    guard !allocator.gangs.launched.isEmpty else { return }
+    allocator.gangs.launched = allocator.gangs.launched.filter {
+      cluster.state.current($0.task, $0.attempt)?.hasStarted == false
+    }
+    for task in allocator.gangs.launched.map(\.task) {
+      guard let gang = cluster.state.gangs[task], gang.ends.contains(where: \.isReturnedMember) else {
+        continue
+      }
+      let shape = cluster.shapes.number(of: cluster.state.shape(of: cluster.state.template(of: task)))
+      for member in gang.members where member.hasEnded && cluster.state.registry.has(member.node) {
+        let rack = cluster.state.registry[member.node].rack
+        guard let node = cluster.nodes.index(of: member.node, in: rack) else { continue }
+        let charge = NodeCharge(owner: .round, shape: shape, count: 1, node: node)
+        cluster.nodes.charge(charge, cluster.shapes.needs(of: shape), to: rack)
+      }
+    }
+  }
+
+  private mutating func takeGang(of request: AllocationRequest) -> TaskNumber? {
+    let (isReady, framework) = (
+      queue.readiness(as: request.shape, in: cluster).isReady, request.name.framework
+    )
+    if let run = request.run { return queue.ready.accept(run, count: 1, isReady: isReady).first }
+    let task = frameworks[framework].returned.takeTasks(1, of: request.shape, isReady: isReady).first
+    if let task { frameworks[framework].recordChangedTask(task) }
+    return task
+  }
+
+  /// The nodes for all members, by rank. `nil`: too few have room now.
+  private mutating func searchGangNodes(
+    for request: AllocationRequest,
+    by preference: NodePreference?,
+    in round: inout AllocationRound
+  ) -> (NodeSearch, nodes: [Int])? {
+    let shape = cluster.shapes[request.shape]
+    let fitting = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: .pack).map(\.index)
+    // A gang that doesn't fit passes no other request, so it must cause no reservations.
+    guard !cluster.nodes.domains(of: fitting, for: shape).isEmpty,
+      var search = searchNodes(for: request, by: preference, in: &round)
+    else { return nil }
+    let usable = search.rankedNodes.filter {
+      cluster.takesMembers($0) && room(on: $0, in: &search, &round) > 0
+    }
+    let dependable = usable.filter { cluster.nodes.isDependable($0) }
+    let preferred = dependable.filter { preference?.racks.contains(cluster.nodes.rows[$0].rack) ?? false }
+    for candidates in [preferred, dependable, usable] {
+      if let nodes = cluster.nodes.inFewestRacks(among: candidates, for: shape) { return (search, nodes) }
+    }
+    return nil
+  }
+}
+
+extension Cluster {
+  /// Whether a node wasn't drained, moved or removed since its last offer. A member can't use another one.
+  func takesMembers(_ node: Int) -> Bool {
+    let number = nodes.rooms[node].number
+    return state.registry.has(number) && state.registry[number].rack == nodes.rows[node].rack
+      && state.registry.drains[number] == nil
+  }
+}

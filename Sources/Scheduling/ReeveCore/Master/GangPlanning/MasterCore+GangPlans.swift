@@ -1,0 +1,183 @@
+package import ReeveModel
+
+// Plans the start of the first blocked gang, so that later tasks never delay it (EASY backfilling).
+//
+// The plan reserves one node per member, all for the same time. They are chosen again after each change.
+extension MasterCore {
+  /// The gang that has the plan. Its task is `nil` if it belongs to a framework, its start if that is unknown.
+  package var plannedGang: (task: TaskNumber?, start: Instant?, nodes: [NodeNumber])? {
+    gangPlan.map { plan in
+      let nodes = allocator.plan.nodes(of: plan.request.key).map { cluster.nodes.rooms[$0].number }
+      return (plan.request.run?.front.first, plan.start, nodes)
+    }
+  }
+
+  var gangPlan: GangPlan? {
+    allocator.gangs.plan.flatMap { allocator.plan.nodes(of: $0.request.key).isEmpty ? nil : $0 }
+  }
+
+  /// Notes that a gang was next and can't start. Gangs that suit too few nodes are ignored.
+  ///
+  /// Behind blocked tasks on one node, it only gets a plan when it is passed. Their backlogs need all nodes.
+  mutating func blockGang(_ request: AllocationRequest, in round: inout AllocationRound, at now: Now) {
+    guard !gangDomains(for: request).isEmpty else { return }
+    if mayPlan(request, in: round) {
+      let victimRules = [reclaimRule(for: request, in: round), priorityRule(for: request, at: round.now)]
+        .compactMap(\.self)
+      let isDue =
+        request.name.key == nil
+        || allocator.starvation.hasWaited(request.name, for: settings.reserveAfter, at: round.now)
+      if !victimRules.isEmpty || gangPlan?.request.key == request.key
+        || isDue && round.blocked.allSatisfy({ cluster.shapes.isGang($0.shape) })
+      {
+        if let run = request.run, round.hasUnreservedLane(before: run) {
+          reserveNodes(before: request, in: &round)
+        }
+        for rule in victimRules where mayPlan(request, in: round) {
+          preempt(forGang: request, by: rule, in: round, at: now)
+        }
+        planGang(request, in: &round)
+      }
+    }
+    round.block(request, reserved: [])
+  }
+
+  /// Gives a blocked gang the plan, unless another one comes first.
+  mutating func planGang(_ request: AllocationRequest, in round: inout AllocationRound) {
+    if mayPlan(request, in: round) { choosePlan(for: request, in: &round) }
+  }
+
+  private func mayPlan(_ request: AllocationRequest, in round: AllocationRound) -> Bool {
+    guard round.plannedAfter == nil else { return false }
+    guard let key = gangPlan?.request.key, let node = allocator.plan.nodes(of: key).first else { return true }
+    return !isBound(request, byReservationOn: node, round)
+  }
+
+  /// Chooses the nodes of the plan again if tasks have started since.
+  mutating func refreshGangPlan(in round: inout AllocationRound) {
+    guard let plannedAfter = round.plannedAfter, plannedAfter < round.placementCount, round.plansLeft > 0,
+      let plan = gangPlan, plan.isProvisional
+    else { return }
+    round.plansLeft -= 1
+    choosePlan(for: plan.request, in: &round)
+  }
+
+  /// The sets of nodes among which a gang can wait for all of its members.
+  mutating func gangDomains(for request: AllocationRequest) -> [[Int]] {
+    let nodes = cluster.suitableNodes(for: request.shape).members().filter { node in
+      let isPlanned = allocator.plan[node]?.request == request.key
+      return (isPlanned || cluster.nodes.isDependable(node) || cluster.nodes.rooms[node].isOpen)
+        && cluster.takesMembers(node) && (request.racks.isEmpty || cluster.isAllowed(node, for: request))
+    }
+    return cluster.nodes.domains(of: nodes, for: cluster.shapes[request.shape])
+  }
+
+  /// Whether a node's next free resources belong to a task that comes before a gang.
+  func isPromised(_ node: Int, before request: AllocationRequest, _ round: AllocationRound) -> Bool {
+    cluster.nodes.rows[node].offer.availability == .preempting
+      || isBound(request, byReservationOn: node, round) && allocator.plan[node]?.request != request.key
+  }
+
+  private mutating func choosePlan(for request: AllocationRequest, in round: inout AllocationRound) {
+    let count = cluster.shapes[request.shape].nodes
+    let reserved = Set(allocator.plan.nodes(of: request.key))
+    let choices = memberForecasts(for: request, in: &round).map { forecasts in
+      let earliest = forecasts.earliest(count, preferring: reserved)
+      let shortage = earliest.reduce(0.0) { $0 + $1.shortage }
+      let newCount = earliest.count { !reserved.contains($0.node) }
+      let start = earliest.last?.ready?.microseconds ?? .max
+      return (all: forecasts, earliest: earliest, order: (start, shortage, newCount))
+    }
+    guard let best = choices.min(by: { $0.order < $1.order }), let last = best.earliest.last else {
+      return reserve([], forGang: request, in: &round)
+    }
+    let timely = last.ready.map { start in best.all.filter { $0.ready.map { $0 <= start } ?? false } }
+    let nodes = busiest(count, of: (timely ?? best.earliest).map(\.node), for: request).filter {
+      !isPromised($0, before: request, round)
+    }
+    if let former = allocator.gangs.plan?.request, former.key != request.key {
+      reserve([], forGang: former, in: &round)
+    }
+    let unlimited = best.earliest.last { $0.endlessFrom != nil }
+    let plan = GangPlan(
+      request: request,
+      start: last.ready,
+      backfillEnd: unlimited == nil ? best.earliest.compactMap(\.ready).max() ?? round.now : nil,
+      last: unlimited ?? last,
+      isProvisional: nodes.count < count || timely?.count ?? 0 > count
+    )
+    reserve(nodes, forGang: request, in: &round)
+    if plan.start != allocator.gangs.plan?.start { for node in nodes { allocator.plan.windows[node] = nil } }
+    (allocator.gangs.plan, round.plannedAfter) = (plan, round.placementCount)
+    if let time = best.earliest.compactMap(\.endlessFrom).min() { allocator.scheduleRound(at: time) }
+  }
+
+  /// Chooses among nodes that are all ready in time. The free ones that are left over are in few racks.
+  private func busiest(_ count: Int, of nodes: [Int], for request: AllocationRequest) -> [Int] {
+    guard nodes.count > count else { return nodes }
+    let needs = cluster.shapes.needs(of: request.shape)
+    var freeCounts: [RackNumber: Int] = [:]
+    for node in nodes where cluster.nodes.rooms[node].fits(needs) {
+      freeCounts[cluster.nodes.rows[node].rack, default: 0] += 1
+    }
+    // A backlog can fill a node before its rack learns of a new reservation.
+    let mayMove = cluster.racks.rows.allSatisfy { $0.backlog.isEmpty }
+    let keys = nodes.map { node -> (Int, Double, Int, RackNumber) in
+      let (room, rack) = (cluster.nodes.rooms[node], cluster.nodes.rows[node].rack)
+      let isKept = !mayMove && allocator.plan[node]?.request == request.key
+      let shortage = room.claimed.exclusiveCount > 0 ? 1 : room.shortage(of: needs)
+      return (isKept ? 0 : 1, -shortage, freeCounts[rack] ?? 0, rack)
+    }
+    return nodes.indices.sorted { keys[$0] < keys[$1] }.prefix(count).map { nodes[$0] }
+  }
+
+  /// Replaces the reserved nodes of a gang.
+  private mutating func reserve(
+    _ nodes: [Int],
+    forGang request: AllocationRequest,
+    in round: inout AllocationRound
+  ) {
+    let kept = Set(nodes)
+    for node in allocator.plan.nodes(of: request.key) {
+      round.unbind(node)
+      if !kept.contains(node) { allocator.plan.release(node) }
+    }
+    for node in nodes {
+      if allocator.plan[node]?.request != request.key {
+        allocator.plan.reserve(node, ReservationPlan.ReservedNode(request: request.key))
+      }
+      allocator.plan[node]?.protectedRank = request.run?.cappedRank ?? 0
+      round.bind(node)
+    }
+  }
+
+  /// Number of tasks of a request that leave a planned node ready in time.
+  mutating func backfillCount(
+    of request: AllocationRequest,
+    on node: Int,
+    beside plan: GangPlan,
+    at now: Instant
+  ) -> Int {
+    if let limit = request.run?.limit, plan.backfillEnd.map({ now + limit <= $0 }) ?? true { return .max }
+    let revision = cluster.revision(of: node)
+    if allocator.plan.windows[node]?.revision != revision {
+      let needs = cluster.shapes.needs(of: plan.request.shape)
+      let window = memberTimeline(of: node, at: now).backfillWindow(for: needs, notBefore: plan.start)
+      allocator.plan.windows[node] = (window, revision)
+    }
+    return allocator.plan.windows[node]?.limits.spare.count(of: cluster.shapes.needs(of: request.shape)) ?? 0
+  }
+
+  /// Forgets the gangs that no longer wait, and the victims that have ended.
+  mutating func settleGangs(after round: AllocationRound) {
+    guard allocator.gangs.plan != nil || !allocator.gangs.waiting.isEmpty || !allocator.gangs.victims.isEmpty
+    else { return }
+    allocator.gangs.plan = gangPlan
+    allocator.gangs.victims = allocator.gangs.victims.filter {
+      cluster.state.current($0.key, $0.value) != nil
+    }
+    guard !round.isCutShort else { return }
+    let blocked = Set(round.blocked.map(\.key))
+    allocator.gangs.waiting = allocator.gangs.waiting.filter { blocked.contains($0.key) }
+  }
+}

@@ -1,0 +1,95 @@
+import ReeveModel
+
+// Explanations of gangs that wait for nodes, and of the tasks that wait because of them.
+extension MasterCore {
+  /// Explains why a queued gang doesn't start, although a member suits some node.
+  func explainGang(_ view: TaskView, tasksAhead: Int, _ racks: [Explanation.RackFunnel], at now: Now)
+    -> Explanation
+  {
+    let shape = view.shape
+    let need = "The task needs \(shape.nodesText), each with \(Self.text(view))."
+    if let (code, sentence) = missingNodes(for: shape, racks) {
+      return Explanation(task: view, code: code, sentence: "\(need) \(sentence)")
+    }
+    let rooms = cluster.state.registry.rackList.map { cluster.room(for: shape, on: $0) }
+    let freeCount = shape.usableCount(of: rooms.map(\.count))
+    var sentences = [need, "\(freeCount) \(freeCount == 1 ? "is" : "are") free."]
+    if freeCount < shape.nodes, rooms.joined().count >= shape.nodes {
+      sentences.append("Without --same-rack, enough nodes would be free.")
+    }
+    var explanation = Explanation(task: view, code: tasksAhead > 0 ? .priority : .resources, sentence: "")
+    if let plan = gangPlan, plan.request.run?.front.first == view.number {
+      let wait = plan.start.map { max(.zero, $0 - now.boot) }
+      explanation.plannedStart = wait.map {
+        WallTime(microseconds: now.machineWall.microseconds + $0.microseconds)
+      }
+      explanation.code = allocator.gangs.victims.isEmpty ? .gathering : .preempting
+      sentences.append(
+        explanation.code == .preempting
+          ? "Other tasks are being preempted for it." : sentence(about: plan, wait: wait)
+      )
+    } else if let obstacle = allocator.gangs.waiting.values.filter({ $0.task == view.number }).compactMap(
+      \.obstacle
+    ).first {
+      sentences.append(
+        "No nodes are reserved for it, because \(blockerText(obstacle)) has no time limit and may never end."
+      )
+    } else if freeCount >= shape.nodes,
+      let sentence = rooms.joined().lazy.compactMap({ self.reservationSentence(of: $0.node) }).first
+    {
+      explanation.code = .reserved
+      sentences.append(sentence)
+    } else if tasksAhead > 0 {
+      sentences.append("\(tasksAhead == 1 ? "1 task is" : "\(tasksAhead) tasks are") ahead in the queue.")
+    } else if let plan = gangPlan {
+      sentences.append("Nodes are reserved for \(ownerName(of: plan.request.key)) first.")
+    } else if freeCount >= shape.nodes {
+      explanation.code = .notYetConsidered
+    }
+    explanation.sentence = sentences.joined(separator: " ")
+    return explanation
+  }
+
+  /// Explains that too few suitable nodes are in service. `nil`: there are enough.
+  private func missingNodes(for shape: Shape, _ racks: [Explanation.RackFunnel]) -> (
+    Explanation.ReasonCode, String
+  )? {
+    let counts = racks.filter(\.isConnected).map(\.largeEnough)
+    let count = shape.usableCount(of: counts)
+    guard count < shape.nodes else { return nil }
+    func isEnough(with others: (Explanation.RackFunnel) -> Int) -> Bool {
+      shape.usableCount(of: racks.map { $0.largeEnough + others($0) }) >= shape.nodes
+    }
+    var sentence =
+      "Only \(count) \(count == 1 ? "is" : "are") in service." + suitableNodes(for: shape).outOfService
+    if counts.reduce(0, +) >= shape.nodes { sentence += " Without --same-rack, there would be enough." }
+    if isEnough(with: { _ in 0 }) { return (.noRack, sentence + " A rack scheduler is disconnected.") }
+    if isEnough(with: { $0.drained }) { return (.drained, sentence) }
+    if isEnough(with: { $0.drained + $0.unhealthy }) { return (.unhealthy, sentence) }
+    return (.tooLarge, sentence + " `reeve nodes` lists all nodes.")
+  }
+
+  private func sentence(about plan: GangPlan, wait: TimeSpan?) -> String {
+    guard let wait else {
+      return plan.last.blocker == nil
+        ? "Its start is unknown, because other tasks or offers get node \(name(of: plan.last.node)) first."
+        : "Its start is unknown, because \(blockerText(plan.last)) has no time limit."
+    }
+    // Whole seconds, rounded up.
+    let time = Quantity.text(.seconds((wait.microseconds + 999_999) / 1_000_000))
+    return "It starts \(wait > .zero ? "within \(time), " : "")when \(blockerText(plan.last)) has ended."
+  }
+
+  private func blockerText(_ forecast: MemberForecast) -> String {
+    "\(name(ofTask: forecast.blocker)) on node \(name(of: forecast.node))"
+  }
+
+  /// The task or framework whose plan includes a node. Empty: none.
+  func plannedOwner(of number: NodeNumber) -> String {
+    guard let key = allocator.gangs.plan?.request.key,
+      let node = cluster.nodes.index(of: number, in: cluster.state.registry[number].rack),
+      allocator.plan[node]?.request == key
+    else { return "" }
+    return key.lane == nil ? jobID(of: key.name.framework).text : ownerName(of: key)
+  }
+}

@@ -1,0 +1,78 @@
+import ReeveModel
+
+// Forecasts when nodes have room for the members of a blocked gang.
+extension MasterCore {
+  /// The forecasts for each set of nodes that has enough of them without an endless attempt in the way.
+  mutating func memberForecasts(for request: AllocationRequest, in round: inout AllocationRound)
+    -> [[MemberForecast]]
+  {
+    let (task, now) = (request.run?.front.first, round.now)
+    var gang = allocator.gangs.waiting.removeValue(forKey: request.key) ?? WaitingGang(task: task, since: now)
+    if gang.task != task { gang = WaitingGang(task: task, since: now) }
+    defer { allocator.gangs.waiting[request.key] = gang }
+    // Many gangs can be without a plan, so only the first ones are examined in each round.
+    if gang.obstacle != nil, round.forecastsLeft < AllocationRound.forecastsMax / 2,
+      now < gang.forecastsExpire
+    {
+      return []
+    }
+    if gang.forecastsExpire <= now {
+      (gang.forecasts, gang.forecastsExpire) = ([:], now + WaitingGang.forecastLifetime)
+    }
+    let needs = cluster.shapes.needs(of: request.shape)
+    var (domains, obstacle) = ([[MemberForecast]](), MemberForecast?.none)
+    for nodes in gangDomains(for: request) {
+      var forecasts: [MemberForecast] = []
+      for node in nodes {
+        var forecast = memberForecast(on: node, for: needs, of: &gang, at: now)
+        if let endless = forecast.endlessFrom, endless <= now {
+          obstacle = obstacle ?? forecast
+          continue
+        }
+        forecast.ready = forecast.ready.map { max($0, now) }
+        forecasts.append(
+          isPromised(node, before: request, round) ? MemberForecast(node: node, shortage: 1) : forecast
+        )
+      }
+      if forecasts.count >= cluster.shapes[request.shape].nodes { domains.append(forecasts) }
+    }
+    gang.obstacle = domains.isEmpty ? obstacle : nil
+    if domains.isEmpty, round.forecastsLeft >= AllocationRound.forecastsMax / 2 {
+      round.forecastsLeft -= min(gang.forecasts.count, AllocationRound.forecastsMax / 4)
+    }
+    return domains
+  }
+
+  private mutating func memberForecast(
+    on node: Int,
+    for needs: TaskNeeds,
+    of gang: inout WaitingGang,
+    at now: Instant
+  ) -> MemberForecast {
+    let revision = cluster.revision(of: node)
+    if let cached = gang.forecasts[node], cached.revision == revision { return cached.forecast }
+    let forecast = memberTimeline(of: node, at: now).forecast(
+      forMember: needs,
+      on: node,
+      waitingSince: gang.since
+    )
+    gang.forecasts[node] = (forecast, revision)
+    return forecast
+  }
+
+  /// The timeline of a node, in which the attempts that are being stopped end now.
+  mutating func memberTimeline(of node: Int, at now: Instant) -> ReleaseTimeline {
+    var occupants = cluster.occupants(of: node, at: now)
+    for index in occupants.indices where isStopping(occupants[index].name.task) {
+      (occupants[index].latestEnd, occupants[index].endlessFrom) = (now, nil)
+    }
+    return ReleaseTimeline(of: cluster.nodes.rooms[node], with: occupants, at: now)
+  }
+
+  /// Whether the attempt of a task has been told to stop, or is a gang whose members are ending.
+  func isStopping(_ task: TaskNumber) -> Bool {
+    guard let active = cluster.state.active[task] else { return false }
+    return active.killReason != .none || allocator.gangs.victims[task] == active.attempt
+      || cluster.state.gangs[task]?.ends.isEmpty == false
+  }
+}

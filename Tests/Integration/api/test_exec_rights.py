@@ -1,0 +1,25 @@
+"""Root enters the task of an ordinary user, and must get no more than that task has."""
+
+import pwd
+
+import pytest
+from support import BASE, Cluster, wait_for
+
+pytestmark = [pytest.mark.api, pytest.mark.isolated]
+FACTS = (
+    "grep -E '^(Uid|Gid|Groups|Cap|NoNewPrivs|Umask|Cpus_allowed)' /proc/self/status; cat /proc/self/cgroup /proc/self/limits;"
+    "readlink /proc/self/ns/*; ls /proc/self/fd /tmp /dev/shm; pwd; env | sort"
+)
+
+
+def test_a_guest_equals_its_task():
+    cluster, owner = Cluster(BASE, REEVE_DATA=BASE / "data"), pwd.getpwnam("daemon")
+    cluster.up("--cpus", "2", "--memory", "4GiB", "--min-free-disk", "0B", "--private-tmp")
+    as_owner = {"user": owner.pw_uid, "group": owner.pw_gid, "extra_groups": [], "umask": 0o027}
+    script = f"touch /tmp/own /dev/shm/own; {FACTS}; echo end; sleep 3000"
+    cluster.reeve("submit", "--id", "job", "--sandbox", "--memory", "64MiB", "--", "sh", "-c", script, **as_owner)
+    wait_for("the task", lambda: cluster.try_reeve("logs", "job").stdout.endswith("\nend\n"))
+    facts = cluster.reeve("exec", "job", "--", "sh", "-c", FACTS)
+    assert facts + "end\n" == cluster.reeve("logs", "job")
+    assert f"Uid:\t{owner.pw_uid}\t" in facts and "NoNewPrivs:\t1" in facts
+    assert cluster.try_reeve("exec", "job", "--", "true", user="bin").returncode == 5

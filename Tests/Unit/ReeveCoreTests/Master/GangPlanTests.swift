@@ -1,0 +1,181 @@
+import ReeveCore
+import ReeveModel
+import ReeveTestSupport
+import Testing
+
+@Suite("Master: the nodes and the planned start of gangs") struct GangPlanTests {
+  private var cluster = LivingCluster(racks: 2, nodes: 2, .cores(4))
+
+  private mutating func submit(
+    _ id: String,
+    count: Int = 1,
+    nodes: Int = 1,
+    cores: Int = 4,
+    for seconds: Int64 = 10,
+    hasLimit: Bool = true,
+    priority: Int32 = 0,
+    sameRack: Bool = false,
+    user: String = ""
+  ) {
+    var spec = JobSpec.of(count, id: id, cores: cores, priority: priority)
+    (spec.templates[0].nodes, spec.templates[0].sameRack, spec.user) = (nodes, sameRack, user)
+    spec.templates[0].timeLimit = hasLimit ? .seconds(seconds) : nil
+    cluster.start([spec], for: [.seconds(seconds)])
+  }
+
+  private func task(_ id: JobID) -> TaskNumber {
+    cluster.master.state.jobs[id].map { cluster.master.state.jobs[$0].task(0) } ?? TaskNumber(0)
+  }
+
+  private func racks(_ id: JobID) -> [Int] {
+    (cluster.master.state.gangs[task(id)]?.nodes ?? []).map { cluster.master.state.registry[$0].rack.index }
+  }
+
+  private func states(_ ids: JobID...) -> [TaskState?] {
+    ids.map { cluster.master.state.state(of: task($0)) }
+  }
+  private func sentence(_ id: JobID) -> String { cluster.explain(task(id))?.sentence ?? "" }
+
+  private mutating func starts(_ id: JobID, within seconds: Int64) -> Bool {
+    cluster.run(for: .seconds(seconds)) { [task = task(id)] in $0.master.state.state(of: task) == .running }
+    return states(id) == [.running]
+  }
+
+  private mutating func allowPreemption() {
+    cluster.order(.policy(PolicySetting(.priority, backfills: true, preempts: true)))
+  }
+
+  @Test(arguments: [[3, 3], [2, 2, 2], [1, 1, 1, 1], [1, 1, 1, 1, 3], [1, 1, 1, 1, 2, 2, 2]])
+  mutating func `a gang takes the fewest and then the smallest racks`(expected: [Int]) {
+    cluster = LivingCluster(racksOf: [4, 3, 2], .cores(4))
+    submit("g", nodes: expected.count, cores: 1)
+    #expect(racks("g") == expected)
+  }
+
+  @Test mutating func `only tasks that end in time or fit beside the gang pass it`() {
+    submit("a", nodes: 2, for: 20)
+    submit("g", nodes: 4, cores: 3)
+    #expect(
+      sentence("g").hasSuffix(#"2 are free. It starts within 20s, when a/t0 on node "n-2" has ended."#)
+    )
+    #expect(cluster.explain(task("g"))?.plannedStart != nil)
+    submit("long", cores: 2, for: 30)
+    #expect(sentence("long").contains("is reserved for g/t0, which comes first and needs 4 nodes."))
+    submit("short", nodes: 2, cores: 3)
+    submit("small", cores: 1, for: 99)
+    #expect(states("long", "short", "small") == [.queued, .running, .running])
+    #expect(starts("g", within: 20) == true)
+    #expect(cluster.master.plannedGang == nil)
+  }
+
+  @Test mutating func `a long task gets the spare node even after a short one has started`() {
+    submit("a", nodes: 2, for: 20)
+    submit("g", nodes: 3)
+    submit("short")
+    submit("long", count: 2, for: 99)
+    #expect(states("short", "long") == [.running, .running])
+    #expect(starts("g", within: 20) == true)
+  }
+
+  @Test mutating func `a gang in one rack waits for the best rack and leaves the other one`() {
+    for (index, seconds) in [1, 30, 1, 20].enumerated() { submit("a\(index)", for: Int64(seconds)) }
+    cluster.run(for: .seconds(2))
+    submit("g", nodes: 2, sameRack: true)
+    #expect(sentence("g").contains("1 is free. Without --same-rack, enough nodes would be free."))
+    submit("long", count: 2, for: 99)
+    #expect(states("long") == [.running])
+    #expect(starts("g", within: 20) == true)
+    #expect(racks("g") == [2, 2])
+  }
+
+  @Test(arguments: [true, false], ["", "other"])
+  mutating func `small tasks don't starve a gang`(backfills: Bool, user: String) {
+    cluster.order(.policy(PolicySetting(.priority, backfills: backfills)))
+    submit("a", cores: 1, for: 2, hasLimit: false)
+    submit("g", nodes: 4)
+    submit("later", count: 200, cores: 1, for: 3, hasLimit: false, user: user)
+    #expect(sentence("g").contains("Its start is unknown, because a/t0"))
+    #expect(starts("g", within: 3) == true)
+  }
+
+  @Test mutating func `a gang gets its nodes between the short tasks of another user`() {
+    var spec = JobSpec.of(5_000, id: "short")
+    spec.user = "other"
+    cluster.submit(spec, for: [.milliseconds(70), .milliseconds(110), .milliseconds(130)])
+    cluster.run(for: .seconds(1))
+    submit("g", nodes: 4)
+    #expect(starts("g", within: 1) == true)
+  }
+
+  @Test mutating func `an endless task doesn't let a gang block the cluster`() {
+    submit("service", for: 9_999, hasLimit: false)
+    submit("g", nodes: 4)
+    submit("limited", for: 99)
+    submit("later", hasLimit: false)
+    #expect(states("limited", "later") == [.running, .queued])
+    #expect(starts("later", within: 61) == true)
+    #expect(sentence("g").contains(#"service/t0 on node "n-1" has no time limit and may never end"#))
+  }
+
+  @Test mutating func `a gang outlasts long tasks without limits`() {
+    submit("a", for: 100, hasLimit: false)
+    submit("g", nodes: 4)
+    submit("later", count: 99, for: 150, hasLimit: false)
+    #expect(starts("g", within: 600) == true)
+  }
+
+  @Test mutating func `a more urgent gang takes the plan, and a cancel ends it`() {
+    submit("a")
+    submit("g", nodes: 4)
+    submit("equal", nodes: 4, user: "other")
+    #expect(cluster.master.plannedGang?.task == task("g"))
+    submit("urgent", nodes: 4, cores: 3, priority: 1)
+    #expect(cluster.master.plannedGang?.task == task("urgent"))
+    submit("long", for: 99)
+    cluster.order(.cancel, "g", "equal", "urgent")
+    #expect(cluster.master.plannedGang == nil && states("long") == [.running])
+  }
+
+  @Test mutating func `a gang reserves nothing while too few nodes are in service`() {
+    cluster.order(.drain(["n0-0"], within: nil))
+    submit("g", nodes: 4)
+    #expect(cluster.master.plannedGang == nil && cluster.explain(task("g"))?.code == .drained)
+  }
+
+  @Test mutating func `a gang preempts nothing unless all members then fit`() {
+    allowPreemption()
+    submit("high", priority: 9)
+    submit("low", count: 3, for: 99)
+    submit("g", nodes: 4, priority: 5)
+    cluster.run(for: .seconds(5))
+    #expect(cluster.master.state.retryStates.isEmpty)
+    #expect(starts("g", within: 6) == true)
+    #expect(cluster.master.state.retryStates.values.count { $0.preemptor == task("g") } == 3)
+  }
+
+  @Test mutating func `a victim that frees enough nodes spares the cheaper ones`() {
+    allowPreemption()
+    submit("wide", nodes: 3, for: 999, hasLimit: false)
+    submit("single", for: 999, hasLimit: false)
+    cluster.run(for: .seconds(70))
+    submit("g", nodes: 2, priority: 5)
+    #expect(states("g", "wide") == [.running, .queued])
+    #expect(Array(cluster.master.state.retryStates.keys) == [task("wide")])
+  }
+
+  @Test mutating func `a framework's gang isn't starved by the queue`() {
+    for seconds: Int64 in [2, 3] { submit("a\(seconds)", count: 100, cores: 1, for: seconds) }
+    cluster.join("f", wants: 1, of: .cores(4), nodes: 3, for: [.seconds(99)])
+    cluster.run(for: .seconds(6))
+    #expect(cluster.used("f").cpuMillis == 12_000)
+  }
+
+  @Test mutating func `a gang reclaims the guarantee of its role`() {
+    submit("a", count: 4, for: 999)
+    let half = Resources(cpuMillis: 8_000, memory: .max, disk: .max)
+    cluster.order(.role(RoleChange(name: "gold", guarantee: .amounts(half))))
+    cluster.join("f", "gold", wants: 2, of: .cores(4), nodes: 2, for: [.seconds(99)])
+    cluster.run(for: .seconds(15))
+    #expect(cluster.used("f").cpuMillis == 8_000 && cluster.master.state.retryStates.count == 2)
+  }
+}
