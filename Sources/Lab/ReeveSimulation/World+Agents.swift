@@ -54,7 +54,7 @@ extension World {
         node: NodeNumber(0),
         started: process.started
       ),
-      isMember: process.spawn.member != nil,
+      memberRank: process.spawn.member?.rank,
       resources: process.resources,
       memoryMax: process.spawn.template.memoryMax,
       units: isPlanted(.forgetsUnits) ? [] : process.spawn.units,
@@ -63,7 +63,7 @@ extension World {
       timeLimit: process.spawn.template.timeLimit,
       grace: process.spawn.template.grace,
       warning: process.spawn.template.warning,
-      checkpoint: process.spawn.template.checkpoint,
+      checkpoint: process.spawn.shared.checkpoint,
       kill: process.kill
     )
   }

@@ -52,7 +52,7 @@ extension ProcessExecutor {
       return end(of: process, tag, verdict)
     }
     // Reading the outputs may take long, and other attempts end meanwhile.
-    let queue = tag.checkpoint == nil ? FileThreads.newQueue() : live.checkpoints.stopped(attempt, tag)
+    let queue = tag.ownCheckpoint == nil ? FileThreads.newQueue() : live.checkpoints.stopped(attempt, tag)
     guard waitsForDriver else {
       queue.async { [self] in post([.ended(end(of: process, tag, verdict))]) }
       return nil
@@ -92,7 +92,7 @@ extension ProcessExecutor {
         )
       }
     }
-    if let rule = tag.checkpoint { keepState(of: process, tag, rule, &end) }
+    if let rule = tag.ownCheckpoint { keepState(of: process, tag, rule, &end) }
     if end.reason != .none {
       let hasOutput = process.stdoutBytes + process.stderrBytes > 0 || tag.outputFiles != .none
       let tails = hasOutput ? sandboxes.tails(of: attempt, tag) : ([], [])

@@ -176,7 +176,7 @@ final class ProcessExecutor: Executor {
   func answer(_ ticket: UInt64, _ result: Result<Resources, Refusal>) { live.resizing.answer(ticket, result) }
 
   func save(_ attempt: AttemptID) {
-    guard let tag = live.running[attempt], let rule = tag.checkpoint,
+    guard let tag = live.running[attempt], let rule = tag.ownCheckpoint,
       let queue = live.checkpoints.queue(of: attempt)
     else { return post([.checkpointMade(attempt)]) }
     queue.async { [self] in
@@ -266,7 +266,7 @@ final class ProcessExecutor: Executor {
       grace: template.grace,
       warning: template.warning,
       hasData: TaskData.concerns(template),
-      checkpoint: template.checkpoint,
+      checkpoint: spawn.shared.checkpoint,
       outputFiles: files.relative(to: directoryOnNode),
       name: spawn.keptAs
     )

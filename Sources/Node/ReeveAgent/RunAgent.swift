@@ -321,7 +321,7 @@ private struct Recovered {
             node: tag.node,
             started: WallTime(microseconds: Int64(clamping: process.startedMicros))
           ),
-          isMember: tag.memberRank != nil,
+          memberRank: tag.memberRank,
           resources: tag.resources,
           memoryMax: tag.memoryMax,
           units: tag.units,

@@ -58,7 +58,7 @@ final class WriteSyncer: Sendable {
     let doubtedAttempts = Set(first.doubtedResults)
     return ends.map { end in
       guard doubtedAttempts.contains(AttemptID(end.attempt)), end.reason != ProcessEnd.shutdown,
-        end.reason == 0 ? end.exit == .code(0) : AttemptMetadata(bytes: end.tag)?.checkpoint != nil
+        end.reason == 0 ? end.exit == .code(0) : AttemptMetadata(bytes: end.tag)?.ownCheckpoint != nil
       else { return end }
       var end = end
       end.reason = ProcessEnd.unknown

@@ -349,3 +349,8 @@ final class TaskCheckpoints: Sendable {
     rows.withLock { $0[attempt]?.status.problem = problem }
   }
 }
+
+extension AttemptMetadata {
+  /// The rule by which this node saves the state. In a gang, only the first member does.
+  var ownCheckpoint: CheckpointRule? { memberRank ?? 0 == 0 ? checkpoint : nil }
+}

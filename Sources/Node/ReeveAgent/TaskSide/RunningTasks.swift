@@ -66,7 +66,7 @@ struct RunningTasks: Sendable {
       store,
       copiedTo: copies,
       directory: options.data,
-      running: running.filter { $0.value.checkpoint != nil },
+      running: running.filter { $0.value.ownCheckpoint != nil },
       signal: { supervisor.signal($0.rawValue, UInt8(clamping: $1)) },
       log: log
     )

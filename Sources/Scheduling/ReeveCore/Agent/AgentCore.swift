@@ -63,9 +63,7 @@ package struct AgentCore: Core {
     for recovered in running {
       attempts.recover(recovered, at: now)
       if let imageUse = recovered.image { files.images.pin(imageUse, for: recovered.start.attempt) }
-      if let rule = recovered.checkpoint, recovered.kill == .none {
-        checkpoints.start(recovered.start.attempt, rule, at: now.boot)
-      }
+      if recovered.kill == .none { scheduleCheckpoints(of: recovered.start.attempt, at: now.boot) }
     }
   }
 
@@ -293,14 +291,12 @@ extension AgentCore {
         timeLimit: sharedTemplate.template.timeLimit,
         grace: sharedTemplate.template.grace,
         warning: sharedTemplate.template.warning,
-        checkpoint: sharedTemplate.template.checkpoint,
+        checkpoint: sharedTemplate.checkpoint,
         started: now.wall
       ),
       asking: sharedTemplate.template.placement
     )
-    if spawn.member != nil {
-      attempts.markMember(spawn.attempt, following: sharedTemplate.firstMemberCheckpoint)
-    }
+    if let member = spawn.member { attempts.markMember(spawn.attempt, rank: member.rank) }
     if !spawn.units.isEmpty, let device = attempts.units.sharedGPU(of: spawn.attempt) {
       outbox.enqueue(SharedGPUGrant(attempt: spawn.attempt, device: device))
     }
@@ -357,11 +353,14 @@ extension AgentCore {
 
 // Events of the supervisor.
 extension AgentCore {
+  private mutating func scheduleCheckpoints(of attempt: AttemptID, at now: Instant) {
+    guard let rule = attempts[attempt]?.checkpoint else { return }
+    checkpoints.start(attempt, rule, isSavedElsewhere: attempts[attempt]?.isSavedElsewhere == true, at: now)
+  }
+
   private mutating func recordStart(_ attempt: AttemptID, _ wall: WallTime, at now: Instant) {
     guard let task = attempts.start(attempt, wall, at: now) else { return }
-    if let rule = attempts[attempt]?.checkpoint {
-      checkpoints.start(attempt, rule, isSavedElsewhere: attempts[attempt]?.isSavedElsewhere == true, at: now)
-    }
+    scheduleCheckpoints(of: attempt, at: now)
     let start = TaskStart(attempt: attempt, task: task, node: identity.node ?? NodeNumber(0), started: wall)
     outbox.start(start, at: now)
   }

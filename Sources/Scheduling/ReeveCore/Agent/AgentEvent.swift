@@ -172,8 +172,8 @@ package final class SharedTemplate: Hashable, Sendable {
   /// The owner of the job.
   package let user: String
   package let template: TaskTemplate
-  /// The rule of a gang's first member. Only the templates of the other members have it.
-  let firstMemberCheckpoint: CheckpointRule?
+  /// The task's rule. The templates of a gang's further members lack it, because the first one saves the state.
+  package let checkpoint: CheckpointRule?
 
   package init(
     _ template: TaskTemplate,
@@ -182,7 +182,7 @@ package final class SharedTemplate: Hashable, Sendable {
     user: String = "",
     firstMemberCheckpoint: CheckpointRule? = nil
   ) {
-    self.firstMemberCheckpoint = firstMemberCheckpoint
+    checkpoint = firstMemberCheckpoint ?? template.checkpoint
     self.user = user
     self.template = template
     self.job = job

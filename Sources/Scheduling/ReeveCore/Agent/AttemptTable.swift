@@ -138,13 +138,14 @@ package struct AttemptTable: Sendable {
       timeLimit: recovered.timeLimit,
       grace: recovered.grace,
       warning: recovered.warning,
+      checkpoint: recovered.checkpoint,
       started: recovered.start.started
     )
     row.isStarted = true
     row.kill = recovered.kill
-    row.isMember = recovered.isMember
     (row.isExclusive, row.antiAffinity) = (recovered.isExclusive, recovered.antiAffinity)
     hold(recovered.start.attempt, row)
+    if let rank = recovered.memberRank { markMember(recovered.start.attempt, rank: rank) }
     units.recover(recovered.units, of: recovered.start.attempt)
     let elapsed = max(0, now.wall.microseconds - recovered.start.started.microseconds)
     scheduleTimeLimit(
@@ -163,12 +164,9 @@ package struct AttemptTable: Sendable {
     return task
   }
 
-  /// Marks the member of a gang. `checkpoint`: the rule of the first member, if this is another one.
-  mutating func markMember(_ attempt: AttemptID, following checkpoint: CheckpointRule?) {
+  mutating func markMember(_ attempt: AttemptID, rank: Int) {
     rows[attempt]?.isMember = true
-    guard let checkpoint else { return }
-    rows[attempt]?.checkpoint = checkpoint
-    rows[attempt]?.isSavedElsewhere = true
+    rows[attempt]?.isSavedElsewhere = rank > 0
   }
 
   /// Changes the resources of an attempt.

@@ -19,12 +19,12 @@ package struct RecoveredAttempt: Hashable, Sendable {
   package var kill: FailureReason
   /// `nil`: the attempt has no driver.
   package var image: ImageUse?
-  /// Whether the attempt belongs to a gang.
-  package var isMember: Bool
+  /// The rank of the node in its gang. `nil`: the task has one node.
+  package var memberRank: Int?
 
   package init(
     start: TaskStart,
-    isMember: Bool = false,
+    memberRank: Int? = nil,
     resources: Resources,
     memoryMax: Int64? = nil,
     units: [CustomResourceAmount] = [],
@@ -38,7 +38,7 @@ package struct RecoveredAttempt: Hashable, Sendable {
     image: ImageUse? = nil
   ) {
     self.start = start
-    self.isMember = isMember
+    self.memberRank = memberRank
     self.resources = resources
     self.memoryMax = memoryMax
     self.units = units

@@ -38,6 +38,18 @@ import Testing
     #expect(story.effects == [.kill(2, isSaved ? .gangStopped : .preempted, grace: .seconds(2))])
   }
 
+  @Test mutating func `a member still waits for the checkpoint after a restart of its agent`() {
+    let member = RecoveredAttempt(
+      start: AttemptID(2).start(on: 7),
+      memberRank: 1,
+      resources: .cores(1),
+      checkpoint: CheckpointRule(directory: "state", interval: .seconds(1))
+    )
+    story = AgentStory.welcomed(running: [member])
+    story.at(2_000, kill(2, .preempted))
+    #expect(story.effects == [])
+  }
+
   @Test mutating func `a member can't resize itself`() {
     run(1)
     let change = ResourceChange(cpuMillis: .to(2_000))
