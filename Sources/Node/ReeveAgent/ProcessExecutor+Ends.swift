@@ -72,7 +72,9 @@ extension ProcessExecutor {
   private func end(of process: ProcessEnd, _ tag: AttemptMetadata, _ verdict: DriverVerdict?) -> TaskEnd {
     let attempt = AttemptID(process.attempt)
     var end = TaskEnd(process, tag: tag)
-    if tag.hasStepServer { steps.explain(&end, isMember: tag.memberRank != nil) }
+    if tag.hasStepServer, verdict?.hasOwnReason != true {
+      steps.explain(&end, isMember: tag.memberRank != nil)
+    }
     verdict?.explain(&end)
     if end.reason == .driverFailed, let verdict { drivers.monitor.checkSoon(verdict.imageUse.driver) }
     let mustFreeDisk = disk.review(&end, of: process, tag)

@@ -28,6 +28,7 @@ extension ProcessExecutor {
             if !lostNames.isEmpty { post([.dataLost(lostNames)]) }
           }
           if let request = try prepare(spawn, on: node, secrets: secrets.variables, contact: contact) {
+            if let member = spawn.member, member.rank > 0 { watchStart(of: spawn.attempt) }
             return fillSandbox(of: spawn, on: node, for: request)
           }
           restoring.withLock { $0[spawn.attempt] = nil }
@@ -42,6 +43,14 @@ extension ProcessExecutor {
       }
     }
     return true
+  }
+
+  private func watchStart(of attempt: AttemptID) {
+    steps.watchStart(of: attempt) { [self] in
+      guard let tag = live.running[attempt] else { return false }
+      // The master grants a login only after all members have started.
+      return (try? await options.membership.login(of: attempt, tag)) != nil
+    }
   }
 
   /// Unpacks uploaded files and the checkpoint of an earlier attempt, and then starts the new one.

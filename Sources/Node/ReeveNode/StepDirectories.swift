@@ -31,6 +31,18 @@ package struct StepDirectories: Sendable {
     return directory
   }
 
+  /// Whether the step server has found all other members.
+  package func hasJoined(_ attempt: AttemptID) -> Bool {
+    var status = stat()
+    return lstat("\(path)/\(attempt)/members", &status) == 0
+  }
+
+  /// Tells the step server that all other members have started.
+  package func markStarted(_ attempt: AttemptID) {
+    let file = Files.open("all-started", in: "\(path)/\(attempt)", O_WRONLY | O_CREAT | O_EXCL, mode: 0o600)
+    if file >= 0 { close(file) }
+  }
+
   /// The line `REASON MESSAGE` of a step server. `nil`: it has reported no failure.
   package func failure(of attempt: AttemptID) -> String? {
     let file = Files.open("failure", in: "\(path)/\(attempt)", O_RDONLY)

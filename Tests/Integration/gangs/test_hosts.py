@@ -122,8 +122,9 @@ def test_a_partition_between_members_requeues_the_task(cluster, launcher):
     assert output(cluster, job) == RESUMED
 
 
-def test_members_behind_a_firewall_name_the_address(cluster):
-    with partition(cluster.nodes, cluster.nodes):
-        cluster.user.try_reeve("run", "--id=closed", "--sandbox", *OPTIONS, IMPATIENT, "--", "true")
-    task = show(cluster, "closed")
+@pytest.mark.parametrize("job, action", [("drop", "drop"), ("reject", "meta l4proto tcp reject with tcp reset")])
+def test_members_behind_a_firewall_name_the_address(cluster, job, action):
+    with partition(cluster.nodes, cluster.nodes, action=action):
+        cluster.user.try_reeve("run", f"--id={job}", "--sandbox", *OPTIONS, IMPATIENT, "--", "true")
+    task = show(cluster, job)
     assert task["reason"] == "could-not-start" and any(node.ip in task["message"] for node in cluster.nodes)

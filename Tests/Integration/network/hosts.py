@@ -87,11 +87,11 @@ def add_rules(rules, hook="filter hook forward"):
 
 
 @contextlib.contextmanager
-def partition(hosts, others=None, direction="both", match=""):
+def partition(hosts, others=None, direction="both", match="", action="drop"):
     """Drops packets between `hosts` and `others` (default: all). `direction` is `in`, `out` or `both`, seen from `hosts`."""
     near, far = (", ".join(host.subnet for host in side) if side else "10.0.0.0/8" for side in (hosts, others))
     paths = {"out": [(near, far)], "in": [(far, near)], "both": [(near, far), (far, near)]}[direction]
-    table = add_rules("; ".join(f"ip saddr {{ {source} }} ip daddr {{ {target} }} {match} drop" for source, target in paths))
+    table = add_rules("; ".join(f"ip saddr {{ {source} }} ip daddr {{ {target} }} {match} {action}" for source, target in paths))
     try:
         yield
     finally:

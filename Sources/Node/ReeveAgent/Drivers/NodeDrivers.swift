@@ -95,6 +95,9 @@ struct DriverVerdict: Sendable {
     .imageMissing, .driverFailed, .couldNotStart, .outOfMemory, .outOfDisk, .exitUnknown, .exitCode,
   ]
 
+  /// Whether the driver knows more than the exit code, such as a lack of memory that has killed the step server.
+  var hasOwnReason: Bool { report?.hasPrefix(FailureReason.exitCode.code) == false }
+
   /// Replaces the exit code of the driver's program by the reason that the driver has given.
   func explain(_ end: inout TaskEnd) {
     guard end.reason == .exitCode || end.reason == .signal else { return }

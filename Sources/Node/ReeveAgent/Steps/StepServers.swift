@@ -10,6 +10,7 @@ import Synchronization
 final class StepServers: Sendable {
   static let program = "\(TaskEnvironment.programs ?? ".")/reeve-step"
   private static let pmixProgram = "\(TaskEnvironment.programs ?? ".")/reeve-pmix"
+  private static let startCheckInterval = Duration.seconds(5)
 
   private let directories: StepDirectories
   /// The attempts with a directory. It stays until the result is stored, because a restarted agent reads it again.
@@ -86,6 +87,17 @@ final class StepServers: Sendable {
     }
   }
 
+  /// Tells a waiting member when all have started. It can't tell a rejecting firewall from a slow first member.
+  func watchStart(of attempt: AttemptID, isRunning: @escaping @Sendable () async -> Bool) {
+    Task(executorPreference: FileThreads.shared) { [self] in
+      repeat {
+        try? await Task.sleep(for: Self.startCheckInterval)
+        guard attempts.withLock({ $0.contains(attempt) }), !directories.hasJoined(attempt) else { return }
+      } while await !isRunning()
+      directories.markStarted(attempt)
+    }
+  }
+
   /// Replaces the exit code of a step server by the reason that it has given.
   ///
   /// The task can forge the report. It gains no endless retries, because losses of nodes are limited.
@@ -106,7 +118,8 @@ final class StepServers: Sendable {
   }
 
   func forget(_ forgotten: [AttemptID]) {
-    let removed = attempts.withLock { known in known.isEmpty ? [] : forgotten.compactMap { known.remove($0) }
+    let removed = attempts.withLock { known in
+      known.isEmpty ? [] : forgotten.compactMap { known.remove($0) }
     }
     guard !removed.isEmpty else { return }
     FileThreads.newQueue().async { [directories] in for attempt in removed { directories.remove(attempt) } }

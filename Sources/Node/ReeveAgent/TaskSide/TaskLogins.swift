@@ -12,7 +12,7 @@ struct TaskLogins: Sendable {
   let callers: TaskCallers
 
   /// The master may have to wait five seconds for the report of the task's start.
-  private static let timeout = Duration.seconds(10)
+  fileprivate static let timeout = Duration.seconds(10)
 
   static func path(in directory: String) -> String { "\(directory)/\(LoginSocket.name)" }
 
@@ -47,18 +47,24 @@ struct TaskLogins: Sendable {
         hint: "unset REEVE_LOGIN_SOCKET"
       )
     }
+    return try await membership.login(of: attempt, metadata)
+  }
+}
+
+extension AgentMembership {
+  /// Requests a login for the owner of an attempt. The master first waits some seconds for the task to run.
+  func login(of attempt: AttemptID, _ metadata: AttemptMetadata) async throws -> ClusterLogin {
     var request = Reeve_V1_LoginTaskRequest()
     request.job = metadata.job.text
     request.task = String(metadata.name.drop { $0 != "/" }.dropFirst())
     request.attempt = attempt.rawValue
     var options = callOptions
-    options.timeout = Self.timeout
-    let reply = try await membership.masters.withChannel(credentials: membership.credentials) {
-      [request, options] in
+    options.timeout = TaskLogins.timeout
+    let reply = try await masters.withChannel(credentials: credentials) { [request, options] in
       try await Reeve_V1_Directory.Client(wrapping: $0).loginTask(request, options: options)
     }
     var login = try ClusterLogin(parsing: reply.login, from: "the master")
-    login.addresses = membership.masters.addresses
+    login.addresses = masters.addresses
     return login
   }
 }
