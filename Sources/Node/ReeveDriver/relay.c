@@ -75,7 +75,7 @@ static void signal_descendants(struct relayed_signal relayed, pid_t command) {
   for (int i = 0; i < guest_count; i++) tree_deselect(&tree, guests[i].pid, 0);
   if (relayed.purpose == PURPOSE_STOP) has_wrapped_handler |= tree_has_wrapped_handler(&tree, command);
   if (relayed.purpose == PURPOSE_WARNING) tree_warn(&tree, relayed.number);
-  else tree_signal_groups(&tree, relayed.number, 0);
+  else if (relayed.purpose != PURPOSE_STOP || !process_delegate_stop(command)) tree_signal_groups(&tree, relayed.number, 0);
 }
 
 bool relay_serve(int channel, pid_t command, bool (*confine)(void), int *status) {

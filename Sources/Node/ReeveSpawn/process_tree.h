@@ -14,8 +14,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/// The purpose of a signal. The supervisor attaches it to signals for reeve-driver, with sigqueue(3).
+/// The purpose of a signal. The supervisor attaches it to signals for reeve-driver and reeve-step, with sigqueue(3).
 enum signal_purpose { PURPOSE_NONE, PURPOSE_STOP, PURPOSE_WARNING };
+
+// The names of the step server's processes. The second one is that of a member, once it passes signals on.
+#define STEP_NAME "reeve-step"
+#define STEP_MEMBER_NAME "reeve-step-main"
 
 /// The reaction of a process to a signal.
 enum reaction {
@@ -133,6 +137,14 @@ static inline void tree_signal_groups(struct process_tree *tree, int number, pid
   }
 }
 
+/// Leaves a stop to a step server, which knows whether another member has caused SIGTERM already.
+/// False: the process isn't a step server.
+static inline bool process_delegate_stop(pid_t pid) {
+  char name[32];
+  process_read(pid, "comm", name, sizeof name);
+  return strcmp(name, STEP_MEMBER_NAME "\n") == 0 && sigqueue(pid, SIGTERM, (union sigval){.sival_int = PURPOSE_STOP}) == 0;
+}
+
 static inline bool status_has_signals(const char *status, const char *label, uint64_t signals) {
   const char *line = strstr(status, label);
   return line != NULL && (strtoull(line + strlen(label), NULL, 16) & signals) == signals;
@@ -140,6 +152,7 @@ static inline bool status_has_signals(const char *status, const char *label, uin
 
 /// Whether the process takes a signal with sigwait(3) or signalfd(2), instead of a handler.
 static inline bool process_awaits(pid_t pid, const char *status, int number) {
+  if (strstr(status, "Name:\t" STEP_MEMBER_NAME "\n") == status) return true;
   char place[64];
   process_read(pid, "wchan", place, sizeof place);
   // During sigwait, the kernel shows the awaited signals as unblocked.
@@ -170,7 +183,7 @@ static inline bool tree_has_wrapped_handler(const struct process_tree *tree, pid
     char name[32];
     process_read(process->pid, "comm", name, sizeof name);
     // The processes of the step server only pass the signal on.
-    if (strcmp(name, "reeve-step\n") == 0) continue;
+    if (strncmp(name, STEP_NAME, strlen(STEP_NAME)) == 0) continue;
     enum reaction reaction = process_reaction(process->pid, SIGTERM);
     if (reaction != REACTION_NONE && reaction != REACTION_UNKNOWN) return true;
   }

@@ -111,6 +111,7 @@ void environment_adopt(struct words variables, int origin) {
   struct words local = all_variables();
   clearenv();
   for (int index = 0; index < variables.count; index++) putenv(translate_paths(variables.items[index], origin));
+  unsetenv("REEVE_CHECKPOINT");
   // The interface differs between hosts, unless the user has chosen it.
   bool has_default_interface = is_equal(variable("GLOO_SOCKET_IFNAME", "none"), variable("REEVE_STEP_INTERFACE", ""));
   if (has_default_interface) unsetenv("GLOO_SOCKET_IFNAME");

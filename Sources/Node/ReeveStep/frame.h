@@ -17,8 +17,8 @@ enum frame_type {
   // Between the first member and each other one.
   FRAME_MEMBERS,  // the port for PyTorch; all descriptions
   FRAME_WARN,     // signal
-  FRAME_STOP,
-  FRAME_END,  // The command has ended. The other member confirms with the same frame.
+  FRAME_STOP,     // A runner sends it to its client, too.
+  FRAME_END,      // The command has ended. The other member confirms with the same frame.
 
   // From a client to a runner.
   FRAME_COMMAND,    // step flags; directory and words

@@ -55,7 +55,7 @@ static char *find_other_program(const char *name) {
   struct words directories = words_split(variable("PATH", ""), ":");
   for (int index = 0; index < directories.count; index++) {
     char *path = formatted("%s/%s", directories.items[index], name), target[PATH_MAX];
-    if (access(path, X_OK) == 0 && realpath(path, target) != NULL && !is_equal(target, own_program())) return path;
+    if (access(path, X_OK) == 0 && realpath(path, target) != NULL && !is_equal(basename(target), STEP_NAME)) return path;
   }
   return NULL;
 }
@@ -68,13 +68,23 @@ static bool is_in_sandbox(void) {
   return has_prefix(formatted("%s/", current), formatted("%s/", sandbox));
 }
 
+/// A script may put MPI before the links in the PATH, as with `module load`. Bash prefers a function to both.
+static void define_launcher(const char *name) {
+  if (symlink(own_program(), gang_file(name)) != 0) fail("cannot create %s: %m", gang_file(name));
+  setenv(formatted("BASH_FUNC_%s%%%%", name), formatted("() {  \"$REEVE_STEP_DIRECTORY/%s\" \"$@\"\n}", name), false);
+}
+
 static void link_programs(void) {
   char *directory = gang_file("bin");
   mkdir(directory, 0700);
   for (char **name = words_split("srun reeve-rsh " MPI_LAUNCHERS, " ").items; *name != NULL; name++) {
     char *path = formatted("%s/%s", directory, *name);
-    unlink(path);
-    if (is_mpi_launcher(*name) && (gang.count == 1 || !is_in_sandbox() || find_other_program(*name) == NULL)) continue;
+    if (is_mpi_launcher(*name) && (gang.count == 1 || !is_in_sandbox())) continue;
+    if (is_mpi_launcher(*name) && find_other_program(*name) == NULL) {
+      // A function is the second choice, because `kill $!` doesn't reach its program.
+      if (strchr(*name, '.') == NULL) define_launcher(*name);
+      continue;
+    }
     if (symlink(own_program(), path) != 0) fail("cannot create %s: %m", path);
   }
   setenv("PATH", formatted("%s:%s", directory, variable("PATH", "/usr/local/bin:/usr/bin:/bin")), true);
@@ -124,21 +134,28 @@ void launchers_prepare(int torch_port) {
 
 bool is_mpi_launcher(const char *program) { return is_listed(basename(program), MPI_LAUNCHERS); }
 
+/// Whether this is a call of mpirun that would send the path of this sandbox to all nodes.
+static bool lacks_directory(char **command) {
+  for (char **word = command; *word != NULL; word++) {
+    if (is_listed(*word, "-wdir --wdir -wd --wd") || has_prefix(*word, "--wdir=")) return false;
+  }
+  return is_mpi_launcher(command[0]) && command[1] != NULL && is_in_sandbox();
+}
+
 noreturn void launchers_execute(char **command) {
   bool is_launcher = is_mpi_launcher(command[0]);
   const char *program = command[0];
   if (is_launcher && strchr(program, '/') == NULL) program = find_other_program(program);
   if (program == NULL) fail("the program %s isn't in the PATH; install MPI on all nodes", command[0]);
-  bool needs_directory = is_launcher && command[1] != NULL && is_in_sandbox();
-  for (char **word = command; *word != NULL; word++) needs_directory &= !is_listed(*word, "-wdir --wdir -wd --wd");
+  bool needs_directory = lacks_directory(command);
   struct words words = {0};
-  words_add(&words, program);
-  if (needs_directory) {
-    // mpirun sends its own path to all nodes. reeve-rsh starts their daemons in the right directory.
+  for (char **word = command; *word != NULL; word++) {
+    words_add(&words, word == command ? program : *word);
+    if (!needs_directory || (word != command && !is_equal(*word, ":"))) continue;
+    // reeve-rsh starts the daemon of each node in the right directory.
     words_add(&words, "-wdir");
     words_add(&words, "/proc/self/cwd");
   }
-  while (*++command != NULL) words_add(&words, *command);
   execvp(program, words.items);
   fail("cannot start %s: %m", program);
 }
@@ -147,6 +164,16 @@ noreturn void launchers_execute(char **command) {
 static char **skip_options(char **arguments) {
   while (*arguments != NULL && **arguments == '-') arguments += is_listed(*arguments, "-o -l -p") && arguments[1] != NULL ? 2 : 1;
   return arguments;
+}
+
+/// Warns once if mpirun has bypassed `launchers_execute`. Open MPI would silently use the home directory.
+static void check_caller(int rank) {
+  if (is_equal(gang.members[rank].paths[PATH_SANDBOX], gang.members[gang.rank].paths[PATH_SANDBOX])) return;
+  const char *path = formatted("/proc/%d/cmdline", getppid());
+  if (access(path, R_OK) != 0) return;
+  struct buffer line = read_file(path);
+  if (line.length == 0 || !lacks_directory(words_unpack(line.bytes, line.length).items) || mkdir(gang_file("warned"), 0700) != 0) return;
+  print_warning("the sandbox has another path on %s; use `mpirun -wdir /proc/self/cwd`", gang.members[rank].host);
 }
 
 int remote_shell_main(char **arguments) {
@@ -159,6 +186,7 @@ int remote_shell_main(char **arguments) {
     if (member_has_name(other, *host)) rank = other;
   }
   if (rank == gang.count) fail("%s isn't a node of this task; use one of REEVE_HOSTS", *host);
+  check_caller(rank);
   struct step_options options = {.flags = STEP_IS_REMOTE_SHELL, .size = 1, .node_count = 1, .first_node = rank, .overlaps = true};
   for (; arguments < words; arguments++) {
     if (is_equal(*arguments, "-n")) options.input = "/dev/null";

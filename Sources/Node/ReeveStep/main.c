@@ -12,7 +12,7 @@ int main(int count, char **arguments) {
     if (fcntl(stream, F_GETFD) < 0 && open("/dev/null", O_RDWR) < 0) return 2;
   }
   // The supervisor knows by this name that the process only passes signals on.
-  prctl(PR_SET_NAME, "reeve-step");
+  prctl(PR_SET_NAME, STEP_NAME);
   char *name = arguments[0] = basename(arguments[0]);
   if (is_equal(name, "srun")) {
     failure = (struct failure_style){.program = name, .exit_code = 1};

@@ -5,6 +5,7 @@
 #include "launchers.h"
 #include "listener.h"
 #include "network.h"
+#include "probes.h"
 #include "rendezvous.h"
 #include "runner.h"
 #include "step.h"
@@ -13,17 +14,19 @@
 #define LINGER_MS 5000
 // Several agents may warn of the same event.
 #define WARNING_GAP_MS 1000
-// A cancel reaches all agents at once, and many programs take a second SIGTERM as an order to give up.
+// Many programs give up at a second SIGTERM. The driver of a site may signal all processes itself, and gets this time for it.
 #define STOP_DELAY_MS 500
+#define KILLED_MESSAGE "the process reeve-step was killed; check the node's log, and that the task doesn't kill it"
 
 static struct {
   pid_t command, sentinel;  // 0: ended
   int status, sentinel_socket;
   bool is_stopping, is_stopped_by_agent, has_sent_end;
+  bool has_signalled;  // the descendants have got the SIGTERM of the stop
   bool *has_ended;  // by rank: FRAME_END has arrived
   int lost_rank;    // the first peer that was stopped or lost. -1: none
   int64_t deadline, next_warning[NSIG];
-  int64_t stop_time;  // for a stop that only a peer has reported
+  int64_t stop_time;  // when the descendants get SIGTERM
 } state = {.lost_rank = -1, .deadline = NEVER, .stop_time = NEVER};
 
 #define EACH_PEER(rank) for (int rank = peers[0] == NULL; rank < gang.count && peers[rank] != NULL; rank++)
@@ -36,7 +39,7 @@ static void broadcast(enum frame_type type, int number, int origin) {
 
 // MARK: Children
 
-/// SIGTERM can be a warning or a stop. Only a stop reaches this child, because it handles no signal.
+/// A plain SIGTERM can be a warning or a stop. Only a stop reaches this child, because it handles no signal.
 static void start_sentinel(void) {
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends) != 0) fail("cannot open a socket: %m");
@@ -102,8 +105,11 @@ static void spread_stop(int origin) {
 static void handle_signals(int signals) {
   for (struct signalfd_siginfo received; read(signals, &received, sizeof received) > 0;) {
     int number = (int)received.ssi_signo;
-    if (number == SIGTERM && !is_sentinel_alive()) {
+    bool is_delegated = received.ssi_code == SI_QUEUE && received.ssi_int == PURPOSE_STOP;
+    if (number == SIGTERM && (is_delegated || !is_sentinel_alive())) {
       state.is_stopped_by_agent = true;
+      state.has_signalled |= !is_delegated;
+      state.stop_time = 0;
       spread_stop(gang.rank);
     } else if (number != SIGCHLD && number != SIGPIPE) {
       spread_warning(number, gang.rank);
@@ -138,6 +144,18 @@ static void handle_peer(int rank) {
 
 // MARK: Ending
 
+static noreturn void end_in_order(int status) {
+  char note[sizeof REASON_LOST] = "";
+  int file = open(failure.file, O_RDONLY | O_NONBLOCK);
+  if (read(file, note, sizeof note - 1) > 0 && is_equal(note, REASON_LOST)) unlink(failure.file);
+  end_like(status);
+}
+
+static noreturn void end_for_loss(int rank) {
+  descendants_signal(SIGKILL);
+  fail_for_lost_member(rank);
+}
+
 static void send_end(void) {
   if (!state.has_sent_end) broadcast(FRAME_END, 0, gang.rank);
   state.has_sent_end = true;
@@ -154,7 +172,7 @@ static void end_first_if_done(void) {
   EACH_PEER(rank) {
     if (!state.has_ended[rank] && peers[rank]->socket >= 0) return;
   }
-  end_like(state.status);
+  end_in_order(state.status);
 }
 
 static void end_other_if_done(void) {
@@ -165,7 +183,7 @@ static void end_other_if_done(void) {
   }
   if (!state.is_stopped_by_agent && now_ms() < state.deadline) return;
   link_flush(peers[0], now_ms() + LINGER_MS);
-  if (state.is_stopped_by_agent || state.lost_rank < 0) _exit(0);
+  if (state.is_stopped_by_agent || state.lost_rank < 0) end_in_order(0);
 }
 
 /// reeve-relay reads this file, so that srun and mpirun also work in `reeve exec`. Secrets stay out of it.
@@ -183,6 +201,8 @@ noreturn void member_main(char **command) {
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   raise_file_limit();
   gang_create(number_variable("REEVE_NODE_RANK", 0), number_variable("REEVE_NODE_COUNT", 1));
+  // A killed member can't report, and its death would look like that of the command.
+  if (gang.count > 1) note_for_agent(REASON_LOST, KILLED_MESSAGE);
   struct words inherited = all_variables();
   launchers_prepare(rendezvous());
   store_new_variables(inherited);
@@ -190,24 +210,27 @@ noreturn void member_main(char **command) {
   start_sentinel();
   int signals = signals_open();
   if (gang.rank == 0) start_command(command);
+  prctl(PR_SET_NAME, STEP_MEMBER_NAME);
   for (;;) {
     handle_signals(signals);
     EACH_PEER(rank) handle_peer(rank);
     listener_serve(start_runner);
-    if (state.is_stopped_by_agent) state.deadline = state.stop_time = NEVER;
+    if (state.is_stopped_by_agent) state.deadline = NEVER;
     if (now_ms() >= state.stop_time) {
       state.stop_time = NEVER;
-      descendants_signal(SIGTERM);
+      if (!state.has_signalled) descendants_signal(SIGTERM);
+      state.has_signalled = true;
     }
     if (gang.rank == 0) end_first_if_done();
     else end_other_if_done();
-    if (state.lost_rank >= 0 && now_ms() >= state.deadline) {
-      descendants_signal(SIGKILL);
-      fail_for_lost_member(state.lost_rank);
-    }
+    if (state.lost_rank >= 0 && now_ms() >= state.deadline) end_for_loss(state.lost_rank);
+    bool is_ending = state.is_stopping || state.has_sent_end || state.lost_rank >= 0;
+    int unreachable = is_ending ? -1 : probes_advance();
+    if (unreachable >= 0) end_for_loss(unreachable);
     watch(signals, POLLIN);
     listener_watch();
     EACH_PEER(rank) link_watch(peers[rank]);
-    await_events(MIN(state.stop_time, state.lost_rank >= 0 || state.has_sent_end ? state.deadline : NEVER));
+    int64_t deadline = state.lost_rank >= 0 || state.has_sent_end ? state.deadline : NEVER;
+    await_events(is_ending ? MIN(state.stop_time, deadline) : probes_watch());
   }
 }

@@ -52,13 +52,23 @@ int network_listen(const char *address, int port) {
   return result == 0 && listen(socket, SOMAXCONN) == 0 ? socket : discard(socket, errno);
 }
 
-int network_connect(const char *address, int port, int64_t deadline) {
+int network_begin_connect(const char *address, int port) {
   union endpoint endpoint = endpoint_of(address, port);
-  int socket = open_socket(endpoint), error = ETIMEDOUT;
-  if (connect(socket, &endpoint.any, sizeof endpoint) != 0 && errno != EINPROGRESS) return discard(socket, errno);
+  int socket = open_socket(endpoint);
+  return connect(socket, &endpoint.any, sizeof endpoint) == 0 || errno == EINPROGRESS ? socket : discard(socket, errno);
+}
+
+int network_error_of(int socket) {
+  int error;
+  return getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof error}) == 0 ? error : errno;
+}
+
+int network_connect(const char *address, int port, int64_t deadline) {
+  int socket = network_begin_connect(address, port);
+  if (socket < 0) return -1;
   watch(socket, POLLOUT);
   await_events(deadline);
-  if (is_ready(socket)) getsockopt(socket, SOL_SOCKET, SO_ERROR, &error, &(socklen_t){sizeof error});
+  int error = is_ready(socket) ? network_error_of(socket) : ETIMEDOUT;
   return error == 0 ? socket : discard(socket, error);
 }
 

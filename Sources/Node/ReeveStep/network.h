@@ -9,6 +9,10 @@ int64_t network_timeout_ms(void);
 /// These return -1 and set `errno` if they fail. Port 0 is any free one.
 int network_listen(const char *address, int port);
 int network_connect(const char *address, int port, int64_t deadline);
+int network_begin_connect(const char *address, int port);
+
+/// The result of `network_begin_connect`, once the socket is writable. 0: it is connected.
+int network_error_of(int socket);
 
 int network_port_of(int socket);
 

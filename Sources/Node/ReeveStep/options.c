@@ -13,14 +13,14 @@
   "n,ntasks= N,nodes= ntasks-per-node= tasks-per-node= c,cpus-per-task= w,nodelist= x,exclude= r,relative= "     \
   "m,distribution= G,gpus= gpus-per-node= gpus-per-task= gres= gpu-bind= cpu-bind= cpu_bind= mpi= i,input= "     \
   "o,output= e,error= open-mode= l,label u,unbuffered D,chdir= export= K,kill-on-bad-exit? W,wait= overlap "     \
-  "O,overcommit s,oversubscribe external-launcher multi-prog V,version h,help usage "
+  "t,time= O,overcommit s,oversubscribe external-launcher multi-prog V,version h,help usage "
 // These describe the job, which has started already, or ask for the usual behaviour.
 #define NEEDLESS_OPTIONS                                                                                         \
   "A,account= p,partition= q,qos= J,job-name= jobid= comment= C,constraint= M,clusters= L,licenses= wckey= "     \
   "reservation= mail-type= mail-user= mem= mem-per-cpu= mem-per-gpu= tmp= mincpus= switches= contiguous exact "  \
   "exclusive? whole spread-job use-min-nodes propagate? Q,quiet v,verbose X,disable-status quit-on-interrupt "
 #define IGNORED_OPTIONS                                                                                          \
-  "t,time= time-min= hint= mem-bind= mem_bind= accel-bind= cpu-freq= gpu-freq= cpus-per-gpu= gres-flags= "       \
+  "time-min= hint= mem-bind= mem_bind= accel-bind= cpu-freq= gpu-freq= cpus-per-gpu= gres-flags= "               \
   "threads-per-core= cores-per-socket= sockets-per-node= ntasks-per-core= ntasks-per-socket= ntasks-per-gpu= "   \
   "B,extra-node-info= S,core-spec= T,threads= network= profile= acctg-freq= signal= slurmd-debug= resv-ports? "  \
   "nice? I,immediate? k,no-kill? E,preserve-env pty x11?"
@@ -89,6 +89,22 @@ static void read_input(struct step_options *options, const char *value) {
   else if (!is_equal(value, "all")) options->input = value;
 }
 
+/// Reads `MINUTES[:SECONDS]`, `HOURS:MINUTES:SECONDS` or `DAYS-HOURS[:MINUTES[:SECONDS]]`. 0: no limit.
+static int64_t seconds_from(const char *value) {
+  static const int units[] = {86400, 3600, 60, 1};
+  if (strcasecmp(value, "unlimited") == 0 || strcasecmp(value, "infinite") == 0 || is_equal(value, "-1")) return 0;
+  int unit = strchr(value, '-') != NULL ? 0 : strchr(value, ':') != strrchr(value, ':') ? 1 : 2;
+  int64_t seconds = 0;
+  for (char *rest = (char *)value; unit < COUNT_OF(units) && isdigit((unsigned char)*rest); unit++) {
+    int64_t number = strtol(rest, &rest, 10);
+    if (number > NUMBER_MAX) break;
+    seconds += number * units[unit];
+    if (*rest == 0) return seconds;
+    if (*rest++ != (unit == 0 ? '-' : ':')) break;
+  }
+  fail("--time=%s is invalid; use minutes, HOURS:MINUTES:SECONDS or DAYS-HOURS", value);
+}
+
 static void apply(struct step_options *options, const char *name, const char *value) {
   if (is_equal(name, "ntasks")) options->size = number_from(1, name, value);
   if (is_equal(name, "nodes")) read_nodes(options, value);
@@ -115,6 +131,7 @@ static void apply(struct step_options *options, const char *name, const char *va
   if (is_equal(name, "chdir")) options->directory = value;
   if (is_equal(name, "export")) options->exports = value;
   if (is_equal(name, "kill-on-bad-exit")) options->ends_together = !is_equal(value, "0");
+  if (is_equal(name, "time")) options->time_seconds = seconds_from(value);
   if (is_equal(name, "wait")) options->wait_seconds = number_from(0, name, value);
   if (is_listed(name, "overlap overcommit oversubscribe external-launcher")) options->overlaps = true;
   if (is_equal(name, "multi-prog")) fail("--multi-prog isn't supported; use a script that chooses the program by SLURM_PROCID");
@@ -158,5 +175,8 @@ struct step_options options_read(int count, char **arguments) {
   }
   options.command = arguments + optind;
   if (optind == count) fail("missing command; write it after the options, such as `srun -n 4 ./simulate`");
+  for (char **word = options.command + 1; *word != NULL; word++) {
+    if (is_equal(*word, ":")) fail("\":\" between commands isn't supported; use a script that chooses the program by SLURM_PROCID");
+  }
   return options;
 }

@@ -14,6 +14,7 @@ struct step_options {
   const char *directory, *exports;
   const char *input, *output, *error;
   int input_rank;
+  int64_t time_seconds;
   int wait_seconds;    // the time that ranks may outlive the first one to end
   bool is_whole_task;  // the step of --per-node
   bool is_cyclic, shares_gpus, overlaps, ends_together, has_labels, appends, is_unbuffered;

@@ -102,6 +102,7 @@ static int gather_members(void) {
 // MARK: The other members
 
 static struct link *connect_to_first(void) {
+  const char *started = gang_file("all-started");
   int64_t start = now_ms(), answered = start;
   for (int choice = 0;; choice = (choice + 1) % PORT_CHOICES) {
     int socket = network_connect(first_address(), link_port_choice(choice), now_ms() + HANDSHAKE_MS);
@@ -111,9 +112,9 @@ static struct link *connect_to_first(void) {
       if (link_establish(link, now_ms() + HANDSHAKE_MS)) return link;
       link_free(link);
     }
-    // A host that refuses is reachable. Its member may still fetch an image.
+    // Until the first member has started, its host refuses like a firewall.
     int64_t now = now_ms();
-    if (error == ECONNREFUSED) answered = now;
+    if (error == ECONNREFUSED && access(started, F_OK) != 0) answered = now;
     if (now - answered >= network_timeout_ms() || (now - start) / 1000 >= wait_seconds()) {
       fail("cannot reach the first node of the task at %s port %d: %s; " FIREWALL_HINT, first_address(), link_port_choice(0),
            strerror(error));

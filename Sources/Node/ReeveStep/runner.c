@@ -4,20 +4,15 @@
 #include <ftw.h>
 #include <sys/ioctl.h>
 
+#include "input.h"
+
 // Ranks wait if the client is this far behind.
 #define UNSENT_BYTES_MAX (256 << 10)
-// Input waits if a rank is this far behind. Often only one rank reads it.
-#define INPUT_BYTES_MAX (16 << 20)
 #define CHUNK_BYTES 65536
 // A filter such as `tee` may outlive its rank by this time.
 #define FLUSH_MS 2000
 
 struct runner runner;
-
-static struct {
-  struct buffer bytes;
-  bool has_ended, is_requested;
-} input;
 
 /// Whether the task has got SIGTERM. Programs may then outlive their wrapper scripts and the client.
 static bool is_stopping;
@@ -42,31 +37,6 @@ static void drain_rank(struct rank *rank) {
   }
 }
 
-static void feed_input(void) {
-  size_t slowest = input.bytes.length;
-  int readers = 0;
-  EACH_RANK(rank) {
-    int *file = &rank->files[CHANNEL_INPUT];
-    if (*file >= 0 && rank->input_offset < input.bytes.length) {
-      ssize_t count = write(*file, input.bytes.bytes + rank->input_offset, input.bytes.length - rank->input_offset);
-      if (count > 0) rank->input_offset += count;
-      else if (errno != EAGAIN) close_file(file);
-    }
-    if (input.has_ended && rank->input_offset == input.bytes.length) close_file(file);
-    if (*file >= 0) slowest = MIN(slowest, rank->input_offset);
-    readers += *file >= 0;
-  }
-  size_t backlog = input.bytes.length - slowest;
-  if (slowest >= backlog) {
-    buffer_drop(&input.bytes, slowest);
-    EACH_RANK(rank) rank->input_offset -= MIN(slowest, rank->input_offset);
-  }
-  if (input.is_requested || input.has_ended) return;
-  if (runner.shares_input ? backlog >= INPUT_BYTES_MAX : backlog > 0 || readers == 0) return;
-  input.is_requested = true;
-  link_send(runner.client, FRAME_INPUT, 0, NULL, 0);
-}
-
 static void forward_pmix(void) {
   if (runner.pmix == NULL) return;
   link_receive(runner.pmix);
@@ -77,11 +47,7 @@ static void forward_pmix(void) {
 
 static void handle_frame(struct frame frame) {
   if (frame.type == FRAME_FENCE && runner.pmix != NULL) link_send(runner.pmix, FRAME_FENCE, 0, frame.bytes, frame.length);
-  if (frame.type == FRAME_INPUT) {
-    buffer_add(&input.bytes, frame.bytes, frame.length);
-    input.has_ended = frame.length == 0;
-    input.is_requested = false;
-  }
+  if (frame.type == FRAME_INPUT) input_add(frame);
   EACH_RANK(rank) {
     if (frame.type == FRAME_SIGNAL && rank->pid > 0) kill(-rank->pid, frame.number);
     if (frame.type != FRAME_PMI || (frame.number != ALL_RANKS && frame.number != rank->number)) continue;
@@ -91,10 +57,20 @@ static void handle_frame(struct frame frame) {
   }
 }
 
+static void read_signals(int signals) {
+  for (struct signalfd_siginfo received; read(signals, &received, sizeof received) > 0;) {
+    if (received.ssi_signo != SIGTERM) continue;
+    is_stopping = true;
+    if (is_sent_by_reeve(&received)) link_send(runner.client, FRAME_STOP, 0, NULL, 0);
+  }
+}
+
 static void handle_signals(int signals) {
-  for (struct signalfd_siginfo received; read(signals, &received, sizeof received) > 0;) is_stopping |= received.ssi_signo == SIGTERM;
+  read_signals(signals);
   int status;
   for (pid_t pid; (pid = waitpid(-1, &status, WNOHANG)) > 0;) {
+    // The client must know of a stop before the exit. Otherwise it would send the other ranks a second SIGTERM.
+    read_signals(signals);
     EACH_RANK(rank) {
       if (rank->pid != pid) continue;
       rank->pid = 0;
@@ -117,12 +93,11 @@ static bool has_open_output(void) {
 
 static void exchange(int signals, int64_t deadline) {
   for (struct frame frame; link_next(runner.client, &frame);) handle_frame(frame);
-  feed_input();
+  input_feed();
   watch(signals, POLLIN);
   link_watch(runner.client);
   if (runner.pmix != NULL) link_watch(runner.pmix);
   EACH_RANK(rank) {
-    if (rank->input_offset < input.bytes.length) watch(rank->files[CHANNEL_INPUT], POLLOUT);
     if (runner.client->unsent.length >= UNSENT_BYTES_MAX) continue;
     for (int channel = CHANNEL_OUTPUT; channel < CHANNEL_COUNT; channel++) watch(rank->files[channel], POLLIN);
   }
@@ -156,6 +131,7 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
 }
 
 noreturn void runner_main(struct link *client) {
+  prctl(PR_SET_NAME, STEP_NAME);
   failure.file = NULL;
   runner.client = client;
   // The runner must survive a signal that kills the group of its client.

@@ -16,14 +16,13 @@ struct rank {
   struct words variables;
   pid_t pid;                 // 0: it doesn't run
   int files[CHANNEL_COUNT];  // -1: closed
-  size_t input_offset;
+  off_t input_offset;
 };
 
 extern struct runner {
   struct link *client, *pmix;
   struct rank *ranks;
   int rank_count, running_count, flags;
-  bool shares_input;  // all ranks get the input
   pid_t pmix_pid;
   char *pmix_directory;
 } runner;

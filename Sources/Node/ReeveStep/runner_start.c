@@ -1,4 +1,5 @@
 #define _GNU_SOURCE
+#include <sys/ioctl.h>
 #include <sys/stat.h>
 
 #include "gang.h"
@@ -97,7 +98,11 @@ static void prevent_separate_jobs(const char *advice) {
 // MARK: Ranks
 
 static noreturn void become_rank(const struct rank *rank, const int *files, int report) {
-  setsid();
+  // Without control groups, the supervisor finds orphans only in the task's session.
+  setpgid(0, 0);
+  // The terminal would suspend a rank that reads it.
+  int terminal = open("/dev/tty", O_RDONLY | O_CLOEXEC);
+  if (terminal >= 0) ioctl(terminal, TIOCNOTTY);
   prctl(PR_SET_PDEATHSIG, SIGKILL);
   for (int channel = CHANNEL_INPUT; channel <= CHANNEL_ERROR; channel++) {
     if (files[channel] >= 0) dup2(files[channel], channel);
@@ -134,7 +139,6 @@ static int start_rank(struct rank *rank) {
 
 const char *runner_start(void) {
   if (!read_request()) return "the request is invalid; use the same version of Reeve on all nodes";
-  runner.shares_input = request.input_rank == ALL_RANKS;
   char **words = request.command.items;
   for (char **word = words; *word != NULL; word++) *word = translate_paths(*word, request.origin);
   if (request.origin != gang.rank && chdir(words[0]) != 0 && !(runner.flags & STEP_IS_REMOTE_SHELL)) {

@@ -32,10 +32,10 @@ static struct {
   int absent_rank;  // a rank that has ended without MPI_Init. -1: none
   bool uses_mpi, has_failed, has_input;
   bool is_stopping;  // all ranks have got SIGTERM, and may need the task's grace period
-  int64_t deadline;
+  int64_t deadline, time_limit;
   struct buffer fence;
-  const char *start_error;
-} step = {.absent_rank = -1, .has_input = true, .deadline = NEVER};
+  const char *runner_error;
+} step = {.absent_rank = -1, .has_input = true, .deadline = NEVER, .time_limit = NEVER};
 
 static const char *host_of(int node) { return gang.members[layout.nodes[node].member].host; }
 
@@ -79,7 +79,7 @@ static void handle_exit(int rank, int status) {
   if (exit_code_of(status) > exit_code_of(step.status)) step.status = status;
   if (step.is_stopping) return;
   if (step.exit_count == 1 && options->wait_seconds > 0) step.deadline = now_ms() + options->wait_seconds * INT64_C(1000);
-  if (step.exit_count == layout.size) step.deadline = NEVER;
+  if (step.exit_count == layout.size) step.deadline = step.time_limit = NEVER;
   // The other ranks of an MPI program would wait for this one forever.
   if (ranks[rank].phase == MPI_ACTIVE && layout.size > 1) fail_for_exit(rank, " before MPI_Finalize");
   else if (status != 0 && options->ends_together) fail_for_exit(rank, "");
@@ -90,6 +90,16 @@ static void handle_deadline(void) {
   step.deadline = NEVER;
   if (step.has_failed) broadcast(FRAME_SIGNAL, SIGKILL, NULL, 0);
   else fail_step(step.status, formatted("some ranks still ran %d s after the first had ended; raise --wait", options->wait_seconds));
+}
+
+static void handle_time_limit(void) {
+  step.time_limit = NEVER;
+  fail_step(W_EXITCODE(0, SIGTERM), formatted("the step has reached its time limit of %ld s; raise --time", (long)options->time_seconds));
+}
+
+static void handle_stop(void) {
+  step.is_stopping = true;
+  step.deadline = step.time_limit = NEVER;
 }
 
 // MARK: MPI
@@ -147,9 +157,10 @@ static void handle_frame(int node, struct frame frame) {
     case FRAME_FINALIZED: ranks[rank].phase = MPI_FINALIZED; break;
     case FRAME_ABORT: handle_abort(rank, atoi(frame.bytes)); break;
     case FRAME_EXIT: handle_exit(rank, atoi(frame.bytes)); break;
+    case FRAME_STOP: handle_stop(); break;
     case FRAME_DONE: finish_node(node); break;
     case FRAME_FAILED:
-      if (!step.has_failed) step.start_error = gang.count == 1 ? strdup(frame.bytes) : formatted("on %s: %s", host_of(node), frame.bytes);
+      if (!step.has_failed) step.runner_error = gang.count == 1 ? strdup(frame.bytes) : formatted("on %s: %s", host_of(node), frame.bytes);
       fail_step(0, NULL);
       break;
     default: break;
@@ -171,8 +182,7 @@ static void handle_signals(int signals) {
     if (!is_sent_by_reeve(&received)) {
       broadcast(FRAME_SIGNAL, number == SIGTSTP ? SIGSTOP : number, NULL, 0);
     } else if (number == SIGTERM) {
-      step.is_stopping = true;
-      step.deadline = NEVER;
+      handle_stop();
     }
     if (number != SIGTSTP || is_sent_by_reeve(&received)) continue;
     for (int node = 0; node < layout.node_count; node++) link_flush(links[node], now_ms() + GRACE_MS);
@@ -187,8 +197,9 @@ static bool gets_input(int node) {
 static bool is_input_wanted(void) {
   bool has_reader = false;
   for (int node = 0; node < layout.node_count && step.has_input; node++) {
-    if (gets_input(node) && !nodes[node].wants_input) return false;
-    has_reader |= gets_input(node);
+    if (!gets_input(node)) continue;
+    if (links[node]->unsent.length > 0) return false;
+    has_reader |= nodes[node].wants_input;
   }
   return has_reader;
 }
@@ -196,8 +207,14 @@ static bool is_input_wanted(void) {
 static void forward_input(void) {
   char bytes[INPUT_BYTES];
   ssize_t count = read(STDIN_FILENO, bytes, sizeof bytes);
-  if (count < 0 && errno == EAGAIN) return;
+  int error = errno;
+  if (count < 0 && error == EAGAIN) return;
   step.has_input = count > 0;
+  // Reads also fail after `nohup`, and in the background of a terminal.
+  if (count < 0 && error != EBADF && !isatty(STDIN_FILENO)) {
+    fail_step(0, formatted("cannot read the input: %s; check it, or use --input=none", strerror(error)));
+    return;
+  }
   for (int node = 0; node < layout.node_count; node++) {
     nodes[node].wants_input = false;
     if (gets_input(node)) link_send(links[node], FRAME_INPUT, 0, bytes, MAX(count, 0));
@@ -207,20 +224,22 @@ static void forward_input(void) {
 int step_follow(const struct step_options *given, struct link **runners, int signals) {
   options = given;
   links = runners;
+  if (options->time_seconds > 0) step.time_limit = now_ms() + options->time_seconds * 1000;
   ranks = zeroed(layout.size, sizeof *ranks);
   nodes = zeroed(layout.node_count, sizeof *nodes);
   for (int node = 0; node < layout.node_count; node++) handle_node(node);
   while (step.done_count < layout.node_count) {
     watch(signals, POLLIN);
-    if (is_input_wanted()) watch(STDIN_FILENO, POLLIN);
     for (int node = 0; node < layout.node_count; node++) link_watch(links[node]);
-    await_events(step.deadline);
+    if (is_input_wanted()) watch(STDIN_FILENO, POLLIN);
+    await_events(MIN(step.deadline, step.time_limit));
     handle_signals(signals);
     if (is_ready(STDIN_FILENO)) forward_input();
     for (int node = 0; node < layout.node_count; node++) handle_node(node);
     if (step.uses_mpi && step.absent_rank >= 0 && !step.has_failed) fail_for_exit(step.absent_rank, " before MPI_Init");
     if (now_ms() >= step.deadline) handle_deadline();
+    if (now_ms() >= step.time_limit) handle_time_limit();
   }
-  if (step.start_error != NULL) fail("%s", step.start_error);
+  if (step.runner_error != NULL) fail("%s", step.runner_error);
   return step.status;
 }

@@ -109,7 +109,7 @@ int step_run(struct step_options *options) {
   raise_file_limit();
   output_open(options);
   environment_prepare(options);
-  bool needs_runner = layout.size > 1 || options->has_labels || (options->flags & STEP_OFFERS_PMI);
+  bool needs_runner = layout.size > 1 || options->has_labels || options->time_seconds > 0 || (options->flags & STEP_OFFERS_PMI);
   if (!needs_runner && layout.nodes[0].member == gang.rank) become_rank(options);
   struct link **links = zeroed(layout.node_count, sizeof *links);
   for (int node = 0; node < layout.node_count; node++) {

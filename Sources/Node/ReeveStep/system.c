@@ -6,8 +6,6 @@
 #include <sys/resource.h>
 #include <time.h>
 
-#include "../ReeveSpawn/process_tree.h"
-
 // A process that hangs in the kernel is left to the supervisor after this time.
 #define KILL_WAIT_MS 5000
 #define MESSAGE_BYTES_MAX 1024
@@ -199,7 +197,7 @@ bool is_sent_by_reeve(const struct signalfd_siginfo *received) {
   if (received->ssi_pid == 0 || received->ssi_uid != getuid()) return true;
   char name[32];
   process_read((pid_t)received->ssi_pid, "comm", name, sizeof name);
-  return is_listed(name, "reeve-spawn\n reeve-inside\n reeve-step\n");
+  return is_listed(name, "reeve-spawn\n reeve-inside\n " STEP_MEMBER_NAME "\n");
 }
 
 static struct process_tree *select_descendants(void) {

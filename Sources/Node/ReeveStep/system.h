@@ -13,6 +13,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "../ReeveSpawn/process_tree.h"
 #include "text.h"
 
 #define NEVER INT64_MAX

@@ -139,3 +139,15 @@ def test_a_restart_disturbs_neither_a_running_nor_a_waiting_task(cluster, role):
     finish(cluster, role)
     cluster.reeve("wait", f"after-{role}")
     assert [len(starts(cluster, role, rank)) for rank in (0, 1)] == [1, 1]
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("rank", [0, 1])
+def test_a_killed_step_server_requeues_the_task(cluster, rank):
+    job = f"killed-{rank}"
+    start(cluster, job, before="{ sleep 1h >/dev/null 2>&1 & }")
+    member = {each.pid: each for each in processes(cluster.directory / job) if f"REEVE_NODE_RANK={rank}" in each.variables}
+    [server] = [each for each in member.values() if each.parent not in member and each.words[0].endswith("reeve-step")]
+    send_signal(server.pid, signal.SIGKILL)
+    wait_for("the second attempt", lambda: len(starts(cluster, job, 0)) == 2)
+    finish(cluster, job)

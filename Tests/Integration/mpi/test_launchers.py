@@ -76,13 +76,25 @@ def test_mpi4py_works(per_node):
     check_sum(Members(*command, hosts=HOSTS, per_node=per_node, REEVE_CPUS="1").finish(), 3)
 
 
-def test_mpirun_uses_the_sandbox_and_gpus_of_each_node(library):
-    gang = Members("sh", "-c", "A=a mpirun ./show", hosts=HOSTS[:2], ranks=[], REEVE_CPUS="1", **library)
+@pytest.mark.parametrize("words, is_in_path", [("./show", True), ("-n 1 ./show : -n 1 ./show", True), ("./show", False)])
+def test_mpirun_uses_the_sandbox_and_gpus_of_each_node(library, words, is_in_path):
+    script = f"A=a mpirun {words}"
+    if not is_in_path:
+        script = f"PATH={library.get('PATH', '/usr/bin')}:$PATH; {script}"
+        library = library | {"PATH": str(Path(shutil.which("reeve-step")).parent)}
+    gang = Members("/bin/bash", "-c", script, hosts=HOSTS[:2], ranks=[], REEVE_CPUS="1", **library)
     for rank in 0, 1:
         gang.path(rank, "work/show").write_text(f"#!/bin/sh\necho {rank} $A $CUDA_VISIBLE_DEVICES $(pwd -P)")
         gang.path(rank, "work/show").chmod(0o755)
         gang.start(rank)
     assert gang.finish() == [f"0 a 0,1 {gang.path(0, 'work')}", f"1 a 2,3 {gang.path(1, 'work')}"]
+
+
+@pytest.mark.parametrize("option, count", [("", 1), ("-wdir /proc/self/cwd", 0)])
+def test_mpirun_with_a_full_path_gets_one_warning(library, option, count):
+    gang = Members("sh", "-c", f"{shutil.which('mpirun', path=library.get('PATH'))} {option} true", hosts=HOSTS, **library)
+    gang.finish()
+    assert gang.errors.count("use `mpirun -wdir") == count
 
 
 @pytest.mark.parametrize("action", ["abort", "leave", "kill"])
@@ -116,3 +128,15 @@ def test_a_partition_is_a_loss_and_prevents_a_start():
     starting.stop(0)
     assert running.failure(0).startswith("node-lost") and running.failure(1).startswith("node-lost")
     assert starting.failure(1).startswith("could-not-start cannot reach the first node of the task at 10.9.0.1")
+
+
+def test_a_partition_between_later_members_is_a_loss():
+    gang = Members("sh", "-c", "sleep 8; echo ready; sleep 999", hosts=HOSTS, REEVE_STEP_TIMEOUT="3")
+    gang.await_lines("ready", 1)
+    output_of("ip", "-n", "h2", "route", "add", "blackhole", "10.9.0.3")
+    try:
+        gang.finish(125)
+    finally:
+        output_of("ip", "-n", "h2", "route", "delete", "blackhole", "10.9.0.3")
+    assert gang.failure(0).startswith("node-lost")
+    assert "10.9.0.3" in str(gang.failure(1)) or "10.9.0.2" in str(gang.failure(2))

@@ -1,6 +1,7 @@
 """Starts the members of a task as agents do, without a cluster."""
 
 import contextlib
+import ctypes
 import os
 import signal
 import subprocess
@@ -8,6 +9,8 @@ import tempfile
 from pathlib import Path
 
 from support import PATIENCE_SECONDS, processes, send_signal, wait_for
+
+PURPOSE_STOP = 1
 
 
 class Members:
@@ -42,7 +45,7 @@ class Members:
             "TMPDIR": self.path(rank, "tmp"),
             "CUDA_VISIBLE_DEVICES": f"{2 * rank},{2 * rank + 1}",
         }
-        prefix = ["nsenter", f"--net=/run/netns/{namespace}", f"--uts=/run/{namespace}"] if namespace else []
+        prefix = ["/usr/bin/nsenter", f"--net=/run/netns/{namespace}", f"--uts=/run/{namespace}"] if namespace else []
         with open(self.path(rank, "out.log"), "w") as output, open(self.path(rank, "err.log"), "w") as errors:
             with open(self.directory / "input") as input:
                 options = {"stdin": input, "stdout": output, "stderr": errors, "cwd": self.path(rank, "work")}
@@ -53,13 +56,17 @@ class Members:
         return [each.pid for each in processes(f"REEVE_SANDBOX={self.path(rank, 'work')}")]
 
     def stop(self, rank, number=signal.SIGTERM):
-        """Signals each process group of a member, oldest first, as the supervisor does."""
+        """Signals each process group of a member, oldest first, as the driver of a site may do."""
         groups = [self.running[rank].pid]
         for pid in self.processes(rank):
             with contextlib.suppress(ProcessLookupError):
                 groups.append(os.getpgid(pid))
         for group in dict.fromkeys(groups):
             send_signal(-group, number)
+
+    def delegate_stop(self, rank):
+        """Stops a member as the supervisor does."""
+        assert ctypes.CDLL(None).sigqueue(self.running[rank].pid, signal.SIGTERM, ctypes.c_void_p(PURPOSE_STOP)) == 0
 
     def wait(self, rank=0):
         return self.running[rank].wait(PATIENCE_SECONDS)

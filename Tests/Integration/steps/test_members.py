@@ -15,6 +15,9 @@ pytestmark = pytest.mark.steps
 HANDLER = """
 import os, signal
 numbers = [signal.SIGUSR1, signal.SIGTERM]
+for number in numbers:
+    # Only a handler is visible while the process waits for a CPU.
+    signal.signal(number, print)
 signal.pthread_sigmask(signal.SIG_BLOCK, numbers)
 print("ready", flush=True)
 while True:
@@ -123,7 +126,39 @@ def test_the_end_of_a_member_is_a_loss_even_if_the_command_succeeds(victim, numb
     gang.stop(victim, number)
     assert gang.wait(1 - victim) == 125
     assert gang.failure(1 - victim).startswith(f"node-lost lost the connection to node {victim} ")
+    assert number == 15 or gang.failure(victim).startswith("node-lost the process reeve-step was killed")
     gang.finish(125 if victim else -9)
+
+
+def test_ranks_get_one_sigterm_if_their_members_are_stopped_at_different_times():
+    gang = Members("sh", "-c", '"$@"; echo wrapper', "sh", sys.executable, "-Sc", HANDLER, per_node=1)
+    gang.await_lines("ready", 2)
+    gang.delegate_stop(1)
+    gang.await_lines("SIGTERM", 2)
+    gang.delegate_stop(0)
+    # This warning passes the first member after its stop.
+    gang.running[1].send_signal(signal.SIGUSR1)
+    gang.await_lines("SIGUSR1", 1)
+    for rank in 0, 1:
+        gang.stop(rank, signal.SIGKILL)
+    assert gang.finish(-9) == ["0: SIGTERM", "0: SIGUSR1", "0: ready", "1: SIGTERM", "1: ready"]
+
+
+def test_ranks_can_read_a_large_input_after_another_one_has_ended():
+    rank = "until [ $SLURM_PROCID = 0 -o -e $SHARED/end ]; do sleep .1; done; cksum; touch $SHARED/end"
+    lines = script(f"seq 2500000 | cksum; seq 2500000 | srun -n3 --mpi=none sh -c '{rank}'").finish()
+    assert lines == 4 * lines[:1] and lines[0].endswith(" 18888896")
+
+
+def test_only_the_first_node_has_a_checkpoint():
+    assert script("REEVE_CHECKPOINT=a srun --mpi=none sh -c 'echo ${REEVE_CHECKPOINT-none}'").finish() == ["a", "none"]
+
+
+def test_refused_connections_are_a_failure_once_all_members_have_started():
+    gang = Members("true", ranks=[1], REEVE_STEP_TIMEOUT="1")
+    gang.path(1, "step/all-started").touch()
+    assert gang.wait(1) == 125
+    assert gang.failure(1).startswith("could-not-start cannot reach the first node of the task at 127.0.0.1 port")
 
 
 def test_a_member_with_another_key_is_not_admitted():
