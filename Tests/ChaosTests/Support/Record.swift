@@ -99,7 +99,7 @@ struct Accounts {
     case .endOrdered(let numbers, _): for n in numbers { tasks[n.index - 1].isCancelOrdered = true }
     case .nodePlaced(let node, _): nodeNames[node.number] = node.name
     case .started, .held, .released, .prioritySet, .roundBegan, .resized, .outputsLost, .policySet,
-      .jobClosed,
+      .jobClosed, .gangAssigned, .membersStarted, .membersEnded,
       .rackGranted,
       .nodeMarked,
       .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .jobsArchived, .jobUnarchived,
