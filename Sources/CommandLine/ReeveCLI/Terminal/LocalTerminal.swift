@@ -5,9 +5,11 @@ import SwiftProtobuf
 
 /// The terminal on standard input of this process.
 enum LocalTerminal {
+  /// It has no optional, because optimised Swift 6.3 starts this static `Mutex` with zero bytes instead of `nil`.
   private struct State {
-    /// The settings from before the raw mode. `nil`: the terminal isn't raw.
-    var settings: termios?
+    /// The settings from before the raw mode.
+    var settings = termios()
+    var isRaw = false
     var isClosed = false
   }
 
@@ -33,8 +35,8 @@ enum LocalTerminal {
   static func makeRaw() {
     state.withLock { state in
       var settings = termios()
-      guard !state.isClosed, state.settings == nil, tcgetattr(STDIN_FILENO, &settings) == 0 else { return }
-      state.settings = settings
+      guard !state.isClosed, !state.isRaw, tcgetattr(STDIN_FILENO, &settings) == 0 else { return }
+      (state.settings, state.isRaw) = (settings, true)
       cfmakeraw(&settings)
       tcsetattr(STDIN_FILENO, TCSANOW, &settings)
     }
@@ -44,7 +46,8 @@ enum LocalTerminal {
   static func restore(forGood: Bool = false) {
     state.withLock { state in
       if forGood { state.isClosed = true }
-      if var settings = state.settings.take() { tcsetattr(STDIN_FILENO, TCSANOW, &settings) }
+      if state.isRaw { tcsetattr(STDIN_FILENO, TCSANOW, &state.settings) }
+      state.isRaw = false
     }
   }
 }
