@@ -52,6 +52,7 @@ static noreturn void become_command(char **words, const int streams[3]) {
   if (child.terminal < 0) setpgid(0, 0);
   else if (setsid() < 0 || ioctl(STDIN_FILENO, TIOCSCTTY, 0) != 0) dprintf(STDERR_FILENO, "reeve: no job control: %s\n", strerror(errno));
   prctl(PR_SET_PDEATHSIG, SIGKILL);
+  if (child.is_guest) process_set_oom_score(getpid(), GUEST_OOM_SCORE);
   for (int number = 1; number < NSIG; number++) signal(number, SIG_DFL);
   sigset_t none;
   sigemptyset(&none);

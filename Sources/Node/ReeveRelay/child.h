@@ -9,7 +9,8 @@
 #define EXIT_RELAY_FAILED 125
 
 struct child {
-  pid_t pid;  // 0: it hasn't started
+  bool is_guest;  // false: it is the task's own command
+  pid_t pid;      // 0: it hasn't started
   bool has_ended;
   int status;
   int input, outputs[2];  // they don't block; -1: closed

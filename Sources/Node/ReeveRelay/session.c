@@ -233,6 +233,7 @@ static void serve(void) {
 }
 
 void session_run(void) {
+  child.is_guest = true;
   take_client(STDIN_FILENO, STDOUT_FILENO);
   serve();
 }

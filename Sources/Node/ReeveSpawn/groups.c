@@ -170,6 +170,12 @@ enum killing group_killing(struct group *group) {
   return group->limits.memory > 0 && was_full ? KILLED_AT_LIMIT : KILLED_BY_MACHINE;
 }
 
+void group_excuse_kills(struct group *group, uint64_t count) {
+  uint64_t counted = memory_events(group).kills - group->kills_before;
+  group->kills_before += count < counted ? count : counted;
+  oom_alarm_has_rung(&group->alarm);
+}
+
 static void begin_to_count(struct group *group) {
   const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
   group->cpu_before = cpu_in_all(group);

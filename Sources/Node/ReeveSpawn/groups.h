@@ -37,6 +37,9 @@ bool group_limits_memory(const struct group *group);
 /// Checks for an OOM kill since `group_take`. Call it once, when the group is empty.
 enum killing group_killing(struct group *group);
 
+/// Hides a number of past OOM kills from `group_killing`.
+void group_excuse_kills(struct group *group, uint64_t count);
+
 /// Kills all processes in the group and its subgroups, and blocks new ones. Returns whether there were any.
 bool group_kill(struct group *group);
 

@@ -5,9 +5,10 @@
 #include <stdarg.h>
 
 #include "descriptors.h"
+#include "ledger.h"
 #include "log.h"
-#include "oom_scores.h"
 #include "unix_sockets.h"
+#include "victims.h"
 
 // The answer of a driver to a command that it lacks.
 #define EXIT_NOT_SUPPORTED 64
@@ -82,6 +83,8 @@ static int32_t admit(struct task *task, struct command *command, int stream, int
   }
   // Until execve, the task may still have the node's /tmp and all processors.
   if (!launch_has_left(task->launch)) return ENTER_TOO_EARLY;
+  // Earlier victims with the mark of guests belong to this task itself, or to a former one.
+  if (task->guest_count == 0 && task->group != NULL) victims_take_guests(group_name(task->group));
   struct guest *guest = must_allocate(sizeof *guest);
   *guest = (struct guest){.next = guests, .task = task, .errors = errors};
   struct launch_result result = start(guest, command, stream);
@@ -93,7 +96,6 @@ static int32_t admit(struct task *task, struct command *command, int stream, int
   guest->pid = result.pid;
   guests = guest;
   task->guest_count++;
-  oom_scores_copy(task, guest->pid);
   return guest->pid;
 }
 
@@ -126,6 +128,14 @@ struct task *guests_task(pid_t pid) {
   return guest == NULL ? NULL : guest->task;
 }
 
+/// Keeps the OOM kills of guests out of the task's result. A kill that the kernel's log doesn't explain still counts.
+static void excuse_kills(struct task *task) {
+  unsigned count = task->group == NULL ? 0 : victims_take_guests(group_name(task->group));
+  if (count == 0) return;
+  group_excuse_kills(task->group, count);
+  if (task->state == TASK_RUNNING) ledger_begin(task);
+}
+
 void guests_end(pid_t pid, int status) {
   struct guest **link = link_to(pid), *guest = *link;
   uint8_t step = 0;
@@ -140,6 +150,7 @@ void guests_end(pid_t pid, int status) {
     explain(guest->errors, "\nthe task's driver lacks the command exec\n");
   }
   close(guest->errors);
+  excuse_kills(guest->task);
   guest->task->guest_count--;
   *link = guest->next;
   free(guest);

@@ -2,36 +2,30 @@
 #include "oom_scores.h"
 
 #include <fcntl.h>
-#include <stdio.h>
-#include <string.h>
-#include <unistd.h>
 
 #include "files.h"
 #include "groups.h"
 #include "launch.h"
 #include "log.h"
 #include "members.h"
+#include "process_tree.h"
 
 // The delay before a score is raised. On a busy node, most tasks have ended by then, and none has filled the memory yet.
 #define RAISED_AFTER_MS 10
-#define HIGHEST "1000"
+// Nearly the maximum. It is below GUEST_OOM_SCORE, because a guest in a container inherits it, and can't lower it.
+#define RAISED_SCORE "996"
 
 static uint64_t next_ms = UINT64_MAX;
 
-static void write_score(pid_t pid, void *score) {
-  char path[40];
-  snprintf(path, sizeof path, "/proc/%d/oom_score_adj", (int)pid);
-  int file = open(path, O_WRONLY | O_CLOEXEC);
-  if (file < 0) return;
-  // A process with more rights than this one keeps its score.
-  ssize_t ignored = write(file, score, strlen(score));
-  (void)ignored;
-  close(file);
+static void write_score(pid_t pid, void *score) { process_set_oom_score(pid, score); }
+
+static void write_score_unless_guest(pid_t pid, void *score) {
+  if (!process_has_guest_score(pid)) process_set_oom_score(pid, score);
 }
 
 /// Sets the score of a task's current processes. Later processes inherit it.
 static void set_score(const struct task *task, char *score) {
-  if (task->group != NULL) members_each(group_name(task->group), write_score, score);
+  if (task->group != NULL) members_each(group_name(task->group), task->guest_count > 0 ? write_score_unless_guest : write_score, score);
   else write_score(task->pid, score);
 }
 
@@ -48,13 +42,6 @@ void oom_scores_reset(struct task *task) {
   set_score(task, own);
 }
 
-void oom_scores_copy(const struct task *task, pid_t guest) {
-  char path[40], score[16];
-  snprintf(path, sizeof path, "/proc/%d/oom_score_adj", (int)task->pid);
-  read_file(AT_FDCWD, path, score, sizeof score);
-  write_score(guest, score);
-}
-
 uint64_t oom_scores_next_tick(void) { return next_ms; }
 
 void oom_scores_tick(uint64_t now) {
@@ -69,6 +56,6 @@ void oom_scores_tick(uint64_t now) {
       continue;
     }
     task->gets_oom_score = false;
-    set_score(task, HIGHEST);
+    set_score(task, RAISED_SCORE);
   }
 }

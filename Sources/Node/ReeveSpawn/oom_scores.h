@@ -15,6 +15,3 @@ void oom_scores_tick(uint64_t now);
 
 /// The time of the next call of `oom_scores_tick`, in ms on the boot clock. UINT64_MAX: no call is needed.
 uint64_t oom_scores_next_tick(void);
-
-/// Gives a new guest the score of its task.
-void oom_scores_copy(const struct task *task, pid_t guest);

@@ -1,6 +1,6 @@
 // A snapshot of all visible processes, and the rules for signalling those of one task.
 //
-// reeve-driver includes this file too, because it applies the same rules inside containers.
+// reeve-driver and reeve-relay include this file too, because they apply the same rules inside containers.
 #pragma once
 
 #include <dirent.h>
@@ -45,6 +45,8 @@ struct process_tree {
   for (struct tree_process *process = (tree)->items; process < (tree)->items + (tree)->count; process++)
 // The commands of `reeve exec` in one task. Each costs the supervisor and the agent some descriptors.
 #define GUESTS_MAX 16
+// Their `oom_score_adj`. The kernel kills them first, and the unusual number marks them in its log.
+#define GUEST_OOM_SCORE "997\n"
 #define SIGNAL_BIT(number) (UINT64_C(1) << ((number) - 1))
 
 /// Reads a file of /proc/PID. The text is empty if the process is gone.
@@ -55,6 +57,22 @@ static inline void process_read(pid_t pid, const char *name, char *text, size_t 
   ssize_t count = file < 0 ? 0 : read(file, text, size - 1);
   text[count < 0 ? 0 : count] = 0;
   if (file >= 0) close(file);
+}
+
+static inline bool process_has_guest_score(pid_t pid) {
+  char score[16];
+  process_read(pid, "oom_score_adj", score, sizeof score);
+  return strcmp(score, GUEST_OOM_SCORE) == 0;
+}
+
+/// A process with more rights than this one keeps its score.
+static inline void process_set_oom_score(pid_t pid, const char *score) {
+  char path[40];
+  snprintf(path, sizeof path, "/proc/%d/oom_score_adj", (int)pid);
+  int file = open(path, O_WRONLY | O_CLOEXEC);
+  if (file < 0) return;
+  dprintf(file, "%s", score);
+  close(file);
 }
 
 /// False: the process has exited.

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "hierarchies.h"
+#include "process_tree.h"
 
 #define KEPT 32
 #define RECORD_MAX 8192
@@ -16,6 +17,8 @@
 static int kernel_log = -1;
 static struct victim {
   char group[24], name[96];
+  int pid;
+  bool is_guest;
 } victims[KEPT];
 static unsigned next;
 
@@ -37,6 +40,7 @@ static void take(const char *record, const char *place) {
   const char *name = group == NULL ? NULL : strstr(group, ",task=");
   if (name == NULL || group[strlen(place)] != '/') return;
   struct victim *victim = &victims[next++ % KEPT];
+  *victim = (struct victim){0};
   // A task may have made groups below its own.
   copy_until(victim->group, sizeof victim->group, group + strlen(place) + 1, "/,");
   name += strlen(",task=");
@@ -44,15 +48,21 @@ static void take(const char *record, const char *place) {
   const char *pid = NULL;
   for (const char *found = name; (found = strstr(found, ",pid=")) != NULL; found++) pid = found;
   if (pid == NULL) return;
-  char number[16];
-  copy_until(number, sizeof number, pid + strlen(",pid="), ",\n");
-  snprintf(victim->name, sizeof victim->name, "%.*s (process %s)", (int)(pid - name), name, number);
+  victim->pid = atoi(pid + strlen(",pid="));
+  snprintf(victim->name, sizeof victim->name, "%.*s (process %d)", (int)(pid - name), name, victim->pid);
 }
 
-const char *victim_in(const char *group) {
-  static char found[96];
+/// Reads the record after that of `take`. Example: `…: Killed process 4711 (python3) … oom_score_adj:0`.
+static void take_score(const char *record) {
+  struct victim *victim = &victims[(next - 1) % KEPT];
+  char subject[48];
+  snprintf(subject, sizeof subject, ": Killed process %d (", victim->pid);
+  if (strstr(record, subject) != NULL) victim->is_guest = strstr(record, " oom_score_adj:" GUEST_OOM_SCORE) != NULL;
+}
+
+static void read_log(void) {
   const struct hierarchy *memory = hierarchy_of(CONTROL_MEMORY);
-  if (kernel_log < 0 || memory == NULL) return "";
+  if (kernel_log < 0 || memory == NULL) return;
   char record[RECORD_MAX];
   for (;;) {
     ssize_t count = read(kernel_log, record, sizeof record - 1);
@@ -61,7 +71,26 @@ const char *victim_in(const char *group) {
     if (count <= 0) break;
     record[count] = 0;
     take(record, strrchr(memory->path, '/'));
+    take_score(record);
   }
+}
+
+unsigned victims_take_guests(const char *group) {
+  read_log();
+  // All tasks would inherit the mark.
+  if (process_has_guest_score(getpid())) return 0;
+  unsigned count = 0;
+  for (struct victim *victim = victims; victim < victims + KEPT; victim++) {
+    if (!victim->is_guest || strcmp(victim->group, group) != 0) continue;
+    victim->group[0] = 0;
+    count++;
+  }
+  return count;
+}
+
+const char *victim_in(const char *group) {
+  static char found[96];
+  read_log();
   found[0] = 0;
   for (unsigned i = next < KEPT ? 0 : next - KEPT; i != next; i++) {
     struct victim *victim = &victims[i % KEPT];

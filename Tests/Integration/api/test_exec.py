@@ -126,6 +126,28 @@ def test_no_process_outlives_its_client_or_its_task():
         await_no_guests()
 
 
+def test_a_lost_client_does_not_complete_the_input():
+    enter("host", "trap '' HUP; echo ready; cat && touch complete").kill()
+    await_no_guests()
+    assert not (cluster.directory / "complete").exists()
+
+
+@pytest.mark.long
+def test_only_the_own_lack_of_memory_fails_a_task():
+    """The kernel logs only ten kills in five seconds, so this can't run next to the other tests of limits."""
+    if cluster.run("dmesg").returncode or "/reeve-" not in cluster.reeve("run", "--", "cat", "/proc/self/cgroup"):
+        pytest.skip("needs control groups and the kernel's log")
+    for job, start, reason in [("innocent", "true", None), ("greedy", "tail /dev/zero", "out-of-memory")]:
+        # The task is larger than the guest can become.
+        hold = f"import os; held = b'x' * (70 << 20); os.system('echo full; until [ -e {job} ]; do sleep 0.1; done')"
+        submit(job, "--memory", "128MiB", script=f'{start}; python3 -c "{hold}"')
+        wait_for("the allocation", lambda: "full" in cluster.reeve("logs", job))
+        assert cluster.try_reeve("exec", job, "--", "sh", "-c", "tail /dev/zero; tail /dev/zero").returncode == 137
+        (cluster.directory / job).touch()
+        cluster.try_reeve("wait", job)
+        assert task(job).get("reason") == reason
+
+
 def test_a_revoked_token_ends_the_command():
     created, done = Client().CreateToken(user="daemon", access_level="ACCESS_LEVEL_OPERATOR"), threading.Event()
 
@@ -165,6 +187,11 @@ def test_a_terminated_client_restores_its_terminal(words):
     terminal.process.terminate()
     assert terminal.finish() == 143
     await_no_guests()
+
+
+def test_a_command_without_pty_leaves_the_terminal_alone():
+    for words in ["run"], ["exec", "host"]:
+        assert Terminal("reeve", *words, "--", "true", **cluster.defaults).finish() == 0
 
 
 def test_a_task_with_a_terminal_is_never_repeated():
