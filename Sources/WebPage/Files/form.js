@@ -16,6 +16,7 @@ const texts = {
   gpus: ['GPUs', '0', 'For example 2 or 0.25.'],
   nodes: ['Nodes', '1', 'The task runs on all at once. Resources apply to each.'],
   perNode: ['Ranks per node', 'none', 'Without ranks, the command runs once, on the first node.'],
+  sameRack: ['Same rack', null, 'Otherwise the task gets as few racks as possible.'],
   time: ['Time limit', 'none', 'For example 90s, 10m or 2h.'],
   priority: ['Priority', '0', 'A larger number is more urgent.'],
   retries: ['Retries', '0', 'Further attempts after a failure.'],
@@ -31,6 +32,8 @@ const texts = {
   file: ['Job file', null, 'YAML or JSON. List the dependencies of a task in its key "after".', 14],
 };
 
+const flags = ['sameRack'];
+
 // `kind`: a key of `texts`. `name` is unique in the form.
 export function field(kind, value = '', name = kind) {
   const [label, placeholder, help, rows] = texts[kind];
@@ -43,7 +46,7 @@ export function field(kind, value = '', name = kind) {
     autocomplete: 'off',
     'aria-describedby': `${name}-help ${name}-problem`,
   });
-  input.defaultValue = value;
+  Object.assign(input, flags.includes(kind) ? { type: 'checkbox', defaultChecked: Boolean(value) } : { defaultValue: value });
   return h(
     `div.field${rows ? '.large' : ''}`,
     h('label', { for: name }, label),

@@ -32,6 +32,7 @@ const settings = {
   gpus: number('gpus'),
   nodes: number('nodes'),
   perNode: number('perNode'),
+  sameRack: ['sameRack', Boolean, (input) => input.checked],
   time: ['timeLimit', (limit) => span(parseFloat(limit)), (input) => parsed(input, parseSpan, '10m')?.toFixed(3).concat('s')],
   priority: number('priority'),
   retries: ['retry', (retry) => retry.limit, (input, old) => ({ ...old, limit: parsed(input, Number, '2') })],
@@ -81,12 +82,17 @@ function step(task, index) {
   return details;
 }
 
+function isEdited(input) {
+  if (input.type === 'checkbox') return input.checked !== input.defaultChecked;
+  // A text area normalises line ends.
+  return input.value !== input.defaultValue.replace(/\r\n?/g, '\n');
+}
+
 function edited(old, index, form) {
   const task = { ...old };
   for (const [kind, [key, , read]] of Object.entries(settings)) {
     const input = form.elements[`${kind}-${index}`];
-    // A text area normalises line ends.
-    if (!input || input.value === input.defaultValue.replace(/\r\n?/g, '\n')) continue;
+    if (!input || !isEdited(input)) continue;
     task[key] = read(input, old[key]);
     if (kind === 'command') task.shellCommand = task.command ? undefined : input.value;
   }

@@ -10,11 +10,11 @@ import { resubmit } from './resubmit.js';
 // Except for `job` and `name`, these are the keys of a task in a job file.
 const common = 'command job name array cpus memory disk gpus time priority retries after directory env secrets'.split(' ');
 const container = ['image', 'driver', 'mounts', 'network', 'pull'];
-const gang = ['nodes', 'perNode'];
+const gang = ['nodes', 'perNode', 'sameRack'];
 const lists = ['after', 'mounts', 'secrets'];
-const numbers = ['cpus', 'gpus', 'priority', 'retries', ...gang];
+const numbers = ['cpus', 'gpus', 'priority', 'retries', 'nodes', 'perNode'];
 // The options of `reeve submit` that aren't named like their field.
-const options = { job: 'id', mounts: 'mount', secrets: 'secret', perNode: 'per-node' };
+const options = { job: 'id', mounts: 'mount', secrets: 'secret', perNode: 'per-node', sameRack: 'same-rack' };
 
 const example = `name: nightly
 tasks:
@@ -63,12 +63,13 @@ export default function show(page) {
 function valuesOf(form) {
   const valueOf = (input) => {
     const text = input.value.trim();
+    if (input.checked) return true;
     if (input.name === 'env') return variablesOf(input);
     if (lists.includes(input.name)) return text.split(/[\s,]+/).filter(Boolean);
     // Other text is sent unchanged, so that the cluster validates it.
     return numbers.includes(input.name) && Number.isFinite(Number(text)) ? Number(text) : text;
   };
-  const filled = [...form.elements].filter((input) => input.value.trim());
+  const filled = [...form.elements].filter((input) => (input.type === 'checkbox' ? input.checked : input.value.trim()));
   return Object.fromEntries(filled.map((input) => [input.name, valueOf(input)]));
 }
 
@@ -81,8 +82,9 @@ function jobFileOf(form) {
 function commandOf(form) {
   const { command, env = {}, ...values } = valuesOf(form);
   values.env = Object.entries(env).map((pair) => pair.join('='));
+  const argument = (word) => (word === true ? '' : `${/^-/.test(word) ? '=' : ' '}${quoted(word)}`);
   const words = Object.entries(values).flatMap(([name, value]) =>
-    [value].flat().map((word) => `--${options[name] ?? name}${/^-/.test(word) ? '=' : ' '}${quoted(word)}`),
+    [value].flat().map((word) => `--${options[name] ?? name}${argument(word)}`),
   );
   const shell = (command || !values.image) && `-- bash -eo pipefail -c -- ${quoted(command ?? 'COMMAND')}`;
   return ['reeve submit', !values.directory && '--sandbox', ...words, shell].filter(Boolean).join(' ');

@@ -138,6 +138,7 @@ def test_the_form_shows_errors_at_their_fields_and_submits_all_values(browser, c
         browser.fill(**{name: ""})
     browser.check("submit")
     browser.fill(image="", job="form", priority="-3", disk="1MiB", retries="2", env="A=b = c", directory="/usr")
+    browser.click("#sameRack")
     command = browser.text("#same code")
     submit(browser)
     arrive(browser, "/jobs/form")
@@ -145,7 +146,7 @@ def test_the_form_shows_errors_at_their_fields_and_submits_all_values(browser, c
     for job in "form", "shell":
         assert cluster.reeve("logs", "-f", job) == "b = c in /usr\n"
         [task] = call(browser, "GetJobSpec", jobId=job)["spec"]["tasks"]
-        assert (task["priority"], task["diskBytes"], task["retry"]["limit"]) == (-3, "1048576", 2)
+        assert (task["priority"], task["diskBytes"], task["retry"]["limit"], task["sameRack"]) == (-3, "1048576", 2, True)
 
 
 def test_submitting_again_changes_only_the_edited_fields(browser):
@@ -165,11 +166,12 @@ def test_submitting_again_changes_only_the_edited_fields(browser):
     for value, problem in ("lots", "like 2GiB"), ("1KiB", "MiB"):
         submit(browser, **{"memory-1": value})
         browser.see(problem, "#memory-1-problem")
+    browser.click("#sameRack-1")
     submit(browser, job="second", **{"memory-1": "1.5G", "time-1": "1h30m", "retries-0": "4", "env-0": "MODE=fast"})
     arrive(browser, "/jobs/second")
     first, second = (call(browser, "GetJobSpec", jobId=job)["spec"] for job in ("first", "second"))
     first["tasks"][0] |= {"retry": {"limit": 4, "delay": "7s"}, "env": {"KEY": "hunter2", "MODE": "fast"}}
-    first["tasks"][1] |= {"memoryBytes": str(3 << 29), "timeLimit": "5400s"}
+    first["tasks"][1] |= {"memoryBytes": str(3 << 29), "timeLimit": "5400s", "sameRack": True}
     assert second == first
 
 
