@@ -25,6 +25,8 @@ extension BadInput {
     BadInput(["exec", "a", "ls"], 2, "missing --", "reeve exec JOB/TASK -- COMMAND"),
     BadInput(["run", "-d", "--", "true"], 2, "unknown option \"-d\"", "`reeve submit`"),
     BadInput(["run", "-f", "w.yaml"], 2, "unknown option \"-f\"", "reeve submit --wait -f"),
+    BadInput(["logs", "--folder", "/tmp/a"], 2, "unknown option \"--folder\""),
+    BadInput(["logs", "-f", "/tmp/a"], 2, "invalid job ID"),
     BadInput(["ps", "--failed"], 2, "unknown option \"--failed\"", "--state failed"),
     BadInput(["ps", "--state", "skipped"], 2, "\"skipped\"", "--state failed"),
     BadInput(["ps", "--context", "prod"], 2, "unknown option \"--context\"", "--cluster NAME"),

@@ -103,3 +103,5 @@ def test_archived_jobs_look_the_same(api_cluster):
     cluster.reeve("wait", "recent")
     for words in ["ps"], ["logs"], ["get", "--to", cluster.directory / "got"], ["ls"], ["show"], ["explain"], ["retry"]:
         assert "archived jobs" in cluster.try_reeve(*words, "@team=a").stderr
+    cluster.reeve("submit", "--hold", "--label", "team=a", "--", "true")
+    assert "archived jobs" in cluster.try_reeve("explain", "@team=a").stderr

@@ -15,9 +15,22 @@ extension UsageError {
       let value = String(text[..<middle.lowerBound].dropFirst("The value '".count))
       self = cause ?? Self.invalid(value, for: label, in: path)
       if cause != nil, label.first == "-" { field = label }
+    } else if let option = cause?.unknownOptionBeforeSelector(in: words, of: path) {
+      self = ForeignWords.unknownOption(option, in: words, of: path)
     } else {
       self = cause ?? Self.translated(text, in: path, words: words)
     }
+  }
+
+  /// The parser takes the value of an unknown option for a selector, and reports that one's error first.
+  private func unknownOptionBeforeSelector(in words: [String], of path: CommandPath) -> String? {
+    let words = words.prefix { $0 != "--" }
+    for (option, value) in zip(words, words.dropFirst()) where option.first == "-" && option.count > 1 {
+      do { try Selector(argument: value).check() } catch {
+        if (error as? UsageError)?.message == message, !CommandPage(path).hasOption(option) { return option }
+      }
+    }
+    return nil
   }
 
   /// Finds the error of Reeve that the parser has wrapped.

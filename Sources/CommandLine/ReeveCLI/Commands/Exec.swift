@@ -50,9 +50,7 @@ struct Exec: Command {
   func validate() throws {
     try selector.check()
     if command.isEmpty { throw UsageError("missing command", hint: "use `reeve exec JOB/TASK -- COMMAND`") }
-    if pty, ignoresInput {
-      throw UsageError("--pty can't be used with --no-stdin", hint: "leave out one of them")
-    }
+    if pty, ignoresInput { throw UsageError.conflict("--pty", "--no-stdin") }
     if pty { try LocalTerminal.require() }
   }
 

@@ -37,10 +37,10 @@ struct Explain: Command {
   @concurrent func perform() async throws -> Int32 {
     try await connection.with { client in
       let selector = try await selector.resolve(client)
+      self.selector.noticeSkippedArchive()
       let first = try await client.firstTasks(2, of: selector)
       guard first.count > 1 else {
         show(try await client.explain(first[0].taskID, in: first[0].jobID))
-        self.selector.noticeSkippedArchive()
         if self.selector.isWholeJob, !output.json {
           try await client.job(first[0].jobID).reportFrameworkFailure()
         }

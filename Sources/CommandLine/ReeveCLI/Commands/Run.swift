@@ -65,12 +65,7 @@ struct Run: Command {
   }
 
   private func checkTerminal() throws(UsageError) {
-    if keep || ignoresInput {
-      throw UsageError(
-        "--pty can't be used with \(keep ? "--keep" : "--no-stdin")",
-        hint: "leave out one of them"
-      )
-    }
+    if keep || ignoresInput { throw .conflict("--pty", keep ? "--keep" : "--no-stdin") }
     if command.isEmpty { throw UsageError("--pty needs a command", hint: "add one, such as `-- sh`") }
     try LocalTerminal.require()
   }

@@ -52,6 +52,12 @@ struct CommandPage {
   /// The long options, without dashes.
   var optionNames: [String] { parameters.compactMap(\.longName) }
 
+  /// Whether a word such as `--state` or `-n5` names an option.
+  func hasOption(_ word: String) -> Bool {
+    let name = word.hasPrefix("--") ? word.prefix { $0 != "=" } : word.prefix(2)
+    return parameters.contains { $0.spellings.contains(String(name)) }
+  }
+
   /// The values that an option (`--state`) or an argument (`<shell>`) accepts. Empty: they aren't a fixed list.
   func values(of label: String) -> [String] {
     parameters.first { $0.spellings.contains(label) || $0.isPositional && $0.value == label }?.allValues ?? []
