@@ -26,6 +26,7 @@ extension BadInput {
     BadInput(["run", "-d", "--", "true"], 2, "unknown option \"-d\"", "`reeve submit`"),
     BadInput(["run", "-f", "w.yaml"], 2, "unknown option \"-f\"", "reeve submit --wait -f"),
     BadInput(["logs", "--folder", "/tmp/a"], 2, "unknown option \"--folder\""),
+    BadInput(["get", "a", "--into", "/tmp/a"], 2, "unknown option \"--into\""),
     BadInput(["logs", "-f", "/tmp/a"], 2, "invalid job ID"),
     BadInput(["ps", "--failed"], 2, "unknown option \"--failed\"", "--state failed"),
     BadInput(["ps", "--state", "skipped"], 2, "\"skipped\"", "--state failed"),

@@ -10,25 +10,28 @@ extension UsageError {
     let cause = Self.cause(in: error, depth: 6)
     guard cause != nil || Reeve.exitCode(for: error) == .validationFailure else { return nil }
     let text = Reeve.message(for: error)
-    if text.hasPrefix("The value '"), let middle = text.firstRange(of: "' is invalid for '") {
+    if let option = cause?.unknownOptionBeforeArgument(in: words, of: path) {
+      self = ForeignWords.unknownOption(option, in: words, of: path)
+    } else if text.hasPrefix("The value '"), let middle = text.firstRange(of: "' is invalid for '") {
       let label = String(text[middle.upperBound...].prefix { $0 != " " && $0 != "'" })
       let value = String(text[..<middle.lowerBound].dropFirst("The value '".count))
       self = cause ?? Self.invalid(value, for: label, in: path)
       if cause != nil, label.first == "-" { field = label }
-    } else if let option = cause?.unknownOptionBeforeSelector(in: words, of: path) {
-      self = ForeignWords.unknownOption(option, in: words, of: path)
     } else {
       self = cause ?? Self.translated(text, in: path, words: words)
     }
   }
 
-  /// The parser takes the value of an unknown option for a selector, and reports that one's error first.
-  private func unknownOptionBeforeSelector(in words: [String], of path: CommandPath) -> String? {
+  /// The parser takes the value of an unknown option for an argument, and reports that one's error first.
+  private func unknownOptionBeforeArgument(in words: [String], of path: CommandPath) -> String? {
     let words = words.prefix { $0 != "--" }
     for (option, value) in zip(words, words.dropFirst()) where option.first == "-" && option.count > 1 {
+      var isCause = message.contains(value.quoted)
+      // The error of a selector quotes only a part of it.
       do { try Selector(argument: value).check() } catch {
-        if (error as? UsageError)?.message == message, !CommandPage(path).hasOption(option) { return option }
+        if (error as? UsageError)?.message == message { isCause = true }
       }
+      if isCause, !CommandPage(path).hasOption(option) { return option }
     }
     return nil
   }
