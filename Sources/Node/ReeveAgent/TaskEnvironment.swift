@@ -107,8 +107,17 @@ struct TaskEnvironment {
     ]
     // A task with a node for itself may use all of its CPUs.
     let (isExclusive, ranks) = (template.placement.isExclusive, Int64(template.ranksPerNode ?? 1))
-    if !inherited.hasThreads, !isExclusive || ranks > 1 {
-      variables.append("\(Self.threadCountVariable)=\(max(1, (isExclusive ? nodeCPUs : cores) / ranks))")
+    let isForSlurm = template.isForSlurm
+    let processCPUs = isForSlurm ? template.cpusOfEachSlurmProcess : nil
+    if !inherited.hasThreads, !isExclusive || ranks > 1 || processCPUs != nil {
+      let threads = processCPUs ?? max(1, (isExclusive ? nodeCPUs : cores) / ranks)
+      variables.append("\(Self.threadCountVariable)=\(threads)")
+      // `srun -c` replaces this default. It couldn't tell if the user had chosen the same number.
+      if isForSlurm, !spawn.mentions("\(Self.threadCountVariable)="),
+        !template.environment.contains(where: { $0.name == Self.threadCountVariable })
+      {
+        variables.append("REEVE_STEP_THREADS=\(threads)")
+      }
     }
     if !isExclusive { variables += inherited.unbinding }
     if let index = spawn.index { variables.append("REEVE_ARRAY_INDEX=\(index)") }
@@ -119,7 +128,6 @@ struct TaskEnvironment {
     let taskVariables = placeholders.expand(variables: template.environment).map {
       "\($0.name)=\($0.value)"
     }
-    let isForSlurm = template.isForSlurm
     // Scripts bring their own `SLURM_SUBMIT_DIR`, unless they work on uploaded files.
     if isForSlurm { variables = variables.overridden(by: slurm.variables + ["SLURM_SUBMIT_DIR=\(sandbox)"]) }
     let mergedVariables = variables.overridden(by: customResourceVariables(of: spawn)).overridden(
@@ -128,7 +136,8 @@ struct TaskEnvironment {
     guard isForSlurm else { return mergedVariables }
     return slurm.prependingToPath(
       by: spawn.member == nil
-        ? mergedVariables : SlurmCommands.withNumericJobID(mergedVariables, of: spawn.task)
+        ? mergedVariables : SlurmCommands.withNumericJobID(mergedVariables, of: spawn.task),
+      of: spawn
     )
   }
 

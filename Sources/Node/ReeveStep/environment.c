@@ -11,7 +11,7 @@ static char *name_of(const char *assignment) { return strndup(assignment, strcsp
 
 static bool describes_node(const char *name) {
   return has_prefix(name, "REEVE_") || strstr(name, "_VISIBLE_DEVICES") != NULL ||
-         is_listed(name, "CUDA_DEVICE_ORDER SLURMD_NODENAME SLURM_NODEID SLURM_CPUS_ON_NODE BASH_FUNC_srun%%");
+         is_listed(name, "CUDA_DEVICE_ORDER SLURMD_NODENAME SLURM_NODEID SLURM_CPUS_ON_NODE BASH_FUNC_srun%% BASH_FUNC_command_not_found_handle%%");
 }
 
 // MARK: In the client
@@ -50,7 +50,10 @@ static void describe_step(const struct step_options *options) {
   set_numbers("SLURM_NTASKS SLURM_NPROCS SLURM_STEP_NUM_TASKS", layout.size);
   set_numbers("SLURM_STEP_ID SLURM_STEPID", layout.id);
   set_numbers("SLURM_STEP_NUM_NODES", layout.node_count);
-  if (options->cpus_per_rank > 0) set_numbers("SLURM_CPUS_PER_TASK", options->cpus_per_rank);
+  if (options->cpus_per_rank == 0) return;
+  set_numbers("SLURM_CPUS_PER_TASK", options->cpus_per_rank);
+  bool has_default_threads = is_equal(variable("OMP_NUM_THREADS", ""), variable("REEVE_STEP_THREADS", "none"));
+  if (has_default_threads) set_numbers("OMP_NUM_THREADS", options->cpus_per_rank);
 }
 
 void environment_prepare(const struct step_options *options) {

@@ -3,7 +3,7 @@
 
 #include <stdint.h>
 
-#define PROTOCOL_VERSION 1
+#define PROTOCOL_VERSION 2
 // A fence carries the addresses of all ranks.
 #define FRAME_BYTES_MAX (256 << 20)
 #define ALL_RANKS (-1)
@@ -18,7 +18,7 @@ enum frame_type {
   FRAME_MEMBERS,  // the port for PyTorch; all descriptions
   FRAME_WARN,     // signal
   FRAME_STOP,     // A runner sends it to its client, too.
-  FRAME_END,      // The command has ended. The other member confirms with the same frame.
+  FRAME_END,      // none; patterns of outputs. The other member confirms with the two parts of a `written_file`
 
   // From a client to a runner.
   FRAME_COMMAND,    // step flags; directory and words

@@ -3,7 +3,7 @@
 
 #include <ctype.h>
 
-#define DESCRIPTION_WORDS (7 + PATH_COUNT)
+#define DESCRIPTION_WORDS (8 + PATH_COUNT)
 
 struct gang gang;
 
@@ -17,6 +17,9 @@ void gang_create(int rank, int count) {
   struct member *self = &gang.members[rank];
   self->address = variable("REEVE_STEP_ADDRESS", "127.0.0.1");
   self->host = variable("REEVE_STEP_HOST", count == 1 ? variable("SLURMD_NODENAME", self->address) : self->address);
+  // Launchers tell nodes apart by their hosts, and all loopback addresses reach this machine.
+  if (rank > 0 && is_equal(self->address, "127.0.0.1")) self->host = formatted("127.0.%d.%d", (rank + 1) / 256, (rank + 1) % 256);
+  self->name = variable("REEVE_NODE", self->host);
   self->aliases = formatted("%s %.*s %s", name, (int)strcspn(name, "."), name, variable("REEVE_NODE", ""));
   self->all_addresses = "";
   self->cpus = number_variable("SLURM_CPUS_ON_NODE", number_variable("REEVE_CPUS", 0));
@@ -44,6 +47,7 @@ void gang_pack(int rank, struct buffer *descriptions) {
   for (int index = 0; index < COUNT_OF(numbers); index++) buffer_pack(descriptions, "%d", numbers[index]);
   for (int index = 0; index < COUNT_OF(texts); index++) buffer_pack(descriptions, "%s", texts[index]);
   for (int index = 0; index < PATH_COUNT; index++) buffer_pack(descriptions, "%s", member->paths[index]);
+  buffer_pack(descriptions, "%s", member->name);
 }
 
 int gang_unpack(const char *bytes, size_t length) {
@@ -53,13 +57,16 @@ int gang_unpack(const char *bytes, size_t length) {
   for (char **word = words.items; *word != NULL; word += DESCRIPTION_WORDS) {
     rank = atoi(word[0]);
     if (rank < 0 || rank >= gang.count) fail("REEVE_NODE_COUNT is wrong; leave it unchanged");
-    gang.members[rank] = (struct member){word[3], word[4], word[5], word[6], {word[7], word[8], word[9]}, atoi(word[1]), atoi(word[2])};
+    gang.members[rank] =
+        (struct member){word[3], word[4], word[5], word[6], {word[7], word[8], word[9]}, word[10], atoi(word[1]), atoi(word[2])};
   }
   return rank;
 }
 
 bool member_has_name(int rank, const char *name) {
   const struct member *member = &gang.members[rank];
+  // On one machine, the host of the first member is also an address or alias of the others.
+  if (is_equal(name, gang.members[0].host)) return is_equal(name, member->host);
   // Open MPI leaves out the domain.
   bool is_short_name = isalpha((unsigned char)*name) && has_prefix(member->host, name) && member->host[strlen(name)] == '.';
   return is_equal(name, member->host) || is_equal(name, member->address) || is_short_name || is_listed(name, member->aliases);

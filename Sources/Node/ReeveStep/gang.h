@@ -10,6 +10,7 @@ struct member {
   const char *host, *address;  // NULL: it hasn't joined yet
   const char *aliases, *all_addresses;
   const char *paths[PATH_COUNT];
+  const char *name;  // of the node in Reeve
   int port, cpus;
 };
 

@@ -71,17 +71,26 @@ static bool is_in_sandbox(void) {
 /// A script may put MPI before the links in the PATH, as with `module load`. Bash prefers a function to both.
 static void define_launcher(const char *name) {
   if (symlink(own_program(), gang_file(name)) != 0) fail("cannot create %s: %m", gang_file(name));
-  setenv(formatted("BASH_FUNC_%s%%%%", name), formatted("() {  \"$REEVE_STEP_DIRECTORY/%s\" \"$@\"\n}", name), false);
+  const char *body = formatted("() {  REEVE_STEP_SUBSHELL=$BASH_SUBSHELL \"$REEVE_STEP_DIRECTORY/%s\" \"$@\"\n}", name);
+  setenv(formatted("BASH_FUNC_%s%%%%", name), body, false);
+}
+
+/// A member that mpirun can't tell from an earlier one. 0: none.
+static int merged_member(void) {
+  int rank = gang.count - 1;
+  while (rank > 0 && first_on_host(rank) == rank) rank--;
+  return rank;
 }
 
 static void link_programs(void) {
   char *directory = gang_file("bin");
   mkdir(directory, 0700);
+  bool checks_launchers = number_variable("REEVE_STEP_PER_NODE", 0) > 0 || (gang.count > 1 && is_in_sandbox()) || merged_member() > 0;
   for (char **name = words_split("srun reeve-rsh " MPI_LAUNCHERS, " ").items; *name != NULL; name++) {
     char *path = formatted("%s/%s", directory, *name);
-    if (is_mpi_launcher(*name) && (gang.count == 1 || !is_in_sandbox())) continue;
+    if (is_mpi_launcher(*name) && !checks_launchers) continue;
     if (is_mpi_launcher(*name) && find_other_program(*name) == NULL) {
-      // A function is the second choice, because `kill $!` doesn't reach its program.
+      // A function is the second choice, because `kill $!` can only end its program.
       if (strchr(*name, '.') == NULL) define_launcher(*name);
       continue;
     }
@@ -142,11 +151,29 @@ static bool lacks_directory(char **command) {
   return is_mpi_launcher(command[0]) && command[1] != NULL && is_in_sandbox();
 }
 
+void launchers_reject_copies(char **command, int copies) {
+  const char *name = basename(command[0]);
+  if (copies < 2 || !is_listed(name, "srun " MPI_LAUNCHERS) || command[1] == NULL || is_listed(command[1], "-V --version")) return;
+  fail("--per-node would run %s %d times, and each would start its own ranks; remove --per-node or %s", name, copies, name);
+}
+
+static void prepare_launcher(void) {
+  // After `mpirun &`, $! is the subshell of the function.
+  if (number_variable("REEVE_STEP_SUBSHELL", 0) > 0) prctl(PR_SET_PDEATHSIG, SIGTERM);
+  unsetenv("REEVE_STEP_SUBSHELL");
+  if (gang.count == 0 && getenv("REEVE_STEP_DIRECTORY") != NULL) gang_load();
+  int rank = merged_member();
+  if (rank <= 0) return;
+  const char *first = gang.members[first_on_host(rank)].name;
+  print_warning("%s and %s share a host, so mpirun puts their ranks on %s; use --per-node or srun", first, gang.members[rank].name, first);
+}
+
 noreturn void launchers_execute(char **command) {
   bool is_launcher = is_mpi_launcher(command[0]);
   const char *program = command[0];
   if (is_launcher && strchr(program, '/') == NULL) program = find_other_program(program);
   if (program == NULL) fail("the program %s isn't in the PATH; install MPI on all nodes", command[0]);
+  if (is_launcher) prepare_launcher();
   bool needs_directory = lacks_directory(command);
   struct words words = {0};
   for (char **word = command; *word != NULL; word++) {

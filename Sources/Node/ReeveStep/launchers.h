@@ -17,3 +17,6 @@ noreturn void launchers_execute(char **command);
 
 /// The program `reeve-rsh`.
 int remote_shell_main(char **arguments);
+
+/// Fails if the command is a launcher, and --per-node starts several copies of it.
+void launchers_reject_copies(char **command, int copies);

@@ -111,6 +111,17 @@ static void distribute_ranks(const struct step_options *options) {
   }
 }
 
+/// The numbers of the job itself always pass, because --cpus may have replaced its CPUs.
+static void check_cpus(const struct step_options *options) {
+  if (options->overcommits || options->is_whole_task || getenv("SLURM_JOB_ID") == NULL) return;
+  if (options->size + options->per_node + options->cpus_per_rank == 0) return;
+  int64_t needed = (int64_t)layout.nodes[0].rank_count * MAX(1, options->cpus_per_rank);
+  int cpus = 0;
+  for (int member = 0; member < gang.count; member++) cpus = MAX(cpus, gang.members[member].cpus);
+  if (cpus == 0 || needed <= cpus) return;
+  fail("the step needs %ld CPUs on a node, but the job has %d; lower --ntasks or --cpus-per-task, or add --overcommit", (long)needed, cpus);
+}
+
 static int visible_gpus(void) {
   const char *list = variable("CUDA_VISIBLE_DEVICES", variable("HIP_VISIBLE_DEVICES", ""));
   return is_equal(list, "-1") ? 0 : words_split(list, ",").count;
@@ -187,6 +198,7 @@ void layout_choose(const struct step_options *options) {
   mark_nodes(options);
   choose_size(options);
   distribute_ranks(options);
+  check_cpus(options);
   distribute_gpus(options);
   if (!(options->flags & STEP_IS_REMOTE_SHELL)) number_step();
   // A command in a step can't wait for the CPUs that the step itself holds.

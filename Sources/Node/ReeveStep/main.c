@@ -14,6 +14,7 @@ int main(int count, char **arguments) {
   // The supervisor knows by this name that the process only passes signals on.
   prctl(PR_SET_NAME, STEP_NAME);
   char *name = arguments[0] = basename(arguments[0]);
+  if (number_variable("REEVE_STEP_PER_NODE", 0) > 0) launchers_reject_copies(arguments, number_variable("WORLD_SIZE", 1));
   if (is_equal(name, "srun")) {
     failure = (struct failure_style){.program = name, .exit_code = 1};
     struct step_options options = options_read(count, arguments);

@@ -8,6 +8,7 @@
 #include "probes.h"
 #include "rendezvous.h"
 #include "runner.h"
+#include "sandbox.h"
 #include "step.h"
 
 // The result of the first member should reach the master first. Otherwise the master would stop that member.
@@ -27,6 +28,9 @@ static struct {
   int lost_rank;    // the first peer that was stopped or lost. -1: none
   int64_t deadline, next_warning[NSIG];
   int64_t stop_time;  // when the descendants get SIGTERM
+  struct written_file written;
+  int writer_rank;  // the later member that has written this file. 0: none
+  const char *outputs;
 } state = {.lost_rank = -1, .deadline = NEVER, .stop_time = NEVER};
 
 #define EACH_PEER(rank) for (int rank = peers[0] == NULL; rank < gang.count && peers[rank] != NULL; rank++)
@@ -68,6 +72,7 @@ static void start_command(char **command) {
   failure.exit_code = EXIT_NOT_STARTED;
   int per_node = number_variable("REEVE_STEP_PER_NODE", 0);
   if (per_node == 0) launchers_execute(command);
+  launchers_reject_copies(command, per_node * gang.count);
   // The peers must notice the death of this member.
   EACH_PEER(rank) link_free(peers[rank]);
   prctl(PR_SET_PDEATHSIG, SIGKILL);
@@ -124,12 +129,22 @@ static void handle_signals(int signals) {
   }
 }
 
+static void handle_end(int rank, struct frame frame) {
+  state.has_ended[rank] = true;
+  if (rank == 0) {
+    state.outputs = strndup(frame.bytes, frame.length);
+  } else if (frame.length > 0 && !state.written.is_output) {
+    state.written = (struct written_file){strndup(frame.bytes, frame.length), frame.number};
+    state.writer_rank = rank;
+  }
+}
+
 static void handle_peer(int rank) {
   struct link *link = peers[rank];
   if (is_ready(link->socket)) link_receive(link);
   for (struct frame frame; link_next(link, &frame);) {
     if (frame.type == FRAME_WARN) spread_warning(frame.number, rank);
-    if (frame.type == FRAME_END) state.has_ended[rank] = true;
+    if (frame.type == FRAME_END) handle_end(rank, frame);
     if (frame.type != FRAME_STOP) continue;
     // The command may now exit with 0, although it hasn't done its work.
     if (gang.rank == 0 && state.lost_rank < 0) state.lost_rank = rank;
@@ -156,9 +171,18 @@ static noreturn void end_for_loss(int rank) {
   fail_for_lost_member(rank);
 }
 
-static void send_end(void) {
-  if (!state.has_sent_end) broadcast(FRAME_END, 0, gang.rank);
+static void send_end(int number, const char *text) {
+  if (state.has_sent_end) return;
+  EACH_PEER(rank) link_send(peers[rank], FRAME_END, number, text, strlen(text));
   state.has_sent_end = true;
+}
+
+static void report_written_file(void) {
+  const char *path = state.written.path, *node = gang.members[state.writer_rank].name;
+  const char *hint = "write results on the first node, or to a shared directory";
+  failure.reason = REASON_DATA;
+  if (state.written.is_output) fail("the output \"%s\" is on %s, but only the first node publishes outputs; %s", path, node, hint);
+  print_warning("`reeve get` can't fetch files of other nodes, such as \"%s\" on %s; %s", path, node, hint);
 }
 
 /// The processes of a stopped task may use its grace period.
@@ -167,11 +191,12 @@ static bool is_using_grace(void) { return state.is_stopping && has_descendants_e
 static void end_first_if_done(void) {
   if (state.command != 0 || is_using_grace()) return;
   // A command that fails because of a dead node must not decide the result. Therefore, all members confirm.
-  send_end();
+  send_end(0, variable("REEVE_STEP_OUTPUTS", ""));
   if (state.lost_rank >= 0 && !state.is_stopped_by_agent) return;
   EACH_PEER(rank) {
     if (!state.has_ended[rank] && peers[rank]->socket >= 0) return;
   }
+  if (state.status == 0 && !state.is_stopping && state.writer_rank > 0) report_written_file();
   end_in_order(state.status);
 }
 
@@ -179,7 +204,8 @@ static void end_other_if_done(void) {
   if (is_using_grace()) return;
   if (state.has_ended[0] && !state.has_sent_end) {
     descendants_signal(SIGKILL);
-    send_end();
+    struct written_file written = sandbox_find_written(state.outputs);
+    send_end(written.is_output, written.path);
   }
   if (!state.is_stopped_by_agent && now_ms() < state.deadline) return;
   link_flush(peers[0], now_ms() + LINGER_MS);
@@ -203,6 +229,7 @@ noreturn void member_main(char **command) {
   gang_create(number_variable("REEVE_NODE_RANK", 0), number_variable("REEVE_NODE_COUNT", 1));
   // A killed member can't report, and its death would look like that of the command.
   if (gang.count > 1) note_for_agent(REASON_LOST, KILLED_MESSAGE);
+  if (gang.rank > 0) sandbox_remember();
   struct words inherited = all_variables();
   launchers_prepare(rendezvous());
   store_new_variables(inherited);

@@ -134,6 +134,7 @@ static void apply(struct step_options *options, const char *name, const char *va
   if (is_equal(name, "time")) options->time_seconds = seconds_from(value);
   if (is_equal(name, "wait")) options->wait_seconds = number_from(0, name, value);
   if (is_listed(name, "overlap overcommit oversubscribe external-launcher")) options->overlaps = true;
+  if (is_listed(name, "overcommit external-launcher")) options->overcommits = true;
   if (is_equal(name, "multi-prog")) fail("--multi-prog isn't supported; use a script that chooses the program by SLURM_PROCID");
   // Launchers choose their options by this version.
   if (is_equal(name, "version")) exit(puts("slurm 24.05.0") < 0);

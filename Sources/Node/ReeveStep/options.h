@@ -17,7 +17,7 @@ struct step_options {
   int64_t time_seconds;
   int wait_seconds;    // the time that ranks may outlive the first one to end
   bool is_whole_task;  // the step of --per-node
-  bool is_cyclic, shares_gpus, overlaps, ends_together, has_labels, appends, is_unbuffered;
+  bool is_cyclic, shares_gpus, overlaps, overcommits, ends_together, has_labels, appends, is_unbuffered;
 };
 
 struct step_options options_read(int count, char **arguments);

@@ -73,6 +73,14 @@ static bool fork_pmix(void) {
   return true;
 }
 
+/// Open MPI names its shared memory by the machine and the local rank, which members on one machine have in common.
+static void separate_shared_memory(const char *directory) {
+  for (int other = 0; other < gang.rank; other++) {
+    if (!is_equal(gang.members[other].address, gang.members[gang.rank].address)) continue;
+    setenv("OMPI_MCA_btl_vader_backing_directory", directory, false);
+  }
+}
+
 static bool start_pmix(void) {
   if (!fork_pmix()) return false;
   link_send_words(runner.pmix, FRAME_PMIX, request.node, request.pmix.items);
@@ -82,10 +90,7 @@ static bool start_pmix(void) {
     struct words variables = words_unpack(frame.bytes, frame.length);
     for (int index = 0; index < variables.count; index++) words_add(&rank->variables, variables.items[index]);
   }
-  if (first_on_host(gang.rank) != gang.rank) {
-    // Open MPI names its shared memory by the host and the local rank, which members on one host have in common.
-    setenv("OMPI_MCA_btl_vader_backing_directory", runner.pmix_directory, false);
-  }
+  separate_shared_memory(runner.pmix_directory);
   return true;
 }
 
@@ -144,6 +149,7 @@ const char *runner_start(void) {
   if (request.origin != gang.rank && chdir(words[0]) != 0 && !(runner.flags & STEP_IS_REMOTE_SHELL)) {
     return formatted("cannot enter %s: %m; use a directory that all nodes have", words[0]);
   }
+  if (runner.flags & STEP_IS_REMOTE_SHELL) separate_shared_memory(gang.members[gang.rank].paths[PATH_STEP]);
   if (runner.flags == STEP_OFFERS_PMI) prevent_separate_jobs("Open-MPI-needs-srun--mpi=pmix");
   if ((runner.flags & STEP_OFFERS_PMIX) && !start_pmix()) {
     if (runner.flags & STEP_NEEDS_PMIX) return "--mpi=pmix: reeve-pmix can't start; install the package libpmix2, or use mpirun";

@@ -34,10 +34,10 @@ static struct {
   bool is_stopping;  // all ranks have got SIGTERM, and may need the task's grace period
   int64_t deadline, time_limit;
   struct buffer fence;
-  const char *runner_error;
+  const char *runner_error, *message;
 } step = {.absent_rank = -1, .has_input = true, .deadline = NEVER, .time_limit = NEVER};
 
-static const char *host_of(int node) { return gang.members[layout.nodes[node].member].host; }
+static const char *node_name(int node) { return gang.members[layout.nodes[node].member].name; }
 
 static void broadcast(enum frame_type type, int number, const char *bytes, size_t length) {
   for (int node = 0; node < layout.node_count; node++) link_send(links[node], type, number, bytes, length);
@@ -51,14 +51,14 @@ static void fail_step(int status, const char *message) {
   step.has_failed = true;
   step.status = status != 0 ? status : FAILED_STATUS;
   if (step.is_stopping) return;
-  if (message != NULL) dprintf(STDERR_FILENO, "%s: error: %s\n", failure.program, message);
+  step.message = message;
   if (message != NULL) note_for_agent(REASON_EXIT_CODE, message);
   broadcast(FRAME_SIGNAL, SIGTERM, NULL, 0);
   step.deadline = now_ms() + GRACE_MS;
 }
 
 static void fail_rank(int rank, int status, const char *event) {
-  fail_step(status, formatted("rank %d on %s %s", rank, host_of(layout.node_of_rank[rank]), event));
+  fail_step(status, formatted("rank %d on %s %s", rank, node_name(layout.node_of_rank[rank]), event));
 }
 
 static void fail_for_exit(int rank, const char *suffix) {
@@ -160,7 +160,7 @@ static void handle_frame(int node, struct frame frame) {
     case FRAME_STOP: handle_stop(); break;
     case FRAME_DONE: finish_node(node); break;
     case FRAME_FAILED:
-      if (!step.has_failed) step.runner_error = gang.count == 1 ? strdup(frame.bytes) : formatted("on %s: %s", host_of(node), frame.bytes);
+      if (!step.has_failed) step.runner_error = gang.count == 1 ? strdup(frame.bytes) : formatted("on %s: %s", node_name(node), frame.bytes);
       fail_step(0, NULL);
       break;
     default: break;
@@ -172,7 +172,7 @@ static void handle_node(int node) {
   for (struct frame frame; !nodes[node].is_done && link_next(links[node], &frame);) handle_frame(node, frame);
   if (nodes[node].is_done || links[node]->socket >= 0) return;
   finish_node(node);
-  fail_step(LOST_STATUS, formatted("lost the connection to %s; check that node and the network", host_of(node)));
+  fail_step(LOST_STATUS, formatted("lost the connection to %s; check that node and the network", node_name(node)));
 }
 
 static void handle_signals(int signals) {
@@ -240,6 +240,8 @@ int step_follow(const struct step_options *given, struct link **runners, int sig
     if (now_ms() >= step.deadline) handle_deadline();
     if (now_ms() >= step.time_limit) handle_time_limit();
   }
+  // The cause comes last, after the complaints of other ranks about their connections.
+  if (step.message != NULL) dprintf(STDERR_FILENO, "%s: error: %s\n", failure.program, step.message);
   if (step.runner_error != NULL) fail("%s", step.runner_error);
   return step.status;
 }

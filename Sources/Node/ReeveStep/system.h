@@ -21,6 +21,7 @@
 #define EXIT_NOT_STARTED 127
 #define REASON_EXIT_CODE "exit-code"
 #define REASON_START "could-not-start"
+#define REASON_DATA "data-missing"
 #define REASON_LOST "node-lost"
 
 /// The way in which `fail` reports.

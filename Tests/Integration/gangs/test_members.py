@@ -85,6 +85,29 @@ def test_srun_uses_all_nodes_of_a_script(cluster):
     assert cluster.reeve("logs", "steps") == "0: 0\n1: 0\n2: 1\n"
 
 
+def test_an_output_of_a_later_member_is_a_failure(cluster):
+    cluster.reeve("submit", "--id=parts", *TWO_RANKS, "--output=part-*", "--", "sh", "-c", "touch part-$RANK")
+    task = result(cluster, "parts")
+    assert task["reason"] == "data-missing" and '"part-1" is on node-' in task["message"]
+
+
+KILL = "cd $TMPDIR; mkfifo f; srun -n1 sh -c 'echo; exec sleep 999' >f & exec <f; read; kill $!; cat"
+
+
+@pytest.mark.parametrize(
+    "script, expected",
+    [
+        (f"for c in '' -c2; do srun -n1 $c printenv OMP_NUM_THREADS; done; {KILL}", "1 2"),
+        ("PATH=/bin; export OMP_NUM_THREADS=1; srun -n1 -c2 printenv OMP_NUM_THREADS; absent 2>&-; echo $?", "1 127"),
+    ],
+    ids=["defaults", "own"],
+)
+def test_srun_adapts_only_the_default_threads_and_can_be_killed(cluster, script, expected):
+    (cluster.directory / "threads.sh").write_text(f"#!/bin/bash\n#SBATCH -N1 -n2 --export=NONE\n{script}\n")
+    job = cluster.reeve("submit", "-q", "--wait", "threads.sh").strip()
+    assert cluster.reeve("logs", job).split() == expected.split()
+
+
 def test_a_failed_rank_ends_the_task(cluster):
     cluster.reeve("submit", "--id=early", *TWO_RANKS, "--", "sh", "-c", "[ $RANK = 0 ] || exit 7; sleep 1h")
     task = result(cluster, "early")

@@ -90,6 +90,11 @@ def test_mpirun_uses_the_sandbox_and_gpus_of_each_node(library, words, is_in_pat
     assert gang.finish() == [f"0 a 0,1 {gang.path(0, 'work')}", f"1 a 2,3 {gang.path(1, 'work')}"]
 
 
+def test_mpirun_tells_the_members_of_one_machine_apart(library):
+    gang = Members("mpirun", "printenv", "REEVE_NODE_RANK", hosts=3 * [(None, "127.0.0.1")], **library)
+    assert gang.finish() == list("001122")
+
+
 @pytest.mark.parametrize("option, count", [("", 1), ("-wdir /proc/self/cwd", 0)])
 def test_mpirun_with_a_full_path_gets_one_warning(library, option, count):
     gang = Members("sh", "-c", f"{shutil.which('mpirun', path=library.get('PATH'))} {option} true", hosts=HOSTS, **library)

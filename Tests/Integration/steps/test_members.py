@@ -8,6 +8,7 @@ import sys
 
 import pytest
 from steps.members import Members
+from support import PROGRAMS
 
 pytestmark = pytest.mark.steps
 
@@ -180,3 +181,44 @@ def test_strangers_start_nothing_and_delay_no_step():
             connection.send(b"" if index % 10 else os.urandom(100))
         (gang.directory / "end").touch()
         assert gang.finish() == ["ready", "yes"]
+
+
+@pytest.mark.parametrize("outputs, code", [("none\npart-*", 125), ("part-0\npart-input", 0), ("", 0)])
+def test_files_of_later_members_are_reported(outputs, code):
+    gang = Members("sh", "-c", "touch .cache part-$RANK", per_node=1, ranks=[0], REEVE_STEP_OUTPUTS=outputs, REEVE_NODE="n")
+    gang.path(1, "work/part-input").touch()
+    gang.start(1)
+    gang.finish(code)
+    assert gang.failure().startswith('data-missing the output "part-1" is on n,') if code else '"part-1" on n;' in gang.errors
+
+
+def test_members_on_one_machine_have_different_hosts():
+    text = "for o in -w${SLURM_JOB_NODELIST//,/ -w} -x127.0.0.1; do srun --mpi=none -n1 $o printenv REEVE_NODE_RANK; done"
+    assert script(text, hosts=3 * [(None, "127.0.0.1")]).finish() == list("0112")
+
+
+def test_mpirun_warns_of_members_with_the_same_host(tmp_path):
+    (tmp_path / "mpirun").symlink_to("/bin/true")
+    gang = Members(tmp_path / "mpirun", hosts=2 * [(None, "127.0.0.2")])
+    assert gang.finish() == [] and "share a host" in gang.errors
+
+
+@pytest.mark.parametrize("command", [["/bin/mpirun", "echo"], ["bash", "-c", "mpirun echo"], ["sh", "-c", "srun echo"]])
+def test_ranks_start_no_launchers(command):
+    gang = Members(*command, per_node=1)
+    assert gang.wait() != 0 and gang.finish(gang.wait()) == [] and "remove --per-node" in gang.errors
+
+
+def test_the_cause_of_a_failure_is_the_last_line():
+    first = "trap 'echo reset >&2; exit 1' TERM; init; ask barrier_in; while :; do sleep .1; done"
+    text = f"if [ $RANK = 0 ]; then {first}; else init; ask barrier_in; ask abort exitcode=5; fi"
+    gang = Members("bash", "-c", PMI + text, per_node=1, REEVE_NODE="n")
+    gang.finish(5)
+    assert gang.errors.endswith("rank 1 on n called MPI_Abort with 5\n")
+
+
+def test_kill_ends_an_mpirun_that_the_script_has_added_to_the_path(tmp_path):
+    (tmp_path / "mpirun").write_text("#!/bin/sh\necho; exec sleep 999")
+    (tmp_path / "mpirun").chmod(0o755)
+    text = f"PATH={tmp_path}:/bin; mkfifo f; mpirun >f & exec <f; read; kill $!; cat"
+    Members("/bin/bash", "-ec", text, PATH=str(PROGRAMS)).finish()

@@ -23,6 +23,8 @@ SCRIPTS = {
     "ignored signal": ("trap '' USR1; for n in 1 2; do srun -n$n sh -c 'kill -USR1 $$'; echo $?; done", "138 138"),
     "per node": ("srun -n1 --ntasks-per-node=2 echo a; srun --ntasks-per-node=2 echo b", "a b b"),
     "export": ("export A=1 B=2; for e in ALL A; do srun --export=$e,C=3 sh -c 'echo $A$B$C'; done", "123 13"),
+    "too large": ("for o in -n3 -c3 '-n3 -O' -n2; do SLURM_CPUS_ON_NODE=2 srun $o true; echo $?; done", "1 1 0 0"),
+    "threads": ("for n in 2 3; do REEVE_STEP_THREADS=2 OMP_NUM_THREADS=$n srun -c4 printenv OMP_NUM_THREADS; done", "4 3"),
     "step IDs": ("srun printenv SLURM_STEP_ID; srun -n2 printenv SLURM_STEP_ID", "0 1 1"),
     "waiting": ("for i in 1 2 3; do SLURM_CPUS_ON_NODE=1 srun sh -c 'mkdir b && sleep .05 && rmdir b' 2>&1 & done; wait", ""),
     "input": ("seq 200000 | srun -n2 wc -l; echo a | srun -n2 -l -i1 cat; echo b | srun -i none cat", "200000 200000 1: a"),

@@ -42,8 +42,10 @@ enum ForeignWords {
     "--mem": "--memory 4GiB", "--mem-per-cpu": "--memory SIZE for the whole task", "--ram": "--memory 4GiB",
     "--cpus-per-task": "--cpus 4", "--cores": "--cpus 4", "--threads": "--cpus 4",
     "--job-name": "--name NAME", "-n": "--name NAME for a name, or --array 1-4 for several tasks",
-    "--ntasks": "--cpus 4 --per-node 4 for the ranks of one task, or `reeve submit --array 1-4` for several",
-    "--ntasks-per-node": "--cpus 4 --per-node 4", "--nproc-per-node": "--cpus 4 --per-node 4",
+    "--ntasks":
+      "`#SBATCH --ntasks=4` in a script, --per-node 4 for the ranks of a program, or `reeve submit --array 1-4`",
+    "--ntasks-per-node": "`#SBATCH --ntasks-per-node=4` in a script, or --cpus 4 --per-node 4 for a program",
+    "--nproc-per-node": "--cpus 4 --per-node 4",
     "--switches": "--same-rack",
     "-o": "--stdout FILE", "--error": "--stderr FILE", "--dependency": "--after JOB", "-d": "--after JOB",
     "--partition": "--constraint gpu=a100", "-p": "--constraint gpu=a100",

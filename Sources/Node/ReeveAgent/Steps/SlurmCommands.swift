@@ -1,4 +1,5 @@
 import Glibc
+import ReeveCore
 import ReeveModel
 import ReeveRuntime
 
@@ -10,12 +11,16 @@ struct SlurmCommands: Sendable {
   /// The variables that depend on the node. Those of the task replace them.
   let variables: [String]
   private let directory: String
+  /// Whether this machine also has the `srun` of Slurm.
+  private let hasOtherSrun: Bool
 
   /// - Parameters:
   ///   - data: The node's directory.
   ///   - cpuMillis: The CPUs of the node. Scripts with a node for themselves may use all of them.
   init(in data: String, cpuMillis: Int64) {
     directory = data + "/slurm"
+    let searchPath = "/usr/bin:/usr/local/bin:" + (getenv("PATH").map { String(cString: $0) } ?? "")
+    hasOtherSrun = searchPath.split(separator: ":").contains { access("\($0)/srun", X_OK) == 0 }
     let cpus = max(1, cpuMillis / 1_000)
     let host = Address.machineName
     // `mpirun` compares these names with that of the machine, so the node's name in Reeve isn't enough.
@@ -46,21 +51,42 @@ struct SlurmCommands: Sendable {
 
   /// Puts `srun` before all other programs.
   ///
-  /// Login shells set the `PATH` anew, so Bash also gets a function with this name.
-  func prependingToPath(by variables: [String]) -> [String] {
+  /// Login shells set the `PATH` anew, so Bash also gets a handler for missing commands. Only a function can hide
+  /// another `srun`. It is the last choice, because `kill $!` doesn't reach its program.
+  func prependingToPath(by variables: [String], of spawn: AgentEffect.Spawn) -> [String] {
     let path = "PATH="
-    let function = "BASH_FUNC_srun%%="
-    var variables = variables.map { variable in
+    let variables = variables.map { variable in
       variable.hasPrefix(path) ? "\(path)\(directory):\(variable.dropFirst(path.count))" : variable
     }
-    if !variables.contains(where: { $0.hasPrefix(function) }) {
-      let program = "\(directory)/srun".replacing("'", with: #"'\''"#)
-      variables.append("\(function)() {  '\(program)' \"$@\"\n}")
-    }
-    return variables
+    let program = "\(directory)/srun".replacing("'", with: #"'\''"#)
+    var functions = [
+      #"BASH_FUNC_command_not_found_handle%%=() {  [ "$1" != srun ] || exec '\#(program)' "${@:2}"; "#
+        + #"echo "$0: line ${BASH_LINENO-1}: $1: command not found" >&2; return 127; }"#
+    ]
+    if hasOtherSrun, spawn.mayChangePath { functions.append("BASH_FUNC_srun%%=() {  '\(program)' \"$@\"\n}") }
+    return functions.overridden(by: variables)
+  }
+}
+
+extension AgentEffect.Spawn {
+  /// Whether the command or its script contains a text.
+  func mentions(_ text: String) -> Bool {
+    (template.command + arguments).contains { strstr($0, text) != nil }
+  }
+
+  fileprivate var mayChangePath: Bool {
+    ["PATH=", "sh -", "source ", "\n. ", " . ", "module ", "ml "].contains(where: mentions)
   }
 }
 
 extension TaskTemplate {
   var isForSlurm: Bool { environment.contains { $0.name == SlurmCommands.mark } }
+
+  /// `nil`: the script requests only one process per node.
+  var cpusOfEachSlurmProcess: Int64? {
+    func firstNumber(of name: String) -> Int64 {
+      environment.last { $0.name == name }.flatMap { Int64($0.value.prefix(while: \.isNumber)) } ?? 1
+    }
+    return firstNumber(of: "SLURM_TASKS_PER_NODE") > 1 ? firstNumber(of: "SLURM_CPUS_PER_TASK") : nil
+  }
 }

@@ -43,6 +43,9 @@ final class StepServers: Sendable {
       "REEVE_STEP_DIRECTORY=\(directory)",
     ]
     if let ranks = spawn.template.ranksPerNode { variables.append("REEVE_STEP_PER_NODE=\(ranks)") }
+    if spawn.member?.rank == 0 {
+      variables.append("REEVE_STEP_OUTPUTS=\(try spawn.outputPatterns().joined(separator: "\n"))")
+    }
     request.environment = request.environment.overridden(by: variables + (contact?.variables ?? []))
     request.arguments.insert(spawn.hasImage ? Self.pathInImage("reeve-step") : Self.program, at: 0)
     return Self.programMounts(for: spawn, of: account) + [ContainerMount(source: directory)]
@@ -112,6 +115,7 @@ final class StepServers: Sendable {
     switch FailureReason(code: String(code)) {
     case .nodeLost? where isMember: (end.reason, end.status, detail.isDisconnected) = (.nodeLost, 0, true)
     case .couldNotStart?: end.reason = .couldNotStart
+    case .dataMissing?: (end.reason, end.status) = (.dataMissing, 0)
     default: break
     }
     end.detail = detail

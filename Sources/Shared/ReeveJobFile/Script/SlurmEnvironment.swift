@@ -40,11 +40,6 @@ package func slurmVariables(
   let cpusPerTask =
     cpuMillis.map { max(1, $0 / 1_000 / allocation.processesPerNode) } ?? allocation.cpusPerTask
   if let cpusPerTask { values["SLURM_CPUS_PER_TASK"] = "\(cpusPerTask)" }
-  // Otherwise each process would start threads for the CPUs of all.
-  let threads = "OMP_NUM_THREADS"
-  if allocation.processesPerNode > 1, !template.inheritedEnvironment.contains(where: { $0.name == threads }) {
-    values[threads] = "\(cpusPerTask ?? 1)"
-  }
   // Otherwise PyTorch Lightning would wait for processes that no one starts.
   if allocation.tasks != nil || allocation.tasksPerNode != nil {
     values["SLURM_NTASKS"] = "\(processes)"

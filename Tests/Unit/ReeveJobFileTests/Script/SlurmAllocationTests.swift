@@ -114,7 +114,6 @@ import Testing
   private func variables(
     _ options: String,
     cpuMillis: Int64? = nil,
-    inherited: [TaskTemplate.Variable] = [],
     array: String? = nil
   ) throws -> [String: String] {
     let allocation = try allocation(options)
@@ -122,7 +121,6 @@ import Testing
     job.templates = [TaskTemplate(resources: Resources(cpuMillis: 2_500, memory: 4 << 30))]
     job.templates[0].memoryLimit = 4 << 30
     job.templates[0].placement.isExclusive = allocation.needsWholeNode
-    job.templates[0].inheritedEnvironment = inherited
     if let array { job.arrays = [TaskArray(entry: 0, runs: try TaskArray.parse(array, field: "").runs)] }
     let variables = slurmVariables(of: job, allocation, cpuMillis: cpuMillis, directory: "/home/ann")
     #expect(variables.map(\.name) == variables.map(\.name).sorted())
@@ -138,15 +136,6 @@ import Testing
     #expect(try variables("--exclusive")["SLURM_CPUS_ON_NODE"] == nil)
     #expect(try variables("-n 2", cpuMillis: 8_000)["SLURM_CPUS_PER_TASK"] == "4")
     #expect(try variables("--gpus=2")["SLURM_GPUS_ON_NODE"] == "2")
-  }
-
-  @Test func `each process starts threads for its own CPUs`() throws {
-    #expect(try variables("-n 4")["OMP_NUM_THREADS"] == "1")
-    #expect(try variables("-n 4 -c 2")["OMP_NUM_THREADS"] == "2")
-    // The agent sets it.
-    #expect(try variables("-c 2")["OMP_NUM_THREADS"] == nil)
-    let own = [TaskTemplate.Variable(name: "OMP_NUM_THREADS", value: "3")]
-    #expect(try variables("-n 4", inherited: own)["OMP_NUM_THREADS"] == nil)
   }
 
   @Test func `each task of an array has its own job ID`() throws {
