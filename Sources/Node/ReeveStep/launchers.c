@@ -154,7 +154,15 @@ static bool lacks_directory(char **command) {
 void launchers_reject_copies(char **command, int copies) {
   const char *name = basename(command[0]);
   if (copies < 2 || !is_listed(name, "srun " MPI_LAUNCHERS) || command[1] == NULL || is_listed(command[1], "-V --version")) return;
-  fail("--per-node would run %s %d times, and each would start its own ranks; remove --per-node or %s", name, copies, name);
+  char *message = formatted("--per-node would run %s %d times, each with its own ranks; remove --per-node or %s", name, copies, name);
+  // A link appears with its whole text, even if several ranks create it.
+  if (failure.file == NULL && symlink(message, gang_file("rejected")) != 0 && errno != EEXIST) print_warning("cannot create a link: %m");
+  fail("%s", message);
+}
+
+void launchers_repeat_rejection(void) {
+  char message[PATH_MAX] = "";
+  if (readlink(gang_file("rejected"), message, sizeof message - 1) > 0) fail("%s", message);
 }
 
 static void prepare_launcher(void) {

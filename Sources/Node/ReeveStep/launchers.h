@@ -20,3 +20,6 @@ int remote_shell_main(char **arguments);
 
 /// Fails if the command is a launcher, and --per-node starts several copies of it.
 void launchers_reject_copies(char **command, int copies);
+
+/// Fails if a rank of this member has called a launcher. Its script may have ignored the error.
+void launchers_repeat_rejection(void);

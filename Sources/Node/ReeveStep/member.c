@@ -196,6 +196,7 @@ static void end_first_if_done(void) {
   EACH_PEER(rank) {
     if (!state.has_ended[rank] && peers[rank]->socket >= 0) return;
   }
+  launchers_repeat_rejection();
   if (state.status == 0 && !state.is_stopping && state.writer_rank > 0) report_written_file();
   end_in_order(state.status);
 }

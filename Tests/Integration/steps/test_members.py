@@ -203,7 +203,7 @@ def test_mpirun_warns_of_members_with_the_same_host(tmp_path):
     assert gang.finish() == [] and "share a host" in gang.errors
 
 
-@pytest.mark.parametrize("command", [["/bin/mpirun", "echo"], ["bash", "-c", "mpirun echo"], ["sh", "-c", "srun echo"]])
+@pytest.mark.parametrize("command", [["/bin/mpirun", "echo"], ["bash", "-c", "mpirun echo"], ["sh", "-c", "srun echo; true"]])
 def test_ranks_start_no_launchers(command):
     gang = Members(*command, per_node=1)
     assert gang.wait() != 0 and gang.finish(gang.wait()) == [] and "remove --per-node" in gang.errors
