@@ -98,7 +98,6 @@ extension TaskView {
 
   /// A sentence for users about how the task ended.
   fileprivate var sentenceOfEnd: String {
-    let location = node.isEmpty ? "" : " on node \(node.quoted)"
     let message = details?.end?.message ?? ""
     let lastLine = TailText.lastLine(of: details?.end?.stderrTail ?? [])
     let failure = [
@@ -106,7 +105,7 @@ extension TaskView {
       lastLine.isEmpty ? "" : "Last line of stderr: \(lastLine)",
     ]
     return switch state {
-    case .succeeded: "The task completed\(location)."
+    case .succeeded: "The task completed\(locationWords)."
     case .cancelled:
       "The task was cancelled\(reason == .jobStopped ? " because too many tasks of its job failed" : "")."
     case .skipped: "The task wasn't needed, because it only runs after a failure that didn't happen."

@@ -174,3 +174,11 @@ def test_a_killed_step_server_requeues_the_task(cluster, rank):
     send_signal(server.pid, signal.SIGKILL)
     wait_for("the second attempt", lambda: len(starts(cluster, job, 0)) == 2)
     finish(cluster, job)
+
+
+def test_only_the_time_limit_of_a_running_task_can_change(cluster):
+    start(cluster, "longer", "--time=1h")
+    wait_for("the start", lambda: cluster.reeve("ps", "longer", "--state=running", "-o", "name"))
+    assert "2h" in cluster.reeve("resize", "longer", "--time=+1h")
+    assert "only its time limit" in cluster.try_reeve("resize", "longer", "--cpus=0.5").stderr
+    finish(cluster, "longer")

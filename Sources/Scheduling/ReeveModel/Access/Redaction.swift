@@ -60,8 +60,11 @@ extension Explanation {
 extension TaskView {
   /// A sentence for users about where and why the task failed, without its message.
   package var sentenceOfFailure: String {
-    "The task failed\(node.isEmpty ? "" : " on node \(node.quoted)"): \(reason.words(status: status))."
+    "The task failed\(locationWords): \(reason.words(status: status))."
   }
+
+  /// The end of a sentence about a result. The first node of a gang needn't be its cause.
+  package var locationWords: String { node.isEmpty || nodes > 1 ? "" : " on node \(node.quoted)" }
 }
 
 extension Answer {

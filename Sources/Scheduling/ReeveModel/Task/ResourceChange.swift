@@ -42,6 +42,8 @@ package struct ResourceChange: Hashable, Sendable {
   }
 
   package var isEmpty: Bool { self == ResourceChange() }
+  /// Whether more than the time limit changes.
+  package var affectsResources: Bool { self != ResourceChange(time: time) }
 
   /// Whether applying the change twice has another result than applying it once.
   package var isRelative: Bool {

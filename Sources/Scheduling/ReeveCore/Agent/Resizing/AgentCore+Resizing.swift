@@ -67,7 +67,7 @@ extension AgentCore {
     guard let row = attempts[request.attempt], row.isStarted, row.kill == .none else {
       throw Refusal(.conflict, "attempt \(request.attempt) isn't running or is being stopped")
     }
-    guard !row.isMember else { throw Refusal(resizingGang: "the task") }
+    if row.isMember, request.change.affectsResources { throw Refusal(resizingGang: "the task") }
     let newResources = request.change.applied(to: row.resources)
     try newResources.validate(at: "")
     let growth = (newResources - row.resources).orZero
@@ -98,7 +98,7 @@ extension Refusal {
   init(resizingGang subject: String) {
     self.init(
       .conflict,
-      "\(subject) runs on several nodes, so it can't be resized",
+      "\(subject) runs on several nodes, so only its time limit can change",
       hint: "cancel it, and submit it with the new request"
     )
   }

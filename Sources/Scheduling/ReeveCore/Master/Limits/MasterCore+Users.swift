@@ -111,7 +111,10 @@ extension MasterCore {
     to resources: Resources,
     into effects: inout [MasterEffect]
   ) throws(Refusal) {
-    guard !cluster.state.isActiveGang(task) else { throw Refusal(resizingGang: "the task") }
+    if cluster.state.isActiveGang(task), resources != cluster.state.templates[active.template.index].resources
+    {
+      throw Refusal(resizingGang: "the task")
+    }
     let user = cluster.state.jobs[active.job].spec.user
     let growth = (resources - cluster.state.templates[active.template.index].resources).orZero
     let counted = cluster.state.limits.growth[task] ?? .zero

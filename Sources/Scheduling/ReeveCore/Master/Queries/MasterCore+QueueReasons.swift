@@ -228,7 +228,7 @@ extension MasterCore {
       matching: matching(healthyNodes).count,
       largeEnough: largeEnough(healthyNodes),
       fitsNow: cluster.room(for: shape, on: rack).reduce(0) {
-        allocator.plan.nodes[$1.node] ? $0 : min($0 + $1.count, NodeCapacity.countMax)
+        allocator.plan.nodes[$1.node] ? $0 : min($0 + (shape.isGang ? 1 : $1.count), NodeCapacity.countMax)
       },
       free: cluster.nodes.sums(of: rack).free
     )

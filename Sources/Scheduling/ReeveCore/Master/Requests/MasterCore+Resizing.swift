@@ -9,7 +9,7 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) throws(Refusal) -> Int {
     for task in cluster.state.gangs.keys.sorted()
-    where selected.contains(where: { $0.first <= task && task < $0.end }) {
+    where change.affectsResources && selected.contains(where: { $0.first <= task && task < $0.end }) {
       throw Refusal(resizingGang: "task \(cluster.state.fullName(of: task))")
     }
     let pending = runs(selected.filter(isOfQueue)) { state, _ in !state.isTerminal && state != .running }
