@@ -128,7 +128,9 @@ struct NodeDisk: Sendable {
       if mustGo { noteLargestConsumer(end.attempt, tag, usage, sample) }
       // Any other reason of a kill command stays.
       let endedOnItsOwn = [.none, .exitCode, .signal].contains(end.reason)
-      if wasStopped || endedOnItsOwn && (mustGo || isBeyondRequest) {
+      if wasStopped || endedOnItsOwn && (mustGo || isBeyondRequest)
+        || end.reason == .gangStopped && isBeyondRequest
+      {
         end.reason = .outOfDisk
         end.detail = TaskEnd.Detail(message: Self.explain(usage.words(in: sample), of: tag, mustGo: mustGo))
       } else if mustGo {

@@ -5,7 +5,7 @@
 #include "layout.h"
 
 // Longer lines are written in parts, which limits the memory of each rank.
-#define LINE_BYTES_MAX 65536
+#define LINE_BYTES_MAX (1 << 20)
 // Slurm has the same limit for patterns such as %5t.
 #define PATTERN_WIDTH_MAX 10
 

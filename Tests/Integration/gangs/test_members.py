@@ -55,6 +55,12 @@ def result(cluster, job):
     return cluster.json("show", f"{job}/sh")
 
 
+def test_a_later_member_beyond_its_disk_request_fails_the_task(cluster):
+    script = "[ $RANK = 0 ] || head -c 5000000 /dev/urandom >file"
+    cluster.reeve("submit", "--id=large", *TWO_RANKS, "--disk=1MiB", "--sandbox", "--", "sh", "-c", script)
+    assert result(cluster, "large")["reason"] == "out-of-disk"
+
+
 def test_each_rank_runs_the_script_with_its_variables(cluster):
     (cluster.directory / "ranks.sh").write_text("#!/bin/sh\necho $REEVE_NODE_RANK $LOCAL_RANK $WORLD_SIZE $OMP_NUM_THREADS\n")
     cluster.reeve("submit", "--id=ranks", "--nodes=3", "--per-node=2", "--cpus=2", "--wait", "ranks.sh")

@@ -87,7 +87,10 @@ struct GangResults: Checker {
     guard let gang = ledger.gangs[end.task], ledger.task(end.task)?.isCancelOrdered == false else {
       return true
     }
-    if gang.ends[gang.first]?.reason == FailureReason.none { return end.reason == .none }
+    if gang.ends[gang.first]?.reason == FailureReason.none {
+      let defects = gang.ends.values.map(\.reason).filter { $0 == .outOfMemory || $0 == .outOfDisk }
+      return defects.isEmpty ? end.reason == .none : defects.contains(end.reason)
+    }
     let hasLoss = gang.ends.values.contains { $0.reason == .nodeLost }
     let hasSource = gang.ends.values.contains { $0.reason == end.reason && !$0.isReturnedMember }
     return switch end.reason {

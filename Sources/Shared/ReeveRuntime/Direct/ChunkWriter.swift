@@ -17,7 +17,7 @@ private struct ChunkWriter<Element: Sendable>: RPCWriterProtocol {
 }
 
 private let chunkMethods: Set = [
-  "Enter", "Read", "ReadData", "ReadFiles", "ReadLog", "ReadStored", "StreamLogs",
+  "Enter", "Exec", "Read", "ReadData", "ReadFiles", "ReadLog", "ReadStored", "StreamLogs",
 ]
 
 extension RPCWriter {

@@ -113,6 +113,16 @@ import Testing
     #expect(result?.detail?.members.map(\.node) == [1, 2, 3])
   }
 
+  @Test(arguments: [FailureReason.outOfMemory, .outOfDisk])
+  mutating func `a member beyond its limit fails the task even if the command succeeds`(reason: FailureReason)
+  {
+    run()
+    end(0)
+    lose(1)
+    end(2, reason)
+    #expect(master.state(1) == .failed && result?.reason == reason)
+  }
+
   @Test mutating func `a loss outranks an earlier exit code, counts once, and is never resumed`() {
     run()
     end(0, .exitCode)

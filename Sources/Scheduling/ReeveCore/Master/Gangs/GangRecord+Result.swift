@@ -12,6 +12,8 @@ extension GangRecord {
   ///
   /// One failure makes other members fail, too. Therefore, causes come before their effects.
   enum Verdict: Comparable {
+    /// The command has succeeded, but another member has exceeded a limit.
+    case incomplete
     case succeeded
     case lost
     /// A member was preempted, or its node was shut down.
@@ -34,9 +36,12 @@ extension GangRecord {
     case .none: return end.attempt == first ? .succeeded : .stopped
     case .gangStopped: return .stopped
     case .exitCode, .signal: return end.attempt == first ? .commandFailed : .memberFailed
+    case .outOfMemory, .outOfDisk: return hasCommandSucceeded ? .incomplete : .memberFailed
     default: return .memberFailed
     }
   }
+
+  private var hasCommandSucceeded: Bool { ends.first { $0.attempt == first }?.reason == FailureReason.none }
 
   /// The first end that stops the gang.
   ///
@@ -75,7 +80,7 @@ extension GangRecord {
       let message = cause.detail?.message ?? ""
       detail.message =
         "On node \(name): " + (message.isEmpty ? "\(cause.reason.words(status: cause.status))." : message)
-      detail.missingInputs = cause.detail?.missingInputs ?? []
+      (detail.missingInputs, detail.outputs) = (cause.detail?.missingInputs ?? [], TaskOutputs())
       if detail.stderrTail.isEmpty { detail.stderrTail = cause.detail?.stderrTail ?? [] }
     }
     (detail.members, detail.isDisconnected) = (memberResults, false)

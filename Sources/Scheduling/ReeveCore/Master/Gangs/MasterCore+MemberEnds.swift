@@ -96,7 +96,8 @@ extension MasterCore {
     switch verdict {
     case .returned: requeue([TaskAttempt(attempt: end.attempt, task: task)], lostAt: nil, into: &effects)
     case .lost, .disconnected, .stopped: loseGang(end, on: node, at: now, into: &effects)
-    case .succeeded, .evicted, .memberFailed, .commandFailed: finish([end], at: now, into: &effects)
+    case .incomplete, .succeeded, .evicted, .memberFailed, .commandFailed:
+      finish([end], at: now, into: &effects)
     }
   }
 
