@@ -139,7 +139,7 @@ def test_a_viewer_sees_the_policy_and_the_nodes_without_actions(browser):
     browser.fill(token=Client().login("nobody", "VIEWER").token)
     browser.click(".login button")
     browser.see("nobody", "#me")
-    for path, text in ("/", "No standby"), ("/cluster", "node-0"), ("/shares", "Highest priority first"), ("/nodes", "node-0"):
+    for path, text in ("/", "No standby"), ("/cluster", "node-0"), ("/shares", "Policy of the queue"), ("/nodes", "node-0"):
         browser.open(path)
         browser.see(text)
         assert not browser.run("return document.querySelector('main :is(input, select, .primary):enabled')")
