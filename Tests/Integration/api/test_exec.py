@@ -60,6 +60,7 @@ def test_the_command_has_the_surroundings_of_the_task_and_is_audited():
     assert (ended.returncode, ended.stdout, ended.stderr) == (7, "in\nblue hunter2\n", f"{cluster.directory}\n")
     assert (task("host")["state"], cluster.reeve("logs", "host")) == ("running", "")
     audit = cluster.directory / "data/log/audit.jsonl"
+    wait_for("the audit file", audit.exists)
     line = wait_for("the audit", lambda: [each for each in audit.read_text().split("\n")[:-1] if "enter-job" in each])[0]
     assert json.loads(line)["object"].startswith("host/sh ") and "program=sh" in line and "COLOUR" not in line
 

@@ -37,6 +37,7 @@ def test_no_file_command_line_or_answer_has_the_value(cluster):
     task = Client().GetTask(job_id="long", task_id="sh")
     assert task["details"]["secrets"] == ["KEY"] and MARK not in f"{task} {Client().ListSecrets()}"
     audit = cluster.directory / "data/log/audit.jsonl"
+    wait_for("the audit file", audit.exists)
     wait_for("the audit line", lambda: '"action":"set-secret","object":"KEY"' in audit.read_text())
 
     def files_with(text):
