@@ -25,7 +25,8 @@ extension World {
     let idle = scheduling.idleNodes.inspect(cluster, &invariants.tally) {
       cluster.ledger.selector(at: $0).flatMap { core.explanation(of: $0, at: time) }
     }
-    if let idle { reportViolation(IdleNodeCheck.invariant, idle) }
+    // A dropped grant also leaves its node idle. That finding would end the world before the one under test.
+    if let idle, !isPlanted(.dropsGrants) { reportViolation(IdleNodeCheck.invariant, idle) }
     if let violations = scheduling.preemptions.inspect(cluster, &invariants.tally) {
       reportViolation(violations.invariant, violations.sentence)
     }
