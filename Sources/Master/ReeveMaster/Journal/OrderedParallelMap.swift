@@ -28,7 +28,10 @@ struct OrderedParallelMap<Piece: Sendable>: ~Copyable {
   private var bytes = 0
   /// The limit for the input of all slots. A result can take ten times as much memory.
   private static var bytesMax: Int { 8 << 20 }
-  private static var countMax: Int { 64 }
+  private let countMax: Int
+
+  /// - Parameter countMax: the number of pieces that are processed ahead of the caller.
+  init(countMax: Int = 64) { self.countMax = countMax }
 
   /// Starts to process a piece. If there are too many, it first waits for the oldest ones and takes their
   /// results.
@@ -42,7 +45,7 @@ struct OrderedParallelMap<Piece: Sendable>: ~Copyable {
     DispatchQueue.global(qos: .userInitiated).async { slot.work(work) }
     pendingResults.append((slot, size))
     bytes += size
-    while pendingResults.count > 1, bytes > Self.bytesMax || pendingResults.count > Self.countMax {
+    while pendingResults.count > 1, bytes > Self.bytesMax || pendingResults.count > countMax {
       try takeOldest(take)
     }
   }

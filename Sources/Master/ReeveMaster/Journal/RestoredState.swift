@@ -78,7 +78,8 @@ package struct RestoredState: Sendable {
   ) throws -> (ClusterState, WallTime) {
     var restoration = Restoration()
     if isUrgent {
-      var decodingQueue = OrderedParallelMap<SnapshotPart>()
+      // Restoring a part takes as long as decoding it. More parts at once would only delay the first one.
+      var decodingQueue = OrderedParallelMap<SnapshotPart>(countMax: 2)
       try snapshots.read(manifest) { part in
         try decodingQueue.add(bytes: part.count) {
           try decodeSnapshotPart(part)
