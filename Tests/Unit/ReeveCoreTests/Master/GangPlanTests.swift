@@ -107,6 +107,43 @@ import Testing
     #expect(starts("g", within: 1) == true)
   }
 
+  @Test(arguments: [1, 4], [false, true])
+  mutating func `a gang behind its user's workflow doesn't starve another user`(nodes: Int, preempts: Bool) {
+    cluster.order(.policy(PolicySetting(.priority, backfills: true, preempts: preempts)))
+    let chain = JobSpec.of(30, id: "chain", edges: [[]] + (0..<29).map { [$0] })
+    cluster.start([chain], for: [.seconds(2)])
+    submit("g", nodes: 4)
+    submit("other", nodes: nodes, hasLimit: false, user: "other")
+    #expect(starts("other", within: 15) == true)
+    #expect(starts("g", within: 80) == true)
+  }
+
+  @Test(arguments: [1, 4], [false, true])
+  mutating func `a series of gangs doesn't starve another user`(nodes: Int, preempts: Bool) {
+    cluster.order(.policy(PolicySetting(.priority, backfills: true, preempts: preempts)))
+    submit("g", count: 30, nodes: 4, for: 2)
+    submit("other", nodes: nodes, hasLimit: false, user: "other")
+    #expect(starts("other", within: 7) == true)
+  }
+
+  @Test(
+    arguments: [[4, 4, 4], [3, 3, 3], [2, 2, 4], [4, 4, 1], [1, 1, 4], [2, 3, 4], [4, 2, 2]],
+    2...3
+  )
+  mutating func `users with gangs take turns`(nodes: [Int], userCount: Int) {
+    for (index, count) in nodes.suffix(userCount).enumerated() {
+      submit("g\(index)", count: 200, nodes: count, for: 2, hasLimit: false, user: "u\(index)")
+    }
+    cluster.run(for: .seconds(60))
+    let state = cluster.master.state
+    let counts = (0..<userCount).compactMap { state.jobs[JobID("g\($0)")] }.map { job in
+      (0..<200).count { state.state(of: state.jobs[job].task($0))?.isTerminal == true }
+    }
+    let nodeTurns = zip(counts, nodes.suffix(userCount)).map { $0 * $1 }
+    // Four nodes have 120 turns. Gangs that don't fill them leave some unused.
+    #expect(nodeTurns.count { $0 >= 80 / userCount } == userCount, "\(nodeTurns)")
+  }
+
   @Test mutating func `an endless task doesn't let a gang block the cluster`() {
     submit("service", for: 9_999, hasLimit: false)
     submit("g", nodes: 4)

@@ -113,6 +113,9 @@ extension MasterCore {
     let current = returned.compactMap { cluster.state.current($0.task, $0.attempt) }
     let templates = Set(current.lazy.filter { $0.killReason == .none }.map(\.template))
     guard !templates.isEmpty else { return }
+    for job in Set(returned.compactMap { cluster.state.jobs.number(of: $0.task) }) {
+      queue.ready.restoreTurn(of: cluster.state.jobs.user(of: job))
+    }
     cluster.racks[rack].noteReturn(
       of: templates.compactMap { cluster.shapes.existingNumber(cluster.state.shape(of: $0)) },
       at: now

@@ -120,6 +120,7 @@ extension MasterCore {
         (search.backfillAllowance[node], placement.cause) = (backfillAllowance - count, .beside)
       } else if owner != .round {
         placement.cause = allocator.plan[node]?.request == search.request.key ? .gathered : .bestFit
+        forfeitGangPlan(on: node, takenBy: search.request.key)
         allocator.plan.release(node)
       }
     } else if allocator.plan.isClosedToRack(node) {

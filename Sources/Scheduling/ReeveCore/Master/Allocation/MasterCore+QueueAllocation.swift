@@ -38,7 +38,7 @@ extension MasterCore {
   }
 
   /// Assigns up to `countMax` tasks of a run.
-  /// - Returns: whether any task has left the queue.
+  /// - Returns: whether the queue has changed.
   private mutating func place(
     _ countMax: Int,
     of request: AllocationRequest,

@@ -34,6 +34,8 @@ extension MasterCore {
     in round: inout AllocationRound
   ) -> Bool {
     guard !cluster.shapes.isGang(blocked.shape) else {
+      // Another owner may use up its plan in this round. Its next gang must not renew it out of turn.
+      guard mayPlan(blocked, in: round) else { return round.plannedAfter == nil }
       planGang(blocked, in: &round)
       return false
     }

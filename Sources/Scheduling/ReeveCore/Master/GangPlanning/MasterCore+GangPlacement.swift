@@ -3,7 +3,7 @@ import ReeveModel
 // Chooses the nodes of gangs that can start now.
 extension MasterCore {
   /// Assigns the first gang of a request, or offers its nodes. If it doesn't fit, the request is blocked.
-  /// - Returns: whether it has fitted.
+  /// - Returns: whether the order of the requests has changed.
   mutating func placeGang(
     of request: AllocationRequest,
     by preference: NodePreference? = nil,
@@ -12,6 +12,9 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) -> Bool {
     guard case (var search, let nodes)? = searchGangNodes(for: request, by: preference, in: &round) else {
+      if let run = request.run, gangPlan?.request.key != request.key, queue.ready.yieldTurn(of: run) {
+        return true
+      }
       blockGang(request, in: &round, at: now)
       return false
     }
@@ -22,7 +25,10 @@ extension MasterCore {
       if gangPlan?.request.key == request.key {
         allocator.gangs.launched.append(TaskAttempt(attempt: cluster.state.firstFreeAttempt, task: task))
       }
-      for node in nodes { _ = charge(1, to: node, in: &search) }
+      for node in nodes {
+        _ = charge(1, to: node, in: &search)
+        cluster.racks[cluster.nodes.rows[node].rack].noteGangStart()
+      }
       assignGang(task, to: nodes.map { cluster.nodes.rooms[$0].number }, at: now, into: &effects)
     }
     round.shares.addUsage(cluster.shapes.amounts(of: request.shape), request.name.framework)

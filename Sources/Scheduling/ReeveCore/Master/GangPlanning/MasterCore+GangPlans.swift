@@ -27,10 +27,12 @@ extension MasterCore {
       let isDue =
         request.name.key == nil
         || allocator.starvation.hasWaited(request.name, for: settings.reserveAfter, at: round.now)
-      if !victimRules.isEmpty || gangPlan?.request.key == request.key
+      let hasPlan = gangPlan?.request.key == request.key
+      if !victimRules.isEmpty || hasPlan
         || isDue && round.blocked.allSatisfy({ cluster.shapes.isGang($0.shape) })
       {
-        if let run = request.run, round.hasUnreservedLane(before: run) {
+        // A new plan passes all blocked requests, so these choose first.
+        if !hasPlan || request.run.map(round.hasUnreservedLane(before:)) == true {
           reserveNodes(before: request, in: &round)
         }
         for rule in victimRules where mayPlan(request, in: round) {
@@ -47,7 +49,17 @@ extension MasterCore {
     if mayPlan(request, in: round) { choosePlan(for: request, in: &round) }
   }
 
-  private func mayPlan(_ request: AllocationRequest, in round: AllocationRound) -> Bool {
+  /// Ends the plan if another task of its owner takes a planned node, because the owner has had its turn.
+  ///
+  /// Otherwise the plan would keep other users off idle nodes for as long as its owner delays it.
+  mutating func forfeitGangPlan(on node: Int, takenBy taker: AllocationRequest.Key) {
+    guard let key = gangPlan?.request.key, allocator.plan[node]?.request == key, key != taker,
+      key.owner == taker.owner
+    else { return }
+    allocator.plan.trim(key, to: 0)
+  }
+
+  func mayPlan(_ request: AllocationRequest, in round: AllocationRound) -> Bool {
     guard round.plannedAfter == nil else { return false }
     guard let key = gangPlan?.request.key, let node = allocator.plan.nodes(of: key).first else { return true }
     return !isBound(request, byReservationOn: node, round)

@@ -15,11 +15,15 @@ package struct ReadyQueue: Sendable {
   private var total = ResourceSet.zero
   /// Grows with each turn of a user.
   private var turnCount: UInt64 = 0
+  /// The value of `turnCount` at `beginRound`.
+  private var earlierTurnCount: UInt64 = 0
+  /// Queues that have yielded their turn since `beginRound`.
+  private var yieldedQueues: [Int] = []
   /// Number of ready tasks for each shape.
   private var readyCountsByShape: [Int] = []
   /// Queue of each user, or a single queue if the policy doesn't distinguish users.
-  private var queues: [UserQueue] = []
-  private var queueOf: [UserNumber: Int] = [:]
+  private(set) var queues: [UserQueue] = []
+  private(set) var queueOf: [UserNumber: Int] = [:]
   /// First position in each queue.
   private var queueFronts = WinnerTree()
   /// Lanes that were passed over since `beginRound`.
@@ -71,7 +75,7 @@ package struct ReadyQueue: Sendable {
     queues = []
     queueOf = [:]
     queueFronts = WinnerTree()
-    skippedLanes = []
+    (skippedLanes, yieldedQueues) = ([], [])
     readyCountsByShape = Array(repeating: 0, count: readyCountsByShape.count)
   }
 
@@ -136,7 +140,7 @@ package struct ReadyQueue: Sendable {
 
   /// Moves a user's tasks back in proportion to the user's share.
   private mutating func moveBack(_ queue: Int) {
-    queues[queue].share = abs(queues[queue].account.share(of: total))
+    queues[queue].share = abs(queues[queue].account.share(of: total)) + queues[queue].yieldedShare
     queues[queue].offset = fullSharePenalty * queues[queue].share
     refresh(queue)
   }
@@ -167,7 +171,41 @@ package struct ReadyQueue: Sendable {
       queues[laneIndex.queue].refresh(laneIndex.lane)
       refresh(laneIndex.queue)
     }
-    skippedLanes = []
+    endYields()
+    (skippedLanes, yieldedQueues, earlierTurnCount) = ([], [], turnCount)
+  }
+
+  /// Moves a blocked gang back as if it ran, once in a round in which other users have begun their turn.
+  ///
+  /// Otherwise its plan would end their turn after one task, while the gang gets many nodes in each turn.
+  /// - Returns: whether the gang comes up again in this round.
+  mutating func yieldTurn(of run: LaneRun) -> Bool {
+    let queue = run.laneIndex.queue
+    guard turnCount > earlierTurnCount, queues[queue].lastServed <= earlierTurnCount,
+      !yieldedQueues.contains(queue)
+    else { return endYields() }
+    yieldedQueues.append(queue)
+    queues[queue].yieldedShare = shareStep(of: run)
+    moveBack(queue)
+    return true
+  }
+
+  /// Restores the true order, so that the first blocked gang gets the plan.
+  /// - Returns: whether a gang has moved.
+  @discardableResult private mutating func endYields() -> Bool {
+    let movedQueues = yieldedQueues.filter { queues[$0].yieldedShare > 0 }
+    for queue in movedQueues {
+      queues[queue].yieldedShare = 0
+      moveBack(queue)
+    }
+    return !movedQueues.isEmpty
+  }
+
+  /// Makes a user the first among equal shares, because the user's last turn has started no task.
+  mutating func restoreTurn(of user: UserNumber) {
+    guard let queue = queueOf[user], queues[queue].lastServed > 0 else { return }
+    queues[queue].lastServed = 0
+    refresh(queue)
   }
 
   /// Excludes a lane whose tasks can't be placed now, until the next `beginRound`.
@@ -317,47 +355,6 @@ package struct ReadyQueue: Sendable {
     queues[laneIndex.queue].lastServed = turnCount
     queues[laneIndex.queue].account.used += queues[laneIndex.queue].lanes[laneIndex.lane].resources * count
     moveBack(laneIndex.queue)
-  }
-
-  /// Runs with the first `countMax` tasks of the queue, in policy order at the current shares.
-  func first(_ countMax: Int) -> [(run: ReadyTaskRange, shape: ShapeNumber)] {
-    var firstRanges: [(globalPosition: QueuePosition, run: ReadyTaskRange, shape: ShapeNumber)] = []
-    for queue in queues {
-      for lane in queue.lanes {
-        for run in lane.ready.first(countMax) {
-          firstRanges.append((queue.globalPosition(rank: queue.cappedRank(of: run)), run, lane.kind.shape))
-        }
-      }
-    }
-    return firstRanges.sorted { ($0.globalPosition, $0.run) < ($1.globalPosition, $1.run) }.map {
-      ($0.run, $0.shape)
-    }
-  }
-
-  /// Number of tasks before a user's task, at the current shares.
-  func count(before task: ReadyTaskRange, of user: UserNumber) -> Int {
-    let queuePosition = task.position
-    let userQueue = queueOf[distinguishesUsers ? user : UserNumber(0)]
-    let userPosition =
-      userQueue.map { queues[$0].globalPosition(rank: queues[$0].cappedRank(of: task)) } ?? queuePosition
-    return queues.indices.reduce(0) { count, queue in
-      // Ranks of the same user are compared directly. Adding and subtracting the offset wouldn't be exact.
-      var limit = queuePosition
-      if queue != userQueue {
-        let other = queues[queue].globalPosition(rank: task.rank)
-        limit = QueuePosition(rank: userPosition.rank - queues[queue].offset, task: TaskNumber(0))
-        if (other.tieBreaker, other.task, queue) < (
-          userPosition.tieBreaker, userPosition.task, userQueue ?? .max
-        ) {
-          limit = limit.endOfRank
-        }
-      }
-      return queues[queue].lanes.reduce(count) { count, lane in
-        guard var front = lane.ready.front else { return count }
-        if queue != userQueue { front.rank = queues[queue].cappedRank(of: front) }
-        return front.position < limit ? count + lane.ready.count(before: limit) : count
-      }
-    }
   }
 }
 

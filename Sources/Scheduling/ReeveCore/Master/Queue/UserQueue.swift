@@ -35,6 +35,8 @@ struct UserQueue: Sendable {
   var account = UserAccount()
   /// The dominant share of the cluster, divided by the user's weight.
   var share = 0.0
+  /// The part of `share` that belongs to a gang which has yielded its turn.
+  var yieldedShare = 0.0
   /// A counter of the queue at the user's last start.
   var lastServed: UInt64 = 0
 
