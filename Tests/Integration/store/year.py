@@ -5,6 +5,7 @@ import http.client
 import json
 import os
 import re
+import statistics
 import sys
 import time
 import uuid
@@ -81,6 +82,8 @@ def measure(store, jobs="200000"):
                 support.wait_for("the end of all tasks", lambda: completed_tasks() == end * TASKS_PER_JOB)
                 samples.append(sizes(cluster, master, history.parent))
             peaks.append({name: max(sample[name] for sample in samples) for name in samples[0]})
+            # The peak of the memory includes a second state, if a sample meets the writing of a snapshot.
+            peaks[-1]["memory_median"] = statistics.median(sample["memory"] for sample in samples)
             for name, size in peaks[-1].items():
                 print(f"year.{name}.tenth_{tenth + 1} {size / 2**20:.2f} MiB", flush=True)
     for name, size in peaks[0].items():
