@@ -40,6 +40,13 @@ void gang_load(void) {
   if (gang_unpack(stored.bytes, stored.length) != gang.count - 1) fail("REEVE_NODE_COUNT is wrong; leave it unchanged");
 }
 
+void gang_mark_end(void) {
+  int file = open(gang_file("ended"), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  close_file(&file);
+}
+
+bool gang_has_ended(void) { return gang.count > 1 && access(gang_file("ended"), F_OK) == 0; }
+
 void gang_pack(int rank, struct buffer *descriptions) {
   const struct member *member = &gang.members[rank];
   int numbers[] = {rank, member->port, member->cpus};

@@ -28,6 +28,11 @@ void gang_create(int rank, int count);
 /// Reads the stored members. A task without a step server is a gang of one.
 void gang_load(void);
 
+/// Tells the clients of this member that the command has ended, before the other members kill their runners.
+void gang_mark_end(void);
+
+bool gang_has_ended(void);
+
 void gang_pack(int rank, struct buffer *descriptions);
 
 /// Adds the described members, and returns the rank of the last.

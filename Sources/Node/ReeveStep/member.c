@@ -173,6 +173,7 @@ static noreturn void end_for_loss(int rank) {
 
 static void send_end(int number, const char *text) {
   if (state.has_sent_end) return;
+  gang_mark_end();
   EACH_PEER(rank) link_send(peers[rank], FRAME_END, number, text, strlen(text));
   state.has_sent_end = true;
 }

@@ -172,7 +172,9 @@ static void handle_node(int node) {
   for (struct frame frame; !nodes[node].is_done && link_next(links[node], &frame);) handle_frame(node, frame);
   if (nodes[node].is_done || links[node]->socket >= 0) return;
   finish_node(node);
-  fail_step(LOST_STATUS, formatted("lost the connection to %s; check that node and the network", node_name(node)));
+  // A step in the background ends with its script.
+  if (gang_has_ended()) fail_step(LOST_STATUS, NULL);
+  else fail_step(LOST_STATUS, formatted("lost the connection to %s; check that node and the network", node_name(node)));
 }
 
 static void handle_signals(int signals) {

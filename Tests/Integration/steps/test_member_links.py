@@ -80,6 +80,14 @@ def test_steps_in_the_background_take_free_nodes_and_gpus():
     assert gang.finish() == list("0123")
 
 
+def test_a_step_that_outlasts_its_script_blames_no_node():
+    gang = script("srun sh -c 'echo ready; exec sleep 600' & until [ -e $SHARED/end ]; do sleep .1; done")
+    gang.await_lines("ready", 2)
+    (gang.directory / "end").touch()
+    assert gang.finish() == ["ready", "ready"]
+    assert gang.errors == ""
+
+
 def test_ranks_exchange_values_through_pmi():
     text = "init; ask put key=k$RANK value=v$RANK; ask barrier_in; ask get key=k$((1 - RANK)); echo ${answer##*=}; ask finalize"
     assert Members("bash", "-c", PMI + text, per_node=1).finish() == ["0: v1", "1: v0"]
