@@ -8,6 +8,9 @@
 #include "step.h"
 
 #define MPI_LAUNCHERS "mpirun mpiexec mpirun.openmpi mpiexec.openmpi mpirun.mpich mpiexec.mpich mpiexec.hydra"
+#define REMOTE_SHELL "/bin/sh"
+// With this command, Open MPI asks which shell runs its remote commands.
+#define SHELL_PROBE "echo $SHELL"
 
 /// Sets each of the variables, unless the user has.
 static void set_defaults(const char *names, const char *value) {
@@ -126,6 +129,9 @@ void launchers_prepare(int torch_port) {
   choose_interface();
   set_defaults("OMPI_MCA_plm OMPI_MCA_ras PRTE_MCA_plm PRTE_MCA_ras", "^slurm");
   set_defaults("OMPI_MCA_plm_rsh_agent PRTE_MCA_plm_ssh_agent HYDRA_LAUNCHER_EXEC I_MPI_HYDRA_BOOTSTRAP_EXEC", gang_file("bin/reeve-rsh"));
+  // Open MPI would write its remote commands for the user's login shell, such as tcsh. It warns if it knows no shell.
+  set_defaults("OMPI_MCA_plm_rsh_assume_same_shell PRTE_MCA_plm_ssh_assume_same_shell", "0");
+  set_defaults("SHELL", REMOTE_SHELL);
   set_defaults("OMPI_MCA_orte_default_hostfile PRTE_MCA_prte_default_hostfile", gang_file("hosts"));
   set_defaults("HYDRA_HOST_FILE I_MPI_HYDRA_HOST_FILE", gang_file("hosts.hydra"));
   set_defaults("HYDRA_LAUNCHER I_MPI_HYDRA_BOOTSTRAP", "rsh");
@@ -228,6 +234,7 @@ int remote_shell_main(char **arguments) {
   }
   struct buffer script = {0};
   for (; *words != NULL; words++) buffer_join(&script, " ", "%s", *words);
-  options.command = (char *[]){"/bin/sh", "-c", script.bytes, NULL};
+  if (is_equal(script.bytes, SHELL_PROBE)) return puts(REMOTE_SHELL) < 0;
+  options.command = (char *[]){REMOTE_SHELL, "-c", script.bytes, NULL};
   return exit_code_of(step_run(&options));
 }

@@ -95,6 +95,15 @@ def test_mpirun_tells_the_members_of_one_machine_apart(library):
     assert gang.finish() == list("001122")
 
 
+@pytest.mark.parametrize("shell", ["/bin/tcsh", "/usr/sbin/nologin"])
+def test_mpirun_works_with_any_login_shell(library, shell, tmp_path):
+    (tmp_path / "passwd").write_text(f"root:x:0:0::/root:{shell}\n")
+    script = f"mount --bind {tmp_path}/passwd /etc/passwd && mpirun $SUM"
+    gang = Members("unshare", "--mount", "sh", "-c", script, hosts=HOSTS, REEVE_CPUS="1", **library)
+    check_sum(gang.finish(), 3)
+    assert gang.errors == ""
+
+
 @pytest.mark.parametrize("option, count", [("", 1), ("-wdir /proc/self/cwd", 0)])
 def test_mpirun_with_a_full_path_gets_one_warning(library, option, count):
     gang = Members("sh", "-c", f"{shutil.which('mpirun', path=library.get('PATH'))} {option} true", hosts=HOSTS, **library)
