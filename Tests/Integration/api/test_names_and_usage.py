@@ -61,7 +61,10 @@ def test_an_id_means_the_callers_own_job(users):
 
 def test_an_operator_names_the_owner(api_cluster, users):
     assert "ann@sweep or bob@sweep" in api_cluster.try_reeve("cancel", "sweep").stderr
-    assert api_cluster.reeve("logs", "bob@sweep") == "bob sweep\n"
+    # Only the files of the first user's job have its plain ID as their name.
+    for user in users:
+        assert api_cluster.reeve("logs", f"{user.name}@sweep") == f"{user.name} sweep\n"
+        assert "out" in api_cluster.reeve("ls", f"{user.name}@sweep/sh").split()
     api_cluster.reeve("wait", "ann@sweep", "bob@sweep")
     assert "'job_id': 'bob@sweep'" in str(Client().call("WatchTopics", job_ids=["bob@sweep"]))
 

@@ -292,7 +292,7 @@ extension Reeve_V1_ReadLogRequest {
     self.attempt = attempt.rawValue
     stderr = isStderr
     self.offset = offset
-    keptAs = task.keptAs ?? "\(task.job)/\(task.name)"
+    keptAs = task.keptAs ?? "\(task.job.plain)/\(task.name)"
     file = task.outputFile(isStderr: isStderr, of: attempt, on: node) ?? ""
     if attempt == task.attempt {
       (endedMicros, failed) = (task.ended.microseconds, task.state != .succeeded)

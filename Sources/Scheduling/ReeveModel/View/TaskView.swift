@@ -5,7 +5,7 @@ package struct TaskView: Hashable, Sendable {
   package var job: JobID
   /// The owner of the job.
   package var user = ""
-  /// The name `FILE_ID/TASK`, under which the files are kept. `nil`: it follows from `job` and `name`.
+  /// The name `FILE_ID/TASK`, under which the files are kept. `nil`: it follows from `job.plain` and `name`.
   package var keptAs: String?
   /// The task that ran instead of this reused one, and its selector. `nil` and empty: none.
   package var origin: TaskNumber?
