@@ -189,7 +189,7 @@ extension BadInput {
     BadInput(["submit", "-f", "/dev/null", "--param", "a"], 2, "--param", "NAME=VALUE"),
     BadInput(submit("--upload", "/"), 2, "--upload would send \"/\"", "home directory", "--upload DIR"),
     BadInput(submit("--upload", "no-such-directory"), 2, "--upload", "\"no-such-directory\"", "No such file"),
-    BadInput(submit("--upload", "/dev/null"), 2, "\"/dev/null\" isn't a directory", "--upload . /dev/null"),
+    BadInput(submit("--upload", "/dev/null"), 2, "\"/dev/null\" isn't a directory", "`--upload .`"),
     BadInput(submit("--upload", "/etc", "--directory", "x"), 2, "--upload and --directory can't"),
     BadInput(["submit", "--open", "--upload"], 2, "--upload needs a command"),
     BadInput(submit("-f", "job.yaml"), 2, "can't be combined"),

@@ -64,6 +64,12 @@ def test_lists_have_each_match_once_and_in_order(api_cluster):
     assert ps("--all", "--name", "s-") == ["s-absent", "s-held"]
 
 
+def test_a_node_filter_says_that_it_skips_ended_tasks(api_cluster):
+    api_cluster.reeve("run", "--id", "on-node", "--", "true")
+    for words in ["on-node"], ["--state", "completed"], ["--reason", "exit-code"], ["--all"]:
+        assert "only running and starting tasks" in api_cluster.try_reeve("ps", "--node", "node-0", *words).stderr
+
+
 def test_a_job_with_a_forgotten_id_gets_no_old_files(api_cluster):
     api_cluster.reeve("run", "--id", "again", "--output", "old", "--", "sh", "-c", "echo first | tee old")
     api_cluster.reeve("delete", "--forget", "again")

@@ -38,7 +38,8 @@ package struct UploadDirectory {
         .invalid,
         "\(option): \(text.quoted) isn't a directory",
         hint: option.hasPrefix("-")
-          ? "to send the current directory, write \(option) . \(text.shellWord)" : "name a directory"
+          ? "send the current directory with `\(option) .`, and name \(text.shellWord) in the command"
+          : "name a directory"
       )
     }
     let pathPrefix = path == "/" ? "/" : "\(path)/"

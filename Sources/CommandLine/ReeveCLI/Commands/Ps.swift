@@ -35,7 +35,7 @@ struct Ps: Command {
   @Option(name: [.customShort("u"), .long], help: "Only jobs or tasks of this user")
   var user: String?
 
-  @Option(help: "Only tasks with an attempt on this node")
+  @Option(help: "Only tasks that run or start on this node")
   var node: String?
 
   @Flag(name: [.customShort("a"), .long], help: "Also list jobs that ended more than an hour ago")
@@ -84,7 +84,7 @@ struct Ps: Command {
   @concurrent func perform() async throws -> Int32 {
     if node == nil {
       selector?.noticeSkippedArchive(state: state)
-    } else if all || search.since != nil || search.until != nil {
+    } else if all || selector != nil || state != nil || search.firstOption != nil {
       StandardError.notice(
         "--node lists only running and starting tasks",
         hint: "see the nodes of ended tasks with `reeve ps JOB`"
