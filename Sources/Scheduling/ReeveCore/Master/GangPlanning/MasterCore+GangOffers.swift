@@ -39,7 +39,9 @@ extension MasterCore {
   mutating func rescindIncompleteOffers(into effects: inout [MasterEffect]) {
     guard allocator.plan.hasOffers else { return }
     let ids = allocator.offers.all { offer in
-      offer.members.contains { !cluster.nodes.rows[$0].isInService || !cluster.takesMembers($0) }
+      offer.members.contains {
+        !cluster.nodes.rows[$0].isInService || !cluster.nodes.takesMembers($0, in: cluster.state.registry)
+      }
     }
     rescind(ids, for: .nodeLost, into: &effects)
   }

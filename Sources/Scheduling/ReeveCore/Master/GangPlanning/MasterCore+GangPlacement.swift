@@ -92,7 +92,7 @@ extension MasterCore {
       var search = searchNodes(for: request, by: preference, in: &round)
     else { return nil }
     let usable = search.rankedNodes.filter {
-      cluster.takesMembers($0) && room(on: $0, in: &search, &round) > 0
+      cluster.nodes.takesMembers($0, in: cluster.state.registry) && room(on: $0, in: &search, &round) > 0
     }
     let dependable = usable.filter { cluster.nodes.isDependable($0) }
     let preferred = dependable.filter { preference?.racks.contains(cluster.nodes.rows[$0].rack) ?? false }
@@ -100,14 +100,5 @@ extension MasterCore {
       if let nodes = cluster.nodes.inFewestRacks(among: candidates, for: shape) { return (search, nodes) }
     }
     return nil
-  }
-}
-
-extension Cluster {
-  /// Whether a node wasn't drained, moved or removed since its last offer. A member can't use another one.
-  func takesMembers(_ node: Int) -> Bool {
-    let number = nodes.rooms[node].number
-    return state.registry.has(number) && state.registry[number].rack == nodes.rows[node].rack
-      && state.registry.drains[number] == nil
   }
 }

@@ -76,11 +76,13 @@ extension MasterCore {
 
   /// The sets of nodes among which a gang can wait for all of its members.
   mutating func gangDomains(for request: AllocationRequest) -> [[Int]] {
-    let nodes = cluster.suitableNodes(for: request.shape).members().filter { node in
-      let isPlanned = allocator.plan[node]?.request == request.key
-      return (isPlanned || cluster.nodes.isDependable(node) || cluster.nodes.rooms[node].isOpen)
-        && cluster.takesMembers(node) && (request.racks.isEmpty || cluster.isAllowed(node, for: request))
-    }
+    let suitable = cluster.suitableNodes(for: request.shape).members()
+    var nodes = cluster.nodes.awaitable(
+      among: suitable,
+      planned: allocator.plan.nodes(of: request.key),
+      in: cluster.state.registry
+    )
+    if !request.racks.isEmpty { nodes = nodes.filter { cluster.isAllowed($0, for: request) } }
     return cluster.nodes.domains(of: nodes, for: cluster.shapes[request.shape])
   }
 
@@ -89,6 +91,13 @@ extension MasterCore {
     cluster.nodes.rows[node].offer.availability == .preempting
       || isBound(request, byReservationOn: node, round) && allocator.plan[node]?.request != request.key
   }
+
+  /// Inside a mutating function, this loop would copy the core for each node.
+  @inline(never) private func unpromised(
+    among nodes: [Int],
+    before request: AllocationRequest,
+    _ round: AllocationRound
+  ) -> [Int] { nodes.filter { !isPromised($0, before: request, round) } }
 
   private mutating func choosePlan(for request: AllocationRequest, in round: inout AllocationRound) {
     let count = cluster.shapes[request.shape].nodes
@@ -104,9 +113,8 @@ extension MasterCore {
       return reserve([], forGang: request, in: &round)
     }
     let timely = last.ready.map { start in best.all.filter { $0.ready.map { $0 <= start } ?? false } }
-    let nodes = busiest(count, of: (timely ?? best.earliest).map(\.node), for: request).filter {
-      !isPromised($0, before: request, round)
-    }
+    let chosen = busiest(count, of: (timely ?? best.earliest).map(\.node), for: request)
+    let nodes = unpromised(among: chosen, before: request, round)
     if let former = allocator.gangs.plan?.request, former.key != request.key {
       reserve([], forGang: former, in: &round)
     }

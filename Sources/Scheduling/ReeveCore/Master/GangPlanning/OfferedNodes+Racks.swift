@@ -2,6 +2,21 @@ import ReeveModel
 
 // Divides the members of a gang among racks.
 extension OfferedNodes {
+  /// Whether a node wasn't drained, moved or removed since its last offer. A member can't use another one.
+  @inline(__always) func takesMembers(_ node: Int, in registry: NodeRegistry) -> Bool {
+    let number = rooms[node].number
+    return registry.has(number) && registry[number].rack == rows[node].rack && registry.drains[number] == nil
+  }
+
+  /// The nodes for which a gang can wait. Its planned nodes count even if they take no tasks now.
+  ///
+  /// Each blocked gang calls this in each round. If it were inlined, the caller would copy `self` for each node.
+  @inline(never) func awaitable(among nodes: [Int], planned: [Int], in registry: NodeRegistry) -> [Int] {
+    nodes.filter {
+      (isDependable($0) || rooms[$0].isOpen || planned.contains($0)) && takesMembers($0, in: registry)
+    }
+  }
+
   /// The largest sets of nodes that a gang may span. Sets with too few nodes are left out.
   func domains(of nodes: [Int], for shape: Shape) -> [[Int]] {
     (shape.sameRack ? groupedByRack(nodes) : [nodes]).filter { $0.count >= shape.nodes }

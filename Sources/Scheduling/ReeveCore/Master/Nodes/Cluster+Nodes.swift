@@ -45,7 +45,7 @@ extension Cluster {
   }
 
   /// The number of further tasks that a rack may get under the shape's anti-affinity between racks.
-  func antiAffinityLimit(_ shape: ShapeNumber, on rack: RackNumber) -> Int {
+  @inline(__always) func antiAffinityLimit(_ shape: ShapeNumber, on rack: RackNumber) -> Int {
     guard let name = shapes[shape].placement.rackAntiAffinity else { return .max }
     return state.registry[rack].antiAffinity[name] == nil ? 1 : 0
   }
