@@ -144,6 +144,35 @@ import Testing
     #expect(nodeTurns.count { $0 >= 80 / userCount } == userCount, "\(nodeTurns)")
   }
 
+  @Test(arguments: [[1, 4], [2, 4], [3, 4], [4, 4]], [false, true])
+  mutating func `long and large tasks get no more than half beside short ones`(size: [Int], isChain: Bool) {
+    cluster.submit(
+      JobSpec.of(700, id: "short", cores: 2),
+      for: [900, 1_000, 1_150].map { .milliseconds($0) }
+    )
+    var spec = JobSpec.of(
+      120,
+      id: "long",
+      cores: size[1],
+      edges: isChain ? [[]] + (0..<119).map { [$0] } : []
+    )
+    (spec.templates[0].nodes, spec.user) = (size[0], "other")
+    cluster.start([spec], for: [.seconds(6)])
+    cluster.run(for: .seconds(75))
+    let state = cluster.master.state
+    let endedCount = state.jobs[JobID("long")].map { state.jobs[$0].counts[.succeeded] } ?? 0
+    let share = Double(endedCount * size[0] * size[1] * 6) / (16 * 75)
+    let attainable = isChain ? min(0.5, Double(size[0] * size[1]) / 16) : 0.5
+    // The backlog of the short tasks counts towards their share.
+    #expect((0.7 * attainable...0.58).contains(share))
+  }
+
+  @Test mutating func `an explanation tells jobs with the same ID apart`() {
+    submit("g", user: "ann")
+    submit("g", nodes: 4, user: "bob")
+    #expect(sentence("bob@g").contains("when ann@g/t0 on node"))
+  }
+
   @Test mutating func `an endless task doesn't let a gang block the cluster`() {
     submit("service", for: 9_999, hasLimit: false)
     submit("g", nodes: 4)

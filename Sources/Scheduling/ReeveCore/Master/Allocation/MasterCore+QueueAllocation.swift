@@ -67,6 +67,7 @@ extension MasterCore {
       return true
     }
     if wait != nil { data.windows[run.laneIndex]?.noteFullCluster() }
+    if queue.ready.yieldLead(of: run) { return true }
     if joinBacklog(countMax, of: request, run, in: &round, at: now, into: &effects) { return true }
     block(request, in: &round)
     return false

@@ -11,6 +11,10 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) -> Bool {
+    // A gang yields even if it fits, because all tasks of another user may have ended at once.
+    if let run = request.run, gangPlan?.request.key != request.key, queue.ready.yieldLead(of: run) {
+      return true
+    }
     guard case (var search, let nodes)? = searchGangNodes(for: request, by: preference, in: &round) else {
       if let run = request.run, gangPlan?.request.key != request.key, queue.ready.yieldTurn(of: run) {
         return true

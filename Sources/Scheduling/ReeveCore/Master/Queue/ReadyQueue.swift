@@ -19,6 +19,8 @@ package struct ReadyQueue: Sendable {
   private var earlierTurnCount: UInt64 = 0
   /// Queues that have yielded their turn since `beginRound`.
   private var yieldedQueues: [Int] = []
+  /// The time up to which the leads of users are counted.
+  private var leadsCountedAt: Instant?
   /// Number of ready tasks for each shape.
   private var readyCountsByShape: [Int] = []
   /// Queue of each user, or a single queue if the policy doesn't distinguish users.
@@ -122,7 +124,8 @@ package struct ReadyQueue: Sendable {
   package mutating func weigh(in total: ResourceSet, _ account: (UserNumber) -> UserAccount) {
     guard distinguishesUsers else { return }
     self.total = total
-    for queue in queues.indices where !queues[queue].isEmpty {
+    // Users without ready tasks can still gain a lead.
+    for queue in queues.indices where !queues[queue].isEmpty || queues[queue].account.used != .zero {
       queues[queue].account = account(queues[queue].user)
       moveBack(queue)
     }
@@ -135,12 +138,12 @@ package struct ReadyQueue: Sendable {
   }
 
   /// Share of a user with ready tasks, relative to the user's weight. 0: the policy doesn't distinguish users.
-  func share(of user: UserNumber) -> Double { queueOf[user].map { queues[$0].share } ?? 0 }
+  func share(of user: UserNumber) -> Double { queueOf[user].map { queues[$0].heldShare } ?? 0 }
   func hasOwnQueue(_ user: UserNumber) -> Bool { queueOf[user].map { !queues[$0].isEmpty } ?? false }
 
   /// Moves a user's tasks back in proportion to the user's share.
   private mutating func moveBack(_ queue: Int) {
-    queues[queue].share = abs(queues[queue].account.share(of: total)) + queues[queue].yieldedShare
+    queues[queue].heldShare = abs(queues[queue].account.share(of: total))
     queues[queue].offset = fullSharePenalty * queues[queue].share
     refresh(queue)
   }
@@ -173,6 +176,25 @@ package struct ReadyQueue: Sendable {
     }
     endYields()
     (skippedLanes, yieldedQueues, earlierTurnCount) = ([], [], turnCount)
+  }
+
+  /// Adds the last turn to the leads of users, and ends their penalties. Call it before `add` and `weigh`.
+  mutating func countLeads(until now: Instant) {
+    if queues.count > 1 { UserLead.count(in: &queues, from: leadsCountedAt ?? now, to: now) }
+    leadsCountedAt = now
+  }
+
+  /// Lets a user with a lead compete as if two more tasks of a run were running, once in a turn.
+  ///
+  /// Otherwise long and large tasks would reserve the nodes of short ones whenever the shares are level. With only
+  /// one task, a gang of the whole cluster would be level with a user who fills the cluster.
+  /// - Returns: whether the order may have changed.
+  mutating func yieldLead(of run: LaneRun) -> Bool {
+    let queue = run.laneIndex.queue
+    guard queues[queue].lead.shareSeconds > 0, queues[queue].lead.penalty == nil else { return false }
+    queues[queue].lead.penalty = 2 * shareStep(of: run)
+    moveBack(queue)
+    return true
   }
 
   /// Moves a blocked gang back as if it ran, once in a round in which other users have begun their turn.
@@ -272,43 +294,6 @@ package struct ReadyQueue: Sendable {
       countMax,
       max(1, queues[run.laneIndex.queue].lanes[run.laneIndex.lane].ready.count(before: end, atMost: limit))
     )
-  }
-
-  /// Number of tasks in a lane. 0: it no longer exists.
-  func count(at laneIndex: LaneIndex) -> Int {
-    guard laneIndex.queue < queues.count, laneIndex.lane < queues[laneIndex.queue].lanes.count else {
-      return 0
-    }
-    return queues[laneIndex.queue].lanes[laneIndex.lane].ready.count
-  }
-
-  /// First ready tasks of a lane, even if other lanes come first.
-  package func run(at laneIndex: LaneIndex) -> LaneRun? {
-    guard count(at: laneIndex) > 0, let frontRange = queues[laneIndex.queue].lanes[laneIndex.lane].ready.front
-    else {
-      return nil
-    }
-    let kind = queues[laneIndex.queue].lanes[laneIndex.lane].kind
-    let rank = queues[laneIndex.queue].cappedRank(of: frontRange)
-    return LaneRun(
-      shape: kind.shape,
-      readsData: kind.readsData,
-      limit: kind.limit,
-      front: frontRange,
-      laneIndex: laneIndex,
-      globalPosition: queues[laneIndex.queue].globalPosition(rank: rank),
-      cappedRank: rank
-    )
-  }
-
-  /// All tasks of a lane.
-  func tasks(at laneIndex: LaneIndex) -> ReadyTasks { queues[laneIndex.queue].lanes[laneIndex.lane].ready }
-
-  /// First ready tasks of each lane.
-  package var runs: [LaneRun] {
-    queues.indices.flatMap { queue in
-      queues[queue].lanes.indices.compactMap { run(at: LaneIndex(queue: queue, lane: $0)) }
-    }
   }
 
   package func readyCount(_ shape: ShapeNumber) -> Int {

@@ -31,6 +31,7 @@ extension SchedulingQueue {
     in cluster: inout Cluster,
     at now: Now
   ) -> [FrameworkTasks] {
+    ready.countLeads(until: now.boot)
     var pass = EnqueuePass(pieces: pieces, now: now)
     if !pending.isEmpty {
       var stillPending = pending[...]

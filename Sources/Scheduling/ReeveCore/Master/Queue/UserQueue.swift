@@ -34,7 +34,8 @@ struct UserQueue: Sendable {
   /// The resources of the user's tasks, and the user's weight.
   var account = UserAccount()
   /// The dominant share of the cluster, divided by the user's weight.
-  var share = 0.0
+  var heldShare = 0.0
+  var lead = UserLead()
   /// The part of `share` that belongs to a gang which has yielded its turn.
   var yieldedShare = 0.0
   /// A counter of the queue at the user's last start.
@@ -49,6 +50,9 @@ struct UserQueue: Sendable {
   }
 
   var isEmpty: Bool { laneIndexByKey.isEmpty }
+
+  /// The share with which the user competes.
+  var share: Double { heldShare + yieldedShare + (lead.penalty ?? 0) }
 
   /// First position of this queue among all users, without lanes that are set aside.
   var front: QueuePosition? {
