@@ -208,7 +208,7 @@ let package = Package(
         "ReeveJobFile",
         "ReeveModel", "ReeveCore", "ReeveRuntime", "ReeveWire", "ReeveReplication", "ReeveEtcd",
         "ReeveGateway", "ReeveAPI", "ReeveOutput", "ReeveProcess", "ReeveCloud", "ReeveStorage",
-        "CSQLite", deque, log, metrics,
+        "CGlibc", "CSQLite", deque, log, metrics,
       ] + grpc + protobuf
         + nio,
       swiftSettings: strict

@@ -1,3 +1,4 @@
+import CGlibc
 import Foundation
 import Glibc
 import Logging
@@ -104,6 +105,8 @@ final class Compactor: Sendable {
       // The journal still has all entries. The next try follows when it has grown by the limit again.
       log.error("snapshot failed", metadata: ["reason": "\(error)"])
     }
+    // The snapshot needed a second state. Its memory lies between live blocks, so `free` doesn't return it.
+    malloc_trim(0)
     account.withLock { account in
       account.bytes -= bytes
       account.isDue = false
