@@ -131,7 +131,7 @@ struct LivingCluster {
   /// The explanation that `reeve explain` shows for a task.
   func explain(_ task: TaskNumber) -> Explanation? {
     let job = master.state.jobs[master.state.jobs.number(of: task) ?? JobNumber(1)]
-    let what = TaskSelector(job: job.spec.id, task: job.name(at: job.taskIndex(task)))
+    let what = TaskSelector(job: job.spec.qualifiedID, task: job.name(at: job.taskIndex(task)))
     var (master, effects) = (master, [MasterEffect]())
     master.handle(.asked(RequestNumber(0), .explain(what)), at: now, into: &effects)
     return effects.lazy.compactMap {

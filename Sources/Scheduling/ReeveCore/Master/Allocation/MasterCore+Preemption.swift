@@ -251,7 +251,7 @@ extension MasterCore {
     }
     let job = cluster.state.jobs.job(of: retryState.preemptor)
     let taskIndex = cluster.state.jobs[job].taskIndex(retryState.preemptor)
-    let name = "\(cluster.state.jobs[job].spec.id)/\(cluster.state.jobs[job].name(at: taskIndex))"
+    let name = cluster.state.fullName(of: retryState.preemptor)
     return "The task was preempted for \(name) (priority \(urgency(at: taskIndex, of: job)))\(times)."
   }
 }

@@ -93,9 +93,8 @@ extension MasterCore {
   func name(of node: Int) -> String { cluster.nodes.rows[node].attributes.node.quoted }
 
   func name(ofTask task: TaskNumber?) -> String {
-    guard let task, let number = cluster.state.jobs.number(of: task) else { return "another task" }
-    let job = cluster.state.jobs[number]
-    return "\(job.spec.id)/\(job.name(at: job.taskIndex(task)))"
+    guard let task, cluster.state.jobs.number(of: task) != nil else { return "another task" }
+    return cluster.state.fullName(of: task)
   }
 
   /// Explains that tasks of this shape wait for the location of their inputs, or for a node that has them.

@@ -73,9 +73,8 @@ extension MasterCore {
       let value = queue.factors.priorities.value(at: taskIndex, of: job)
     else { return nil }
     let task = queue.factors.priorities.source(of: value, at: taskIndex, of: job, in: cluster.state)
-    guard let source = cluster.state.jobs.number(of: task).map({ cluster.state.jobs[$0] }) else { return nil }
-    let name = source.name(at: source.taskIndex(task))
-    return TaskView.PrioritySource(priority: value.priority, task: "\(source.spec.id)/\(name)")
+    guard cluster.state.jobs.number(of: task) != nil else { return nil }
+    return TaskView.PrioritySource(priority: value.priority, task: cluster.state.fullName(of: task))
   }
 }
 

@@ -59,7 +59,7 @@ extension ClusterState {
   /// Says why a task isn't run after a power cut, and what to do.
   func powerCutMessage(of taskIndex: Int, in job: JobNumber) -> String {
     func selector(_ taskIndex: Int, _ job: JobNumber) -> String {
-      "\(jobs[job].spec.id)/\(jobs[job].name(at: taskIndex))"
+      fullName(of: jobs[job].task(taskIndex))
     }
     let retry = "`reeve retry \(selector(taskIndex, job).shellWord)`"
     guard let source = firstSource(among: writes.marked, of: taskIndex, in: job) else {
