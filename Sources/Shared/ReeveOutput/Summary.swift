@@ -178,7 +178,10 @@ package struct Summary: Sendable {
       let outcome = AttemptFields.outcome(of: attempt)
       let reason =
         attempt.ended && outcome == "failed" ? " (\(attempt.failureWords))" : ""
-      return "\(first + index). \(outcome)\(reason)" + (attempt.node.isEmpty ? "" : " on \(attempt.node)")
+      // An earlier attempt of a gang names only its first node, which needn't be the cause of its end.
+      let others = task.nodeCount > 1 ? " and \(Amounts.count(Int(task.nodeCount) - 1, "other node"))" : ""
+      return "\(first + index). \(outcome)\(reason)"
+        + (attempt.node.isEmpty ? "" : " on \(attempt.node)\(others)")
         + (attempt.driver.isEmpty ? "" : " with \(Self.imageWords(of: attempt))")
     }
     add("attempts", lines.isEmpty ? "\(task.attemptCount)" : lines.joined(separator: "\n"))

@@ -92,7 +92,9 @@ extension [LocalNode] {
   /// Says which tasks keep running, or stops them. Call this after the end of the agents.
   /// - Returns: The number of these tasks.
   @discardableResult func leaveTasks(stopping: Bool) async throws -> Int {
-    let tasks = try flatMap { try $0.runningTasks() }
+    // Each node of a gang reports the same task.
+    var seenTasks: Set<String> = []
+    let tasks = try flatMap { try $0.runningTasks() }.filter { seenTasks.insert($0).inserted }
     let lines = LocalClusterNotice.end(runningTasks: tasks, stopsTasks: stopping)
     StandardError.write(lines.map { $0 + "\n" }.joined())
     guard stopping, !tasks.isEmpty else { return tasks.count }

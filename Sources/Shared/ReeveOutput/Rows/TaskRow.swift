@@ -176,7 +176,9 @@ package struct TaskRow: Row {
       Cell.length(from: task.startTime.wall, to: task.endTime.wall, now: now),
       task.usage.cpuTime.span == .zero ? "-" : Amounts.span(task.usage.cpuTime.span),
       task.usage.peakMemoryBytes == 0 ? "-" : Amounts.size(task.usage.peakMemoryBytes),
-      task.pendingPhase == .fetchingImage ? phase : Cell.word(task.failure.code),
+      // The reason of a running task belongs to an earlier attempt.
+      task.pendingPhase == .fetchingImage
+        ? phase : Cell.word(task.state == .running ? "" : task.failure.code),
     ]
   }
 
