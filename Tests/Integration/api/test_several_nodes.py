@@ -1,9 +1,11 @@
 """Requests tasks on several nodes through each interface, and reads what they show."""
+import contextlib
 import json
+import re
 
 import pytest
 from reflected import Client, Session
-from support import wait_for
+from support import Cluster, wait_for
 
 pytestmark = pytest.mark.api
 UP_OPTIONS = ["--nodes", "2", "--racks", "2"]
@@ -38,6 +40,19 @@ def test_running_and_waiting_tasks_show_their_nodes(api_cluster):
     wait_for("the plan", lambda: show("explain", "second/sleep")["plannedStart"])
     assert api_cluster.reeve("nodes").count("second/sleep") == 2
     api_cluster.reeve("cancel", "second", "first")
+
+
+def test_a_retried_gang_is_one_task_without_an_old_reason():
+    with contextlib.closing(Cluster()) as cluster:
+        data = cluster.directory / "data"
+        cluster.environment.update(cluster.up("--data", data, *UP_OPTIONS))
+        script = f"mkdir {cluster.directory}/tried && exit 3; sleep 600"
+        cluster.reeve("submit", "--id", "again", "-N2", "--retries", "1", "--", "sh", "-c", script)
+        wait_for("the second attempt", lambda: "2. running" in cluster.reeve("show", "again/sh"))
+        assert re.search(r"1\. failed \(exit code 3\) on node-\d and 1 other node\n", cluster.reeve("show", "again/sh"))
+        assert "exit-code" not in cluster.reeve("ps", "again")
+        cluster.reeve("down", "--data", data)
+        assert "stopping 1 task: again/sh\n" in cluster.try_reeve("down", "--stop-tasks", "--data", data).stderr
 
 
 def test_script_gets_the_fewest_nodes_for_its_processes(api_cluster):

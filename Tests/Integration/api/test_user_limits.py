@@ -63,10 +63,10 @@ def await_start(job_id):
     wait_for("the start", lambda: api.GetJob(job_id=job_id)["state"] == "JOB_STATE_RUNNING")
 
 
-@pytest.mark.parametrize("trick", ["--priority=1000000", "--exclusive", "frameworks"])
+@pytest.mark.parametrize("trick", ["--priority=1000000", "--exclusive", "--nodes=2", "frameworks"])
 def test_no_trick_gets_more_than_half_without_any_limit(trick, request):
     options = {"--exclusive": ["--exclusive", "--cpus", "0.01"], "frameworks": []}.get(trick, [trick])
-    name = trick.strip("-=01")
+    name = trick.strip("-=012")
     notice = eve("submit", "--id", name, "--hold", "--array", "1-20", *options, *SLEEP)
     assert ("counts as 0 against other users" in notice) == (name == "priority")
     bob("submit", "--id", f"after-{name}", "--hold", "--array", "1-20", *SLEEP)
