@@ -12,7 +12,7 @@ indirect enum SimulationEvent: Sendable {
   /// The master ended a turn.
   case decided(MasterCore, at: Now)
   /// The master has recorded an assignment in a turn without reserved nodes.
-  case assignedWithoutReservations(first: AttemptID)
+  case assignedWithoutReservations(first: AttemptID, yieldingUsers: [String])
   /// A new master has replayed the journal.
   case replayed(ClusterState)
   case crashed

@@ -167,6 +167,16 @@ import Testing
     #expect((0.7 * attainable...0.58).contains(share))
   }
 
+  @Test mutating func `a large backlog of short tasks doesn't end their turn`() {
+    // Tasks that end together fill the backlogs.
+    cluster.submit(JobSpec.of(700, id: "short", cores: 2), for: [.seconds(1)])
+    submit("long", count: 20, nodes: 4, for: 6, hasLimit: false, user: "other")
+    cluster.run(for: .seconds(75))
+    let state = cluster.master.state
+    let endedCount = state.jobs[JobID("long")].map { state.jobs[$0].counts[.succeeded] } ?? 0
+    #expect((5...7).contains(endedCount))
+  }
+
   @Test mutating func `an explanation tells jobs with the same ID apart`() {
     submit("g", user: "ann")
     submit("g", nodes: 4, user: "bob")

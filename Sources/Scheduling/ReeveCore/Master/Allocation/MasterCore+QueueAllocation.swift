@@ -2,6 +2,11 @@ import ReeveModel
 
 // Assigns the tasks of the queue in the order of its policy.
 extension MasterCore {
+  /// The users whom their lead has moved back in the last turn.
+  package var yieldingUsers: [String] {
+    queue.ready.queues.filter { $0.lead.penalty != nil }.map { cluster.state.jobs.users[$0.user].name }
+  }
+
   /// Assigns the next tasks of the queue that can start now, or that can join a backlog.
   /// - Returns: `false` if no task is left that could be assigned in this round.
   mutating func assignFromQueue(

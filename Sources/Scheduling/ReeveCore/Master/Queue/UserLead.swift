@@ -29,7 +29,7 @@ struct UserLead: Sendable {
       let since = queues[queue].isEmpty ? nil : queues[queue].lead.waitingSince ?? start
       queues[queue].lead.waitingSince = since
       guard let since else { continue }
-      let rival = Rival(queue: queue, share: queues[queue].heldShare, waitingSince: since)
+      let rival = Rival(queue: queue, share: share(of: queues[queue]), waitingSince: since)
       if rival.outranks(rivals.first) {
         rivals = (rival, rivals.first)
       } else if rival.outranks(rivals.second) {
@@ -37,11 +37,15 @@ struct UserLead: Sendable {
       }
     }
     for queue in queues.indices {
-      let (share, rival) = (
-        queues[queue].heldShare, rivals.first?.queue == queue ? rivals.second : rivals.first
-      )
-      queues[queue].lead.add(share, against: rival, from: start, to: end)
+      let rival = rivals.first?.queue == queue ? rivals.second : rivals.first
+      let ownShare = share(of: queues[queue])
+      queues[queue].lead.add(ownShare, against: rival, from: start, to: end)
     }
+  }
+
+  /// A share above the whole cluster comes from backlogs, whose tasks use nothing yet.
+  private static func share(of queue: UserQueue) -> Double {
+    min(queue.heldShare, 1 / queue.account.entitledShare)
   }
 
   /// A lead ends with the rival's wait, and never exceeds its length. The use of an idle cluster is therefore free.
