@@ -115,7 +115,10 @@ class RayDaemon:
             # On every system, this keeps Ray from replacing the address with a public one.
             self.env["RAY_ENABLE_WINDOWS_OR_OSX_CLUSTER"] = "0"
         # Ray opens its directory to all users, so it needs a private parent.
-        parameters: dict[str, Any] = {"node_ip_address": host, "temp_dir": str(directory / "ray")}
+        files = directory / "ray"
+        parameters: dict[str, Any] = {"node_ip_address": host, "temp_dir": str(files)}
+        # The path of a socket has at most 107 bytes, and Ray's own names would take 60 of them.
+        parameters.update(plasma_store_socket_name=str(files / "store"), raylet_socket_name=str(files / "raylet"))
         if plan.head:
             # Ray would divide the memory of the whole machine in this proportion.
             store = plan.memory_bytes * 3 // 10
