@@ -71,11 +71,11 @@ struct FailureOrigins {
     for job: JobNumber,
     _ state: ClusterState
   ) -> TaskView.FailedDependency {
-    let name = state.jobs[member.job].name(at: member.taskIndex)
+    let task = state.jobs[member.job].task(member.taskIndex)
     let isOwn = state.jobs[member.job].head == state.jobs[job].head
     return TaskView.FailedDependency(
-      number: state.jobs[member.job].task(member.taskIndex),
-      name: isOwn ? name : "\(state.jobs[member.job].spec.id)/\(name)",
+      number: task,
+      name: isOwn ? state.jobs[member.job].name(at: member.taskIndex) : state.fullName(of: task),
       state: state.jobs[member.job].states[member.taskIndex],
       reason: state.jobs[member.job].unstartedEnds[member.taskIndex]?.reason ?? .none
     )

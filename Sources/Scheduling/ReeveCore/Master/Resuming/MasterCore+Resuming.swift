@@ -84,8 +84,8 @@ extension MasterCore {
       return view.keptAs = "\(spec.fileID)/\(view.name)"
     }
     let job = cluster.state.jobs[number]
-    let name = job.name(at: job.taskIndex(origin))
-    (view.keptAs, view.originName) = ("\(job.spec.fileID)/\(name)", "\(job.spec.id)/\(name)")
+    view.keptAs = "\(job.spec.fileID)/\(job.name(at: job.taskIndex(origin)))"
+    view.originName = cluster.state.fullName(of: origin)
     view.submitted = job.submitted
   }
 }

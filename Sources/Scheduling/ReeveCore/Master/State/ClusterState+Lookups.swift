@@ -17,11 +17,15 @@ extension ClusterState {
     jobs.number(of: task).map { jobs[$0].states[jobs[$0].taskIndex(task)] }
   }
 
+  /// `JOB`, or `USER@JOB` if other users have a job with the same ID.
+  func fullName(ofJob job: JobNumber) -> String {
+    "\(jobs.ids.all(jobs[job].spec.id).count > 1 ? jobs[job].spec.qualifiedID : jobs[job].spec.id)"
+  }
+
   /// `JOB/TASK`, or `USER@JOB/TASK` if other users have a job with the same ID.
   func fullName(of task: TaskNumber) -> String {
     let job = jobs.job(of: task)
-    let id = jobs.ids.all(jobs[job].spec.id).count > 1 ? jobs[job].spec.qualifiedID : jobs[job].spec.id
-    return "\(id)/\(jobs[job].name(at: jobs[job].taskIndex(task)))"
+    return "\(fullName(ofJob: job))/\(jobs[job].name(at: jobs[job].taskIndex(task)))"
   }
 
   /// Role whose share the job's tasks count towards.

@@ -292,13 +292,12 @@ extension MasterCore {
         hint: "list the jobs with `reeve ps`"
       )
     }
-    let example = cluster.state.jobs[job].name(at: cluster.state.jobs[job].taskIndex(first.first))
     return Refusal(
       .invalid,
       field: "task",
       "\(selector.description.quoted) selects \(runs.taskCount) tasks",
-      hint: "name one, such as \(cluster.state.jobs[job].spec.id)/\(example), or list them with `reeve "
-        + "ps \(state.jobs[job].spec.id)`"
+      hint: "name one, such as \(state.fullName(of: first.first)), or list them with `reeve "
+        + "ps \(state.fullName(ofJob: job))`"
     )
   }
 }
