@@ -11,14 +11,11 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) -> Bool {
+    let unplannedRun = gangPlan?.request.key == request.key ? nil : request.run
     // A gang yields even if it fits, because all tasks of another user may have ended at once.
-    if let run = request.run, gangPlan?.request.key != request.key, queue.ready.yieldLead(of: run) {
-      return true
-    }
+    if let unplannedRun, queue.ready.yieldLead(of: unplannedRun) { return true }
     guard case (var search, let nodes)? = searchGangNodes(for: request, by: preference, in: &round) else {
-      if let run = request.run, gangPlan?.request.key != request.key, queue.ready.yieldTurn(of: run) {
-        return true
-      }
+      if let unplannedRun, queue.ready.yieldTurn(of: unplannedRun) { return true }
       blockGang(request, in: &round, at: now)
       return false
     }

@@ -184,15 +184,14 @@ package struct ReadyQueue: Sendable {
     leadsCountedAt = now
   }
 
-  /// Lets a user with a lead compete as if four more tasks of a run were running, once in a turn.
+  /// Lets a user with a lead compete as if more tasks of a run were running, once in a turn.
   ///
-  /// Otherwise long and large tasks would reserve the nodes of short ones whenever the shares are level. Fewer
-  /// tasks don't suffice for a gang of the whole cluster, because backlogs can double the share of the rival.
+  /// Otherwise long and large tasks would reserve the nodes of short ones whenever the shares are level.
   /// - Returns: whether the order may have changed.
   mutating func yieldLead(of run: LaneRun) -> Bool {
     let queue = run.laneIndex.queue
     guard queues[queue].lead.shareSeconds > 0, queues[queue].lead.penalty == nil else { return false }
-    queues[queue].lead.penalty = 4 * shareStep(of: run)
+    queues[queue].lead.penalty = UserLead.penaltyTaskCount * shareStep(of: run)
     moveBack(queue)
     return true
   }

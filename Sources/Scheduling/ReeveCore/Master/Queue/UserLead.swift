@@ -15,6 +15,11 @@ struct UserLead: Sendable {
     }
   }
 
+  /// The number of tasks whose share is the penalty of a lead.
+  ///
+  /// Fewer don't suffice for a gang of the whole cluster, because backlogs can double the share of the rival.
+  static let penaltyTaskCount = 4.0
+
   /// The difference of the shares, integrated over time. It is never negative.
   private(set) var shareSeconds = 0.0
   /// The share that the lead adds in this turn. `nil`: the user hasn't yielded.
