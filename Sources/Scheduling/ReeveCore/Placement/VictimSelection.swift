@@ -14,7 +14,9 @@ package struct VictimSelection: Sendable {
     package var needs: TaskNeeds
     /// The GPU of the attempt's fraction. `nil`: unknown, or it has no fraction.
     package var device: Int?
-    /// Lost work since the start, in core-microseconds. An attempt without CPU counts as 0.001 cores.
+    /// The number of nodes of the attempt's task. A member takes its whole gang with it.
+    package var nodes: Int
+    /// Lost work on all nodes, in core-microseconds. An attempt without CPU counts as 0.001 cores.
     package var work: Double
     /// Sequence number of the launch. Within a priority, later launches have higher numbers.
     package var sequence: UInt64
@@ -25,13 +27,18 @@ package struct VictimSelection: Sendable {
       priority: Int32,
       needs: TaskNeeds,
       device: Int? = nil,
+      nodes: Int = 1,
       ranFor: TimeSpan,
       sequence: UInt64
     ) {
       (self.index, self.role, self.priority) = (index, role, priority)
-      (self.needs, self.device, self.sequence) = (needs, device, sequence)
+      (self.needs, self.device, self.nodes, self.sequence) = (needs, device, nodes, sequence)
       work = Double(max(0, ranFor.microseconds)) * Double(max(1, needs.resources.cpuMillis)) / 1_000
+      work *= Double(nodes)
     }
+
+    /// The resources of the attempt's task on all its nodes.
+    var taskResources: Resources { needs.resources * nodes }
   }
 
   /// The harm of a preemption: the highest priority of a victim, then the lost work, then their number.
@@ -87,8 +94,8 @@ package struct VictimSelection: Sendable {
     var chosenVictims: [Preemptible] = []
     for candidate in sorted where !room.fits(needs) && room.lacks(partOf: candidate.needs, for: needs) {
       if let preemptible = remainingLimits[candidate.role] {
-        guard candidate.needs.resources.fits(in: preemptible) else { continue }
-        remainingLimits[candidate.role] = preemptible - candidate.needs.resources
+        guard candidate.taskResources.fits(in: preemptible) else { continue }
+        remainingLimits[candidate.role] = preemptible - candidate.taskResources
       }
       chosenVictims.append(candidate)
       room.remove(candidate.needs, device: candidate.device)

@@ -34,6 +34,9 @@ import Testing
   private func states(_ ids: JobID...) -> [TaskState?] {
     ids.map { cluster.master.state.state(of: task($0)) }
   }
+  private func succeededCount(_ id: JobID) -> Int {
+    cluster.master.state.jobs[id].map { cluster.master.state.jobs[$0].counts[.succeeded] } ?? 0
+  }
   private func sentence(_ id: JobID) -> String { cluster.explain(task(id))?.sentence ?? "" }
 
   private mutating func starts(_ id: JobID, within seconds: Int64) -> Bool {
@@ -43,6 +46,11 @@ import Testing
 
   private mutating func allowPreemption() {
     cluster.order(.policy(PolicySetting(.priority, backfills: true, preempts: true)))
+  }
+
+  private mutating func guarantee(cores: Int64, to role: String) {
+    let amounts = Resources(cpuMillis: cores * 1_000, memory: .max, disk: .max)
+    cluster.order(.role(RoleChange(name: role, guarantee: .amounts(amounts))))
   }
 
   @Test(arguments: [[3, 3], [2, 2, 2], [1, 1, 1, 1], [1, 1, 1, 1, 3], [1, 1, 1, 1, 2, 2, 2]])
@@ -159,9 +167,7 @@ import Testing
     (spec.templates[0].nodes, spec.user) = (size[0], "other")
     cluster.start([spec], for: [.seconds(6)])
     cluster.run(for: .seconds(75))
-    let state = cluster.master.state
-    let endedCount = state.jobs[JobID("long")].map { state.jobs[$0].counts[.succeeded] } ?? 0
-    let share = Double(endedCount * size[0] * size[1] * 6) / (16 * 75)
+    let share = Double(succeededCount("long") * size[0] * size[1] * 6) / (16 * 75)
     let attainable = isChain ? min(0.5, Double(size[0] * size[1]) / 16) : 0.5
     // The backlog of the short tasks counts towards their share.
     #expect((0.7 * attainable...0.58).contains(share))
@@ -172,9 +178,7 @@ import Testing
     cluster.submit(JobSpec.of(700, id: "short", cores: 2), for: [.seconds(1)])
     submit("long", count: 20, nodes: 4, for: 6, hasLimit: false, user: "other")
     cluster.run(for: .seconds(75))
-    let state = cluster.master.state
-    let endedCount = state.jobs[JobID("long")].map { state.jobs[$0].counts[.succeeded] } ?? 0
-    #expect((5...7).contains(endedCount))
+    #expect((5...7).contains(succeededCount("long")))
   }
 
   @Test mutating func `an explanation tells jobs with the same ID apart`() {
@@ -248,10 +252,29 @@ import Testing
 
   @Test mutating func `a gang reclaims the guarantee of its role`() {
     submit("a", count: 4, for: 999)
-    let half = Resources(cpuMillis: 8_000, memory: .max, disk: .max)
-    cluster.order(.role(RoleChange(name: "gold", guarantee: .amounts(half))))
+    guarantee(cores: 8, to: "gold")
     cluster.join("f", "gold", wants: 2, of: .cores(4), nodes: 2, for: [.seconds(99)])
     cluster.run(for: .seconds(15))
     #expect(cluster.used("f").cpuMillis == 8_000 && cluster.master.state.retryStates.count == 2)
+  }
+
+  @Test(arguments: [1, 2], [3, 4])
+  mutating func `a reclaim spares a gang that its role needs for its guarantee`(nodes: Int, cores: Int) {
+    submit("wide", nodes: 4, cores: cores, for: 999)
+    guarantee(cores: 8, to: Role.batchName)
+    guarantee(cores: 8, to: "gold")
+    cluster.join("f", "gold", wants: 1, of: .cores(4), nodes: nodes, for: [.seconds(99)])
+    cluster.run(for: .seconds(15))
+    #expect(states("wide") == [.running] && cluster.master.state.retryStates.isEmpty)
+  }
+
+  @Test(arguments: [1, 2], [0, 4])
+  mutating func `a reclaim takes a gang that is larger than the surplus`(nodes: Int, smallCount: Int) {
+    submit("wide", nodes: 4, cores: smallCount > 0 ? 3 : 4, for: 999)
+    if smallCount > 0 { submit("small", count: smallCount, cores: 1, for: 999) }
+    guarantee(cores: 4 * Int64(nodes), to: "gold")
+    cluster.join("f", "gold", wants: 1, of: .cores(4), nodes: nodes, for: [.seconds(99)])
+    cluster.run(for: .seconds(15))
+    #expect(cluster.used("f").cpuMillis == 4_000 * Int64(nodes))
   }
 }

@@ -147,12 +147,11 @@ extension MasterCore {
           role: role,
           priority: priority,
           needs: occupant.needs,
+          nodes: occupant.nodes,
           ranFor: active.hasStarted ? now - occupant.since : .zero,
           sequence: active.attempt.rawValue
         )
       )
-      // A gang loses the work of all members.
-      candidates[candidates.count - 1].work *= Double(occupant.nodes)
     }
     for row in earlierRequests { room.add(cluster.shapes.needs(of: row.shape)) }
     return PreemptionSite(node: node, room: room, candidates: candidates)

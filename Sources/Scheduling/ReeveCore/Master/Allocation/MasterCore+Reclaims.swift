@@ -129,7 +129,7 @@ extension MasterCore {
         )
         for victim in victims.indices.map({ sites[site].candidates[$0] }) {
           row.victims.append(AttemptID(victim.sequence))
-          limits[victim.role]? -= victim.needs.resources
+          limits[victim.role]? -= victim.taskResources
         }
         rows.append(row)
         sites[site] = preemptionSite(sites[site].node, allowing: hasSurplus, after: rows, at: now.boot)

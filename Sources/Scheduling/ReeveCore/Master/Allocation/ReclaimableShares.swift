@@ -4,6 +4,8 @@ import ReeveModel
 struct ReclaimableShares: Sendable {
   /// The resources that may still be taken from each role, on all racks together.
   private var remainingByRole: [String: Resources] = [:]
+  /// The use of each role above its guarantee.
+  private var spareByRole: [String: Resources] = [:]
   private var usageByRackAndRole: [RackNumber: [String: Resources]] = [:]
   private var grantedLimits: [RackNumber: [ReservationRequest.ReclaimLimit]] = [:]
 
@@ -30,37 +32,50 @@ struct ReclaimableShares: Sendable {
       let demandedShare = claim.demanded.dominantShare(of: total)
       let guarantee = state.frameworks.role(named: name).guarantee?.finite ?? .zero
       // Racks take standard resources. A guarantee of a custom resource protects the same part of these.
-      let keptFraction = claim.demanded.custom.reduce(demandedShare > 0 ? share / demandedShare : 0) {
+      let guaranteedFraction = claim.demanded.custom.reduce(0.0) {
         max($0, min(1, Double(guarantee[$1.name]) / Double($1.millis)))
       }
       let demanded = claim.demanded.standard
-      remainingByRole[name] =
-        demanded - demanded.scaled(by: keptFraction).maximum(guarantee.standard).minimum(demanded)
+      let spare = (demanded - demanded.scaled(by: guaranteedFraction).maximum(guarantee.standard)).orZero
+      let fairPart = demanded.scaled(by: demandedShare > 0 ? share / demandedShare : 0)
+      (spareByRole[name], remainingByRole[name]) = (spare, (demanded - fairPart).orZero.minimum(spare))
     }
     guard remainingByRole.values.contains(where: { $0 != .zero }) else { return }
+    addAttempts(of: state)
+  }
+
+  /// Counts the attempts of roles with a surplus. A gang counts with all its members on each of its racks.
+  private mutating func addAttempts(of state: ClusterState) {
     var sizesByRole: [String: Set<Resources>] = [:]
-    for (_, attempt) in state.attemptsOnNodes {
-      let role = state.role(ofJob: attempt.job)
-      guard remainingByRole[role] ?? .zero != .zero else { continue }
-      let size = state.templates[attempt.template.index].resources
+    var otherMembersByRole: [String: Resources] = [:]
+    var racksByGang: [TaskNumber: Set<RackNumber>] = [:]
+    for (task, attempt) in state.attemptsOnNodes {
+      let (role, template) = (state.role(ofJob: attempt.job), state.templates[attempt.template.index])
+      guard remainingByRole[role] ?? .zero != .zero,
+        template.nodes == 1 || racksByGang[task, default: []].insert(attempt.rack).inserted
+      else { continue }
+      let size = template.resources * template.nodes
       usageByRackAndRole[attempt.rack, default: [:]][role, default: .zero] += size
       sizesByRole[role, default: []].insert(size)
+      if template.nodes > 1, size.fits(in: spareByRole[role] ?? .zero) {
+        otherMembersByRole[role] = otherMembersByRole[role, default: .zero].maximum(size - template.resources)
+      }
     }
-    roundUp(to: sizesByRole, usageByRole, in: state.frameworks)
+    // If the surplus holds one member, the others may go with it. Otherwise a wide gang could never be reclaimed.
+    for (role, others) in otherMembersByRole {
+      remainingByRole[role] = (remainingByRole[role, default: .zero] + others)
+        .minimum(spareByRole[role] ?? .zero)
+    }
+    roundUp(to: sizesByRole, in: state.frameworks)
   }
 
   /// If no surplus holds a whole attempt, raises each to the role's smallest one. Roles keep their guarantees.
-  private mutating func roundUp(
-    to sizesByRole: [String: Set<Resources>],
-    _ usageByRole: [String: ResourceSet],
-    in frameworks: FrameworkTable
-  ) {
+  private mutating func roundUp(to sizesByRole: [String: Set<Resources>], in frameworks: FrameworkTable) {
     for (role, sizes) in sizesByRole
     where sizes.contains(where: { $0.fits(in: remainingByRole[role] ?? .zero) }) { return }
     for (role, sizes) in sizesByRole {
       let guarantee = frameworks.role(named: role).guarantee?.finite ?? .zero
-      let spare = (usageByRole[role, default: .zero] - guarantee).standard.orZero
-      let smallest = sizes.filter { $0.fits(in: spare) }.min {
+      let smallest = sizes.filter { $0.fits(in: spareByRole[role] ?? .zero) }.min {
         ($0.cpuMillis, $0.memory, $0.disk) < ($1.cpuMillis, $1.memory, $1.disk)
       }
       if let smallest, guarantee.custom.isEmpty { remainingByRole[role] = smallest }

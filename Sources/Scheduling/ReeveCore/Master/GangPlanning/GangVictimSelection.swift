@@ -43,7 +43,7 @@ struct GangVictimSelection {
       let selection = VictimSelection(among: candidates, for: needs, in: rooms[site], within: limits)
       for index in selection?.indices ?? [] {
         let victim = sites[site].candidates[index]
-        limits[victim.role]? -= victim.needs.resources * (roomIndices[victim.sequence]?.count ?? 1)
+        limits[victim.role]? -= victim.taskResources
         sequences.insert(victim.sequence)
         chosen.append(victim)
         changeRooms(of: victim) { $0.remove(victim.needs) }

@@ -46,7 +46,7 @@ extension RackCore {
     guard !reservation.reclaimLimits.isEmpty else { return [:] }
     var remainingLimits = Dictionary(reservation.reclaimLimits.map { ($0.role, $0.limit) }) { a, _ in a }
     for index in attemptsByNode.joined() where attempts[index].kill == .preempted {
-      remainingLimits[attempts[index].role]? -= attempts[index].resources
+      remainingLimits[attempts[index].role]? -= attempts[index].taskResources
     }
     return remainingLimits
   }
@@ -84,18 +84,16 @@ extension RackCore {
     let claim = nodes.claims[.attempt(row.name.attempt, node: row.node)]
     var needs = claim?.needs ?? TaskNeeds(row.resources)
     needs.resources = row.resources
-    var candidate = VictimSelection.Preemptible(
+    return VictimSelection.Preemptible(
       index: index,
       role: row.role,
       priority: row.priority,
       needs: needs,
       device: claim?.device,
+      nodes: Int(row.taskNodes),
       ranFor: row.phase == .running
         ? TimeSpan(microseconds: now.wall.microseconds - row.started.microseconds) : .zero,
       sequence: row.sequence
     )
-    // A member takes its whole gang with it.
-    candidate.work *= Double(row.taskNodes)
-    return candidate
   }
 }
