@@ -89,11 +89,14 @@ class SparkDaemon:
             self.command += ["--cores", str(plan.cpus), "--memory", f"{plan.memory_bytes >> 20}M"]
             self.command += ["--work-dir", f"{os.environ['REEVE_SANDBOX']}/executors", plan.head]
 
-    def has_work(self, pid: int) -> bool:
+    @staticmethod
+    def has_work(pid: int) -> bool:
         """Whether the worker has an executor. Those of a decommissioned worker exit, but the worker stays."""
-        for status in Path("/proc").glob("[0-9]*"):
+        for process in Path("/proc").glob("[0-9]*"):
             with suppress(OSError):
-                if b"\nPPid:\t%d\n" % pid in (status / "status").read_bytes():
+                status = (process / "status").read_bytes()
+                # `spark-class` can leave a subshell, which Java never reaps.
+                if b"\nPPid:\t%d\n" % pid in status and b"\nState:\tZ" not in status:
                     return True
         return False
 
@@ -131,7 +134,8 @@ class RayDaemon:
             parameters.update(_system_config=config)
         self.command = [sys.executable, "-P", "-m", f"{__package__}.ray_node", json.dumps(parameters)]
 
-    def has_work(self, pid: int) -> bool:
+    @staticmethod
+    def has_work(pid: int) -> bool:
         """Always true, because a drained node exits by itself."""
         return True
 
