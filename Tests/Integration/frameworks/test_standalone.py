@@ -23,4 +23,5 @@ def test_a_private_cluster_uses_a_gpu_retires_its_worker_and_ends_with_its_progr
     assert program.returncode == -signal.SIGKILL, racks.log(driver)[-8000:]
     mark = f"MARK={racks.directory}"
     support.wait_for(lambda: [each.words for each in support.processes(mark)], lambda: not support.processes(mark))
+    assert not list(Path(tempfile.gettempdir()).glob("reeve-*"))
     assert not list(temporary.glob("reeve-*"))
