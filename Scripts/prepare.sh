@@ -104,7 +104,9 @@ prepare_build() {
   install_missing
 }
 
-build_directory=$PWD/.build build_options=()
+# Line tables suffice for backtraces and profiles. Full debug information is several times as large as the code.
+build_directory=$PWD/.build
+build_options=(-debug-info-format none -Xswiftc -gline-tables-only -Xcc -gline-tables-only)
 
 # Lets later builds skip optimisation and debug information. They get their own directory, and keep the release build valid.
 # Release mode compiles each module in one piece, which takes less time than the single files of debug mode.
