@@ -38,10 +38,7 @@ let selfContained: [LinkerSetting] = [
       ].map { "-l\($0)" }
       // The Swift runtime searches all exported symbols at each start, and Reeve needs none of them.
       + ["-Xlinker", "--no-export-dynamic"]
-  ),
-  // See Sources/System/CStartup/conformances.c.
-  .unsafeFlags(["-Xlinker", "--wrap=swift_conformsToProtocol"]),
-  .unsafeFlags(["-Xlinker", "--wrap=swift_conformsToProtocolWithExecutionContext"]),
+  )
 ]
 
 let deque: Target.Dependency = .product(name: "DequeModule", package: "swift-collections")

@@ -7,5 +7,4 @@
 // - A heap keeps 8 MiB of freed memory. Otherwise each chunk of a transfer gets new pages from the kernel.
 // - The program runs with glibc 2.34, also if it was linked with a newer one.
 // - The program has no data of ICU.
-// - Swift's runtime finds most conformances to protocols in an index.
 #pragma once
