@@ -129,14 +129,7 @@ let package = Package(
       dependencies: ["ReeveModel"] + protobuf + [grpcCore],
       swiftSettings: strict
     ),
-    .target(
-      name: "ReeveAPI",
-      dependencies: protobuf + [grpcCore],
-      // Large messages keep their fields in a private class. Checking each access to it takes a tenth of a listing's time.
-      swiftSettings: strict + [
-        .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))
-      ]
-    ),
+    .target(name: "ReeveAPI", dependencies: protobuf + [grpcCore], swiftSettings: strict),
     .systemLibrary(name: "CZstd", providers: [.apt(["libzstd-dev"])]),
     .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
     .target(name: "ReeveReplication", dependencies: ["ReeveModel", "CZstd"], swiftSettings: strict),
