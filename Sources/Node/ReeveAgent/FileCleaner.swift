@@ -92,7 +92,7 @@ struct FileCleaner: Sendable {
       }
       archive.emptyTrash()
       let pause = retention.keptFor == nil ? .seconds(1) : min(Self.spaceCheckInterval, retention.groupSpan)
-      do { try await Task.sleep(for: .microseconds(pause.microseconds)) } catch { return }
+      do { try await Task.sleep(pause) } catch { return }
     }
   }
 

@@ -93,7 +93,7 @@ final class HealthMonitor: Sendable {
 
   /// Reports a check of the directory that hangs, until cancelled.
   @concurrent func runUntilCancelled() async {
-    while (try? await Task.sleep(for: .microseconds(options.interval.microseconds))) != nil {
+    while (try? await Task.sleep(options.interval)) != nil {
       noticeHanging()
     }
   }

@@ -31,7 +31,7 @@ final class MasterTunnel: Sendable {
       log.warning("tunnel to master failed", metadata: ["reason": "\(reason)"])
     }
     // Otherwise each repetition of the request could start a handshake.
-    await MonotonicTimer.shared.sleep(for: TimeSpan.seconds(1))
+    try? await Task.sleep(for: .seconds(1))
     current.withLock { if $0?.request == request { $0 = nil } }
   }
 }

@@ -73,7 +73,7 @@ struct MemoryLimiter: Sendable {
       let kills = isByKernel ? [] : MemoryWatch(offered: limit).excess(of: tasks)
       if !kills.isEmpty { supervisor.kill(kills) }
       let pause = max(Self.measurementInterval, (ContinuousClock.now - start) * Self.pausePart)
-      await MonotonicTimer.shared.sleep(for: pause)
+      try? await Task.sleep(for: pause)
     }
   }
 

@@ -36,7 +36,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
         group.addTask {
           // The rack scheduler may hang. The timeout grows, so the node could be lost before it finds the new one.
           let inquiry = Task {
-            await MonotonicTimer.shared.sleep(for: Self.heartbeatTimeout + masters.allowance)
+            try? await Task.sleep(Self.heartbeatTimeout + masters.allowance)
             if !Task.isCancelled { orphaned.post(()) }
           }
           defer { inquiry.cancel() }

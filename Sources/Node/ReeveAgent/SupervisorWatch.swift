@@ -59,7 +59,7 @@ final class SupervisorWatch: Sendable {
         restartProgram()
       }
       sendPing()
-      await MonotonicTimer.shared.sleep(for: Self.interval)
+      try? await Task.sleep(for: Self.interval)
     }
   }
 

@@ -38,7 +38,7 @@ final class UsageSampler: Sendable {
       guard !Task.isCancelled else { return }
       if tick % Self.samplesPerMachineSample == 0 { measureMachine() }
       if runs() { request(nil) }
-      await MonotonicTimer.shared.sleep(for: UsageHistory.interval)
+      try? await Task.sleep(UsageHistory.interval)
     }
   }
 

@@ -207,13 +207,9 @@ static void arm(uint64_t at_ms) {
   // Keep an earlier timer, because an early wakeup is harmless and setting it in every turn costs a system call.
   if (at_ms >= armed_for_ms) return;
   armed_for_ms = at_ms;
-  // The time is relative, because libfaketime would shift an absolute one.
-  struct timespec now;
-  clock_gettime(CLOCK_BOOTTIME, &now);
-  uint64_t now_us = (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-  uint64_t at_us = at_ms < UINT64_MAX / 1000 ? at_ms * 1000 : UINT64_MAX, left_us = at_us > now_us ? at_us - now_us : 0;
-  struct itimerspec when = {.it_value = {(time_t)(left_us / 1000000), (long)(left_us % 1000000) * 1000 + 1}};
-  timerfd_settime(timer, 0, &when, NULL);
+  // The time 0 would stop the timer.
+  struct itimerspec when = {.it_value = {(time_t)(at_ms / 1000), (long)(at_ms % 1000) * 1000000 + 1}};
+  timerfd_settime(timer, TFD_TIMER_ABSTIME, &when, NULL);
 }
 
 /// Runs one turn: handles events, requests and deadlines, writes to disk, and then sends to the agent.

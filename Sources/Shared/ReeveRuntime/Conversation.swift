@@ -63,8 +63,7 @@ package func rpcError(for error: any Error) -> any Error {
       var lateness = TimeSpan.zero
       while true {
         let pause = heartbeatState.untilNext
-        await MonotonicTimer.shared.sleep(for: pause)
-        try Task.checkCancellation()
+        try await Task.sleep(pause)
         outbox.postHeartbeat(heartbeat)
         let now = BootClock.boot()
         // This process was suspended, so its peer isn't to blame. The messages in the sockets are read first.
@@ -128,8 +127,7 @@ private struct Beat {
       return true
     }
     group.addTask {
-      await MonotonicTimer.shared.sleep(for: span)
-      try Task.checkCancellation()
+      try await Task.sleep(span)
       guard answered.value == true else { throw PeerTimeout(span: span, mayBeBusy: true) }
       return false
     }

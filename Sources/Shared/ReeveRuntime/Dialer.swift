@@ -86,13 +86,13 @@ package struct Dialer: Sendable {
   }
 
   private static func announce(_ outcome: Outcome, after span: TimeSpan) async -> Outcome {
-    await MonotonicTimer.shared.sleep(for: span)
+    try? await Task.sleep(span)
     return outcome
   }
 
   /// Sets `isBusy` if the try is cancelled, and more time could have helped.
   private func dial(_ address: Address, after pause: TimeSpan, _ isBusy: LatestValue<Bool>) async -> Outcome {
-    if pause > .zero { await MonotonicTimer.shared.sleep(for: pause) }
+    if pause > .zero { try? await Task.sleep(pause) }
     let distrust = LatestValue<UntrustedServer>()
     var channel: OpenChannel?
     do {

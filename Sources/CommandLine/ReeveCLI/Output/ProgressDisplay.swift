@@ -49,7 +49,7 @@ final class ProgressDisplay: Sendable {
     }
     guard let delay else { return }
     Task {
-      try? await Task.sleep(for: .microseconds(delay.microseconds))
+      try? await Task.sleep(delay)
       showLatest()
     }
   }

@@ -51,7 +51,7 @@ extension MasterRuntime {
     Task.detached { [self] in
       repeat {
         archive.queue.async { [self] in _ = changeArchive { try archive.expire(after: time) } }
-      } while (try? await Task.sleep(for: .microseconds(min(time, Self.archiveInterval).microseconds))) != nil
+      } while (try? await Task.sleep(min(time, Self.archiveInterval))) != nil
     }
   }
 

@@ -76,7 +76,7 @@ extension MasterRuntime {
       if let masterAddresses = try? await listeningGroup.value?.group.reachableAddresses() {
         return masterAddresses
       }
-      await MonotonicTimer.shared.sleep(for: .milliseconds(100))
+      try? await Task.sleep(for: .milliseconds(100))
     }
     throw Refusal(.unavailable, "the master hasn't published its address yet")
   }

@@ -58,7 +58,7 @@ final class NodeTunnels: Sendable {
       }
     } catch let error as RPCError where hadTunnel && error.code == .unavailable {
       // Calls fail just before their tunnel is removed.
-      await MonotonicTimer.shared.sleep(for: Self.repeatInterval)
+      try? await Task.sleep(Self.repeatInterval)
       return try await withChannel(to: node, awaitsRestart: awaitsRestart) {
         try await body(.init(wrapping: $0))
       }
@@ -128,7 +128,7 @@ final class NodeTunnels: Sendable {
       if !ids.isEmpty { for rack in runtime.racks.all.values { rack.post(.tunnels(ids)) } }
       closeIdleTunnels()
       timer = Task {
-        await MonotonicTimer.shared.sleep(for: ids.isEmpty ? Self.requestLifetime : Self.repeatInterval)
+        try? await Task.sleep(ids.isEmpty ? Self.requestLifetime : Self.repeatInterval)
         if !Task.isCancelled { wakeUps.post(()) }
       }
     }

@@ -74,7 +74,7 @@ extension MasterRuntime {
           try await removeExpired(Array(jobs[start...].prefix(Self.jobsMax)), from: storage)
         }
       } catch { log.info("file cleanup postponed", metadata: ["reason": "\(error)"]) }
-    } while (try? await Task.sleep(for: .microseconds(interval.microseconds))) != nil
+    } while (try? await Task.sleep(interval)) != nil
   }
 
   private func removeExpired(_ jobs: [JobID], from storage: ClusterStorage) async throws {

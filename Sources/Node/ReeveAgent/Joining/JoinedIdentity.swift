@@ -103,8 +103,7 @@ package struct JoinedIdentity: Sendable {
           "join failed, retrying",
           metadata: ["addresses": "\(masters.addresses.list)", "reason": "\(error)"]
         )
-        await MonotonicTimer.shared.sleep(for: backoff.delay())
-        try Task.checkCancellation()
+        try await Task.sleep(backoff.delay())
       }
     }
   }
@@ -125,7 +124,7 @@ package struct JoinedIdentity: Sendable {
           log.info("certificate renewed")
         } catch { log.warning("certificate not renewed", metadata: ["reason": "\(error)"]) }
       }
-      await MonotonicTimer.shared.sleep(for: Self.renewalInterval)
+      try? await Task.sleep(Self.renewalInterval)
     }
   }
 

@@ -98,7 +98,7 @@ final class TaskCallers: Sendable {
   private func waitForStart(_ attempt: AttemptID) async -> AttemptMetadata? {
     while let metadata = runningAttempts[attempt], !Task.isCancelled {
       if metadata.pid != nil { return metadata }
-      await MonotonicTimer.shared.sleep(for: Duration.milliseconds(5))
+      try? await Task.sleep(for: .milliseconds(5))
     }
     return nil
   }

@@ -87,7 +87,7 @@ struct AWSProvider: MachineProvider {
       var instances: [EC2Instance] = []
       // EC2 may need some seconds to list them all.
       for pause in [0, 1, 2, 4] where instances.count < launch.count {
-        await MonotonicTimer.shared.sleep(for: Duration.seconds(pause))
+        try await Task.sleep(for: .seconds(pause))
         instances = try await client.instances(tagged: tags(of: key), in: Self.aliveStates)
       }
       if !instances.isEmpty { return instances.map(\.id) }
