@@ -132,7 +132,11 @@ let package = Package(
     .target(name: "ReeveAPI", dependencies: protobuf + [grpcCore], swiftSettings: strict),
     .systemLibrary(name: "CZstd", providers: [.apt(["libzstd-dev"])]),
     .systemLibrary(name: "CSQLite", providers: [.apt(["libsqlite3-dev"])]),
-    .target(name: "ReeveReplication", dependencies: ["ReeveModel", "CZstd"], swiftSettings: strict),
+    .target(
+      name: "ReeveReplication",
+      dependencies: ["ReeveModel", "ReeveWire", "CZstd"],
+      swiftSettings: strict
+    ),
     .target(
       name: "ReeveNode",
       dependencies: [

@@ -27,7 +27,7 @@ final class HistorySegment: Sendable {
     for var record in records {
       if let detail = record.end.detail {
         record.detail = UInt64(detailsEnd + detailBytes.count)
-        detailBytes += HistoryDetail.encode(detail, of: record.end.task)
+        detailBytes += try HistoryDetail.encode(detail, of: record.end.task)
       }
       recordBytes += record.encoded
     }

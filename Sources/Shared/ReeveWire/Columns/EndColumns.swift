@@ -1,5 +1,6 @@
 import FoundationEssentials
 package import ReeveModel
+import SwiftProtobuf
 
 extension Reeve_V1_EndColumns {
   package init(_ ends: [TaskEnd]) {
@@ -133,6 +134,14 @@ extension Reeve_V1_EndDetail {
 }
 
 extension TaskEnd.Detail {
+  /// Encodes the details alone, as the message `EndDetail`.
+  package func serialized() throws -> [UInt8] { try Reeve_V1_EndDetail(self, at: 0).serializedBytes() }
+
+  /// - Throws: If the bytes aren't a valid `EndDetail`.
+  package init(serialized bytes: [UInt8]) throws {
+    try self.init(wire: Reeve_V1_EndDetail(serializedBytes: bytes))
+  }
+
   init(wire: Reeve_V1_EndDetail) throws(WireError) {
     self.init(message: wire.message, stdoutTail: wire.stdoutTail, stderrTail: wire.stderrTail)
     inputDigest = wire.inputDigest
