@@ -144,13 +144,14 @@ struct Ps: Command {
     search.apply(to: &request)
     // With a node, the API rejects the states of ended tasks. Here, they give an empty list.
     if node != nil { request.states = [] }
-    try await readPages(request, client) { page in
+    try await client.tasks(request) { page in
       let tasks = state == nil ? page : page.filter { $0.state.shown == state?.rawValue }
       if showsSettings { try await labels.look(up: Set(tasks.lazy.map(\.jobID)), client) }
       let jobLabels = labels.cached
       output.page(tasks.map { TaskRow($0, labels: jobLabels[$0.jobID] ?? [:]) })
       pending.withLock { $0 = $0 ?? tasks.first { $0.state == .pending }?.fullName }
     }
+    if !watch { await noticeOwner(of: selector, client) }
     output.end()
     if !watch, list.format == .table, StandardOutput.isTerminal, let name = pending.withLock({ $0 }) {
       StandardOutput.flush()
@@ -158,27 +159,14 @@ struct Ps: Command {
     }
   }
 
-  /// Tries the caller's own job first, so that only the job of another user costs more calls.
-  private func readPages(
-    _ request: Reeve_Api_V1_ListTasksRequest,
-    _ client: ClusterClient,
-    onPage: @escaping @Sendable ([Reeve_Api_V1_Task]) async throws -> Void
-  ) async throws {
-    let (id, caller) = (request.jobID, client.connection.user)
-    let arrayJob = TaskSelector.indexed(id)?.name
-    guard !watch, !JobID(arrayJob ?? id).isAbsolute else {
-      return try await client.tasks(request, onPage: onPage)
+  /// Says so if a selector without an owner has led to the job of another user.
+  private func noticeOwner(of selector: TaskSelector, _ client: ClusterClient) async {
+    guard JobID(selector.job).owner == nil else { return }
+    for id in selector.possibleJobs where !id.isAbsolute {
+      guard let job = try? await client.job(id.text) else { continue }
+      if let notice = job.ownerNotice(for: client.connection.user) { StandardError.notice(notice) }
+      return
     }
-    var own = request
-    own.jobID = JobID(id).qualified(by: caller).text
-    do {
-      return try await client.tasks(own, onPage: onPage)
-    } catch let refusal as Refusal where refusal.code == .notFound || refusal.code == .invalid {
-      try await client.tasks(request, onPage: onPage)
-    }
-    var job = try? await client.job(id)
-    if job == nil, let arrayJob { job = try? await client.job(arrayJob) }
-    if let notice = job?.ownerNotice(for: caller) { StandardError.notice(notice) }
   }
 
   private var showsSettings: Bool { list.format != .table && list.format != .name }

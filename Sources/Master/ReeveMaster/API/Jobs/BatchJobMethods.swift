@@ -27,12 +27,10 @@ enum BatchJobMethods {
   private static func getJobs(_ request: Request, _ call: UserCall) async throws
     -> Reeve_Api_V1_BatchGetJobsResponse
   {
-    let ids = try ids(of: request, limit: ListLimits.defaultPageSize)
-    // The caller's own jobs take precedence, and need no search for owners.
-    if let own = try? await getJobs(resolved: ids.map { $0.qualified(by: call.caller.user) }, call) {
-      return own
+    let requestedIDs = try ids(of: request, limit: ListLimits.defaultPageSize)
+    return try await call.tryOwnJobsFirst(requestedIDs) { ids async throws in
+      try await getJobs(resolved: call.cluster.resolve(ids), call)
     }
-    return try await getJobs(resolved: call.cluster.resolve(ids), call)
   }
 
   private static func getJobs(resolved ids: [JobID], _ call: UserCall) async throws

@@ -7,13 +7,21 @@ import ReeveRuntime
 extension UserCall {
   func job(_ id: String) async throws(Refusal) -> JobProgress {
     guard !id.isEmpty else { throw .missing("job_id") }
-    if !JobID(id).isAbsolute {
-      // The caller's own job takes precedence, and needs no search for owners.
-      do throws(Refusal) { return try await findJob(JobID(id).qualified(by: caller.user)) } catch {
-        if error.code != .notFound { throw error }
-      }
+    return try await tryOwnJobsFirst([JobID(id)]) { ids async throws(Refusal) in try await findJob(ids[0]) }
+  }
+
+  /// Calls `body` with the caller's own jobs of these IDs. If one isn't found, calls it with the IDs as they are.
+  ///
+  /// `GuardedCluster.resolve` prefers the same jobs. This shortcut saves its search for owners.
+  func tryOwnJobsFirst<Value, Failure: Error>(
+    _ ids: [JobID],
+    _ body: ([JobID]) async throws(Failure) -> Value
+  ) async throws(Failure) -> Value {
+    let ownIDs = ids.map { $0.qualified(by: caller.user) }
+    do throws(Failure) { return try await body(ownIDs) } catch {
+      guard ownIDs != ids, (error as? Refusal)?.code == .notFound else { throw error }
     }
-    return try await findJob(JobID(id))
+    return try await body(ids)
   }
 
   private func findJob(_ id: JobID) async throws(Refusal) -> JobProgress {
@@ -80,20 +88,15 @@ extension UserCall {
 
   /// Reports jobs now and after changes, until all have ended or `changed` returns `false`.
   func watch(_ jobs: [JobID], changed: (JobProgress) async throws -> Bool) async throws {
-    if jobs.count == 1, !jobs[0].isAbsolute {
-      // As in `job`, the caller's own job is tried first.
-      let own = jobs[0].qualified(by: caller.user)
-      guard let refusal = try await watch(jobs, as: [own], changed: changed) else { return }
-      if refusal.code != .notFound { throw refusal }
+    try await tryOwnJobsFirst(jobs) { ids async throws in
+      let resolved: [JobID]
+      do throws(Refusal) { resolved = try await cluster.resolve(ids) } catch { throw error.withRequestField }
+      try await watch(jobs, as: resolved, changed: changed)
     }
-    let resolved: [JobID]
-    do throws(Refusal) { resolved = try await cluster.resolve(jobs) } catch { throw error.withRequestField }
-    if let refusal = try await watch(jobs, as: resolved, changed: changed) { throw refusal }
   }
 
-  /// - Returns: the core's refusal. `nil`: the watch has ended normally.
   private func watch(_ jobs: [JobID], as resolved: [JobID], changed: (JobProgress) async throws -> Bool)
-    async throws -> Refusal?
+    async throws
   {
     // Clients recognise a job by the ID that they have requested.
     let requestedIDs = Dictionary(zip(resolved, jobs.map { [$0] })) { $0 + $1 }
@@ -110,11 +113,12 @@ extension UserCall {
           requestedIDs[job.id, default: []] + requestedIDs[JobID("\(job.user)@\(job.id)"), default: []]
         for id in ids.isEmpty ? [job.id] : ids {
           job.id = id
-          guard try await changed(job) else { return nil }
+          guard try await changed(job) else { return }
         }
       }
       guard case .ended(let refusal)? = messages.last else { continue }
-      return refusal?.withRequestField
+      if let refusal { throw refusal.withRequestField }
+      return
     }
     // A normal end would tell the client that the job has ended.
     throw Refusal(.unavailable, "the stream was interrupted", hint: "open it again")
