@@ -60,11 +60,10 @@ extension ClusterClient {
     var request = Reeve_Api_V1_ListTasksRequest(selector, pageSize: count)
     request.includeDetails = details
     var matches: [Reeve_Api_V1_Task] = []
-    repeat {
-      let response = try await page(request)
-      matches += response.tasks
-      request.pageToken = response.nextPageToken
-    } while matches.count < count && !request.pageToken.isEmpty
+    try await readPages(request) { tasks in
+      matches += tasks
+      return matches.count < count
+    }
     guard !matches.isEmpty else {
       throw Refusal(
         .notFound,
@@ -96,6 +95,21 @@ extension ClusterClient {
         }
       }
     }
+  }
+
+  /// Calls `onPage` with the matching tasks, page by page, while it returns `true`.
+  ///
+  /// Unlike `tasks(_:onPage:)`, it has no open call meanwhile. So `onPage` may be slow, and is never repeated.
+  package func readPages(
+    _ request: Reeve_Api_V1_ListTasksRequest,
+    onPage: ([Reeve_Api_V1_Task]) async throws -> Bool
+  ) async throws {
+    var request = request
+    repeat {
+      let response = try await page(request)
+      guard try await onPage(response.tasks) else { return }
+      request.pageToken = response.nextPageToken
+    } while !request.pageToken.isEmpty
   }
 
   /// Returns one page of tasks. `outagePolicy` replaces the policy for short calls.

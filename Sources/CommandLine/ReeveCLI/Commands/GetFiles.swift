@@ -82,12 +82,10 @@ struct GetFiles: Command {
   private func fetchAll(_ taskSelector: TaskSelector, with fetch: SandboxFetch, _ client: ClusterClient)
     async throws
   {
-    var request = Reeve_Api_V1_ListTasksRequest(taskSelector, pageSize: Self.tasksPerPage)
-    repeat {
-      let page = try await client.page(request)
-      request.pageToken = page.nextPageToken
+    let request = Reeve_Api_V1_ListTasksRequest(taskSelector, pageSize: Self.tasksPerPage)
+    try await client.readPages(request) { tasks in
       try await withThrowingTaskGroup(of: Void.self) { group in
-        for (i, task) in page.tasks.enumerated() {
+        for (i, task) in tasks.enumerated() {
           if i >= Self.parallelMax { try await group.next() }
           // A label can select tasks of several jobs.
           let name = taskSelector.job.isEmpty ? task.fullName : task.taskID
@@ -95,7 +93,8 @@ struct GetFiles: Command {
         }
         try await group.waitForAll()
       }
-    } while !request.pageToken.isEmpty
+      return true
+    }
   }
 
   private func report(_ result: FetchResult) -> Int32 {

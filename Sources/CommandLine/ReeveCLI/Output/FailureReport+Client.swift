@@ -31,13 +31,12 @@ extension FailureReport {
     _ client: ClusterClient
   ) async throws -> [String] {
     guard limit > 0 else { return [] }
-    var request = Reeve_Api_V1_ListTasksRequest.with { ($0.jobID, $0.states) = (job.jobID, [.failed]) }
+    let request = Reeve_Api_V1_ListTasksRequest.with { ($0.jobID, $0.states) = (job.jobID, [.failed]) }
     var names: [String] = []
-    repeat {
-      let page = try await client.page(request)
-      names += page.tasks.filter { job.taskCounts.ownFailures == 0 || !$0.isSkipped }.map(\.taskID)
-      request.pageToken = page.nextPageToken
-    } while names.count < limit && !request.pageToken.isEmpty
+    try await client.readPages(request) { tasks in
+      names += tasks.filter { job.taskCounts.ownFailures == 0 || !$0.isSkipped }.map(\.taskID)
+      return names.count < limit
+    }
     return Array(names.prefix(limit))
   }
 }
