@@ -135,7 +135,7 @@ struct LogRelay: Sendable {
     throw Refusal(
       .notFound,
       field: "attempt",
-      "attempt \(logRequest.attempt) of \(task.job)/\(task.name) not found",
+      "attempt \(logRequest.attempt) of \(task.fullName) not found",
       hint: "list the latest attempts with `reeve show`"
     )
   }
@@ -148,7 +148,7 @@ struct LogRelay: Sendable {
     if source.attempt != relayed.attempt { relayed = Relayed(attempt: source.attempt, tail: relayed.tail) }
     if source.hasStarted, !relayed.isWhole { try await relay(source, &relayed) }
     guard source.isOver || !follows else { return false }
-    let name = "\(source.task.job)/\(source.task.name)"
+    let name = source.task.fullName
     let hasSent = relayed.offsets != [0, 0]
     var missing: Refusal?
     if source.hasStarted, !relayed.isWhole {
@@ -183,7 +183,7 @@ struct LogRelay: Sendable {
     let message = isLast ? source.task.details?.end?.message ?? "" : ""
     return Refusal(
       .notFound,
-      "\(source.task.job)/\(source.task.name) has no output, because it couldn't start"
+      "\(source.task.fullName) has no output, because it couldn't start"
         + (message.isEmpty ? "" : ": \(message)")
     )
   }

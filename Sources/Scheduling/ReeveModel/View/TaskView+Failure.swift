@@ -58,7 +58,7 @@ extension TaskView {
     guard let largest = details?.largestRequest else { return nil }
     func hint(_ option: String, _ value: String) -> String {
       if details?.hasTerminal == true { return "Start it again with `--\(option) \(value)`." }
-      return "Give it more with `reeve retry \("\(job)/\(name)".shellWord) --\(option) \(value)`."
+      return "Give it more with `reeve retry \(fullName.shellWord) --\(option) \(value)`."
     }
     func hint(_ option: String, request: Int64, used: Int64, most: Int64) -> String {
       // A peak at the limit can be slightly above it.

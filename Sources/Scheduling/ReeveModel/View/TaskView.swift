@@ -5,6 +5,8 @@ package struct TaskView: Hashable, Sendable {
   package var job: JobID
   /// The owner of the job.
   package var user = ""
+  /// The selector `JOB/TASK`. In answers to users, `job` names the owner if its ID is ambiguous.
+  package var fullName: String { "\(job)/\(name)" }
   /// The name `FILE_ID/TASK`, under which the files are kept. `nil`: it follows from `job.plain` and `name`.
   package var keptAs: String?
   /// The task that ran instead of this reused one, and its selector. `nil` and empty: none.

@@ -71,7 +71,7 @@ extension JobAnalysis {
       }
       if group.count > 1, let index = example.index, example.name == "\(message.step).\(index)" {
         // One command retries all failed tasks of the array.
-        let (task, array) = ("\(example.job)/\(example.name)", "\(example.job)/\(message.step)")
+        let (task, array) = (example.fullName, "\(example.job)/\(message.step)")
         message.example.details.failureHint = details.failureHint.replacing(
           "retry \(task.shellWord)",
           with: "retry \(array.shellWord)"

@@ -37,7 +37,7 @@ struct SandboxRelay: Sendable {
   }
 
   private static func absence(of attempt: AttemptID, in task: TaskView) -> Refusal {
-    let name = "\(task.job)/\(task.name)"
+    let name = task.fullName
     guard attempt == .none || attempt == task.attempt else {
       let hint = "list the latest attempts with `reeve show`"
       return Refusal(.notFound, field: "attempt_id", "attempt \(attempt) of \(name) not found", hint: hint)
@@ -70,7 +70,7 @@ struct SandboxRelay: Sendable {
           try await send(chunk.files)
         }
       } catch let error as RPCError where error.finalCode != nil {
-        let message = "\(task.job)/\(task.name): \(error.message)"
+        let message = "\(task.fullName): \(error.message)"
         guard error.finalCode == .notFound else { throw RPCError.nodesUnavailable(message) }
         throw Refusal(.notFound, message)
       } catch {
@@ -87,7 +87,7 @@ struct SandboxRelay: Sendable {
 
   private func unreachable(_ reason: String, hint: String) -> RPCError {
     .nodesUnavailable(
-      "the files of \(task.job)/\(task.name) are on node \(node.quoted), which \(reason)",
+      "the files of \(task.fullName) are on node \(node.quoted), which \(reason)",
       hint: hint
     )
   }

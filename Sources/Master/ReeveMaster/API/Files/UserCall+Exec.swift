@@ -94,7 +94,7 @@ extension UserCall {
     let expected = try AttemptID(requested: start.attemptID)
     let selector = try await authorized(.enterJob, jobID: start.jobID, taskID: start.taskID)
     var task = try await task(selector, details: start.attach || start.nodeRank != 0)
-    let (name, rank) = ("\(task.job)/\(task.name)", Int(start.nodeRank))
+    let (name, rank) = (task.fullName, Int(start.nodeRank))
     guard (0..<task.nodes).contains(rank) else {
       let hint =
         task.nodes == 1 ? "leave it out, because the task has one node" : "use 0 to \(task.nodes - 1)"

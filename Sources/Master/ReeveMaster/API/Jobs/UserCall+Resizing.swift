@@ -38,7 +38,7 @@ extension UserCall {
       do throws(Refusal) { resources = try await resizeAttempt(of: task, by: change, until: deadline) } catch
       {
         guard count > 0 || active.count > 1 else { throw error }
-        let extent = " (task \(task.job)/\(task.name); \(Amounts.count(count, "task")) changed before)"
+        let extent = " (task \(task.fullName); \(Amounts.count(count, "task")) changed before)"
         throw Refusal(error.code, field: error.field, error.message + extent, hint: error.hint)
       }
       if resources != nil, task.state == .running || count == 0 { count += 1 }

@@ -40,7 +40,7 @@ extension MasterCore {
     case .blocked, .queued: break
     }
     if view.isHeld {
-      let releaseCommand = "reeve release \(view.job)/\(view.name)"
+      let releaseCommand = "reeve release \(cluster.state.fullName(of: task))"
       let advice =
         cluster.state.limits.operatorHolds.hasTask(task) ? "Only an operator can release" : "Release"
       return Explanation(
