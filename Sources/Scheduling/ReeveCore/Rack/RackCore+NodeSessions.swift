@@ -120,7 +120,9 @@ extension RackCore {
       if row.phase != .waiting, row.node != node { return outbox.acknowledge(end.attempt, on: node) }
       if row.phase == .waiting { leaveBacklog(row) }
       if row.holds {
-        if row.kill == .preempted { reservations.spend(row.taskResources, of: row.role) }
+        if row.kill == .preempted {
+          reservations.spend(preemptible(index, at: now).taskResources, of: row.role)
+        }
         free(index)
         // Repeated failures don't count as throughput. Otherwise a node that fails fast would get more
         // launches in advance.

@@ -60,8 +60,6 @@ package struct RackAttempts: Sendable {
 
     package var holds: Bool { phase == .sent || phase == .running }
     package var shape: RackShape { RackShape(resources, constraints) }
-    /// The resources of the attempt's task on all its nodes.
-    var taskResources: Resources { resources * Int(taskNodes) }
     /// Inputs of an unstarted launch. `.none` after the start.
     package var inputs: InputsNumber { payload?.inputs ?? .none }
   }

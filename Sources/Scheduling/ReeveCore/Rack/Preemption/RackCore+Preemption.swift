@@ -14,7 +14,7 @@ extension RackCore {
   mutating func preemptAttempts(for reservationIndex: Int, among attemptsByNode: [[Int]], at now: Now) -> Bool
   {
     let row = reservations.rows[reservationIndex]
-    let remainingLimits = limits(of: row, among: attemptsByNode)
+    let remainingLimits = limits(of: row, among: attemptsByNode, at: now)
     // Only the master knows whether a task comes before the one for which a node is reserved.
     let suitable =
       row.node.map { [$0] }
@@ -40,13 +40,17 @@ extension RackCore {
   }
 
   /// Amounts that can still be preempted from roles. Attempts being preempted are already subtracted.
-  private func limits(of reservation: RackReservations.Reservation, among attemptsByNode: [[Int]])
+  private func limits(
+    of reservation: RackReservations.Reservation,
+    among attemptsByNode: [[Int]],
+    at now: Now
+  )
     -> VictimSelection.Limits
   {
     guard !reservation.reclaimLimits.isEmpty else { return [:] }
     var remainingLimits = Dictionary(reservation.reclaimLimits.map { ($0.role, $0.limit) }) { a, _ in a }
     for index in attemptsByNode.joined() where attempts[index].kill == .preempted {
-      remainingLimits[attempts[index].role]? -= attempts[index].taskResources
+      remainingLimits[attempts[index].role]? -= preemptible(index, at: now).taskResources
     }
     return remainingLimits
   }
@@ -63,7 +67,7 @@ extension RackCore {
     var room = nodes.rooms[node]
     var candidates: [VictimSelection.Preemptible] = []
     for index in nodeAttempts {
-      let candidate = candidate(index, at: now)
+      let candidate = preemptible(index, at: now)
       if attempts[index].kill != .none {
         room.remove(candidate.needs, device: candidate.device)
       } else if remainingLimits[candidate.role] != nil
@@ -79,7 +83,8 @@ extension RackCore {
     return PreemptionSite(node: node, room: room, candidates: candidates)
   }
 
-  private func candidate(_ index: Int, at now: Now) -> VictimSelection.Preemptible {
+  /// Describes an attempt on a node as a victim.
+  func preemptible(_ index: Int, at now: Now) -> VictimSelection.Preemptible {
     let row = attempts[index]
     let claim = nodes.claims[.attempt(row.name.attempt, node: row.node)]
     var needs = claim?.needs ?? TaskNeeds(row.resources)
