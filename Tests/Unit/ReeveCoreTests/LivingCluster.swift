@@ -9,7 +9,7 @@ import Testing
 ///
 /// Messages take no time, and nothing fails. Tasks run for the times that their job was given.
 struct LivingCluster {
-  private(set) var master = MasterCore()
+  @OnHeap private(set) var master = MasterCore()
   private var racks: [RackCore] = []
   private(set) var time: Int64 = 1_000_000
   private var ends = Heap<End>()

@@ -13,7 +13,7 @@ extension AgentCore: SelfChecking {}
 
 /// Runs a core turn by turn and checks its consistency after each event.
 struct Story<Subject: SelfChecking> {
-  var core: Subject
+  @OnHeap var core: Subject
   var effects: [Subject.Effect] = []
 
   init(_ core: Subject) { self.core = core }

@@ -3,7 +3,7 @@ package import ReeveModel
 
 /// Runs a master core with racks that the test plays. Each call is one turn, and its effects are kept.
 package struct MasterStory {
-  package private(set) var core: MasterCore
+  @OnHeap package private(set) var core: MasterCore
   /// All journal entries so far.
   package private(set) var entries: [JournalEntry] = []
   /// Effects of the last turn, without journal entries and commands to racks.

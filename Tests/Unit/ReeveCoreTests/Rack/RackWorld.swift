@@ -37,7 +37,7 @@ struct RackWorld {
 
   private var random: SeededRandom
   private var time: Int64 = 0
-  private var rack = RackCore()
+  @OnHeap private var rack = RackCore()
   private var agents: [AgentCore]
   private var processes: [[Process]]
   private var pipes: [Pipe] = []
