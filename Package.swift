@@ -399,7 +399,7 @@ let package = Package(
     .testTarget(
       name: "ReeveSimulationTests",
       dependencies: ["ReeveModel", "ReeveCore", "ReeveJobFile", "ReeveSimulation", "ReeveTestSupport"],
-      exclude: ["Seeds.txt", "Stories"],
+      exclude: ["PlantedBugSeeds.json", "Stories"],
       swiftSettings: tests
     ),
     .testTarget(

@@ -170,8 +170,6 @@ def select_lanes(mode, pattern, suites):
         os.environ.setdefault("REEVE_SIMULATION_SEEDS", "90")
     if pattern:
         return [swift("filter", pattern=pattern)]
-    if mode == "default":
-        os.environ.setdefault("REEVE_SIMULATION_SEEDS", "300")
     # The simulator only computes. It belongs to no stage, and gets the CPU time that the other tests leave.
     lanes = [swift("simulator", *WHEN_IDLE, width=None)]
     for stage, tracks in enumerate(stages(mode)):

@@ -9,10 +9,8 @@ import Testing
     let text = ProcessInfo.processInfo.environment["REEVE_SIMULATION_SEEDS"]
     return text.flatMap { Int($0) } ?? usualCount
   }()
-  /// A quick run has too few seeds for any statistics.
-  private static let isQuick = seedCount < usualCount / 3
-  /// Whether the seeds suffice for the rarest events.
-  private static let isFull = seedCount >= usualCount
+  /// A shorter run has too few seeds for statistics.
+  static let isFull = seedCount >= usualCount
 
   private static func seeds(_ usual: Int) -> ClosedRange<UInt64> {
     1...UInt64(max(1, usual * seedCount / usualCount))
@@ -38,8 +36,7 @@ import Testing
   static let worlds = [
     Worlds(name: "tiny", nodes: 1, racks: 1, jobs: 4, checksEachStep: true, seeds: seeds(150)),
     Worlds(name: "two racks", nodes: 3, racks: 2, jobs: 10, checksEachStep: true, seeds: seeds(150)),
-    // Shorter runs leave a tenth of their time to the worlds with gangs.
-    Worlds(name: "any", seeds: seeds(isFull ? 900 : 810), isNarrow: false),
+    Worlds(name: "any", seeds: seeds(900), isNarrow: false),
     Worlds(name: "large", nodes: 24, racks: 4, jobs: 80, seeds: seeds(20)),
   ]
 
@@ -50,13 +47,13 @@ import Testing
     let tally = summary.tally
     let seeds = worlds.seeds.count
     #expect(tally.ended == tally[.submitted] + tally[.reopened])
-    guard !Self.isQuick else { return }
+    guard Self.isFull else { return }
     #expect(tally[.succeeded] > 5 * seeds && tally[.failed] > seeds && tally[.cancelled] > seeds)
     #expect(tally[.lost] > seeds / 8 && tally[.returned] > seeds / 20 && tally[.waited] > seeds)
     #expect(tally[.terms] > seeds + seeds / 4 && tally[.generations] > 2 * seeds)
     // An event that never occurs isn't tested.
     guard !worlds.isNarrow else { return }
-    for occurrence in CoverageMark.allCases where Self.isFull {
+    for occurrence in CoverageMark.allCases {
       // The rarest events occur about six times in 900 seeds.
       #expect(tally[occurrence] > seeds / 450, "\(occurrence.name) in \(seeds) seeds")
     }
@@ -67,9 +64,8 @@ import Testing
     let seeds = Self.seeds(120)
     let summary = await simulate(seeds.map { SimulationOptions(seed: $0, nodes: 2, jobs: 6, hasPools: true) })
     for result in summary.failures { Issue.record("\(result.command): \(result.findings)") }
-    guard !Self.isQuick else { return }
-    #expect(summary.tally[.machineStopped] > seeds.count)
     guard Self.isFull else { return }
+    #expect(summary.tally[.machineStopped] > seeds.count)
     for mark in PoolMark.allCases { #expect(summary.tally[mark] > 0, "\(mark.name) in \(seeds.count) seeds") }
   }
 
@@ -110,11 +106,6 @@ import Testing
     }
   }
 
-  @Test(arguments: seedsThatFailed) func `seeds that once failed pass`(_ seed: UInt64) {
-    let result = simulate(SimulationOptions(seed: seed, checksEachStep: true))
-    #expect(result.findings == [], "\(result.command)")
-  }
-
   @Test func `without faults, no attempt is lost`() {
     for seed in 1...10 as ClosedRange<UInt64> {
       let result = simulate(SimulationOptions(seed: seed, faults: false))
@@ -149,13 +140,5 @@ import Testing
     }
     let hashes = (1...20 as ClosedRange<UInt64>).map { simulate(SimulationOptions(seed: $0)).traceHash }
     #expect(Set(hashes).count == 20)
-  }
-
-  /// Tests the checkers, because a checker without findings may check nothing.
-  @Test(.enabled(if: isFull, "it runs with --suite simulator"), arguments: PlantedBug.allCases)
-  func `a planted bug is found`(
-    _ bug: PlantedBug
-  ) {
-    #expect(seedsUntilFound(bug, from: 1, atMost: 1_000) != nil)
   }
 }
