@@ -13,11 +13,13 @@ class Result:
     outcome: str
     """`passed`, `failed` or `skipped`."""
     reason: str = ""
+    seconds: float = 0
+    """The time from the start of the test to its end."""
 
 
 def read_swift_events(path):
     """Returns a result for each test function. A test that has started and not ended has failed."""
-    functions, results, unfinished = {}, {}, set()
+    functions, results, starts = {}, {}, {}
     # A crash can cut the last line.
     for line in path.read_bytes().split(b"\n")[:-1]:
         event = json.loads(line)["payload"]
@@ -30,9 +32,9 @@ def read_swift_events(path):
         result = results.setdefault(test, Result(group, functions[test], "passed"))
         message = (event["messages"] or [{}])[0]
         if kind == "testStarted":
-            unfinished.add(test)
-        elif kind == "testEnded":
-            unfinished.discard(test)
+            starts[test] = event["instant"]["absolute"]
+        elif kind == "testEnded" and test in starts:
+            result.seconds = event["instant"]["absolute"] - starts.pop(test)
         if result.outcome == "failed":
             continue
         if kind == "issueRecorded" and event["issue"]["isFailure"]:
@@ -41,7 +43,7 @@ def read_swift_events(path):
             result.outcome, result.reason = "skipped", message["text"].rpartition(': "')[2].removesuffix('"')
         elif kind == "testCaseCancelled":
             result.outcome, result.reason = "skipped", "some of its cases can't run here"
-    for test in unfinished:
+    for test in starts:
         results[test].outcome, results[test].reason = "failed", "the test didn't end"
     return list(results.values())
 
@@ -50,7 +52,7 @@ def read_junit(path):
     """Returns a result for each test case."""
     results = []
     for case in ElementTree.parse(path).iter("testcase"):
-        result = Result(case.get("classname"), case.get("name"), "passed")
+        result = Result(case.get("classname"), case.get("name"), "passed", seconds=float(case.get("time", 0)))
         for tag, outcome in ("skipped", "skipped"), ("failure", "failed"), ("error", "failed"):
             if (element := case.find(tag)) is not None:
                 result.outcome, result.reason = outcome, element.get("message", "")

@@ -12,6 +12,7 @@ from results import Result
 from workspace import ROOT, Workspace, libc
 
 CLONE_NEWNS = 0x20000
+EXPENSIVE_TESTS_SHOWN = 10
 
 
 def hide_mounts():
@@ -44,7 +45,7 @@ class Process:
         lane, report = self.lane, suites.report_path(self.lane.name)
         results = lane.reader(report) if report.exists() else []
         if not lane.reader and status == 0:
-            results = [Result(lane.suite, lane.name, "passed")]
+            results = [Result(lane.suite, lane.name, "passed", seconds=time.monotonic() - self.start)]
         if (status != 0 or not results) and not any(result.outcome == "failed" for result in results):
             reason = f"exit code {status}" if results or not lane.reader else "no test ran"
             results.append(Result(lane.suite, lane.name, "failed", reason))
@@ -75,6 +76,12 @@ def run_lanes(lanes):
     return results
 
 
+def print_expensive_tests(results):
+    print("\nThe most expensive tests:")
+    for result in sorted(results, key=lambda result: -result.seconds)[:EXPENSIVE_TESTS_SHOWN]:
+        print(f"{minutes(result.seconds):>5}  {result.group}, {result.name!r}")
+
+
 def print_summary(results, omitted):
     print()
     for suite in omitted:
@@ -103,6 +110,7 @@ def run_once(mode, pattern, names):
         results += ended
         if mode in ("suite", "all") and all(result.outcome == "skipped" for result in ended):
             results.append(Result("suite", suite, "failed", f"it can't run: {ended[0].reason}"))
+    print_expensive_tests(results)
     print_summary(results, suites.OPTIONAL if mode == "default" and not pattern else [])
     return not any(result.outcome == "failed" for result in results)
 
