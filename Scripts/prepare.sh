@@ -127,21 +127,28 @@ build() {
   done
 }
 
+# Prints a checksum of the names, sizes and times of the sources. Files that git ignores don't count, such as Python's caches.
+# Fails outside of a repository, and if a deleted file is still in its index.
+sources_checksum() {
+  git ls-files -z --cached --others --exclude-standard Package.swift Scripts/prepare.sh Sources Examples 2>/dev/null |
+    xargs -0 stat -c '%n %s %y' 2>/dev/null | cksum
+}
+
 # Builds products of Reeve, and shows only the progress. Skips a program if no source file has changed since its last build.
 build_programs() { # PRODUCT...
-  local product log=$build_directory/build.log stamp start=$SECONDS
+  local product log=$build_directory/build.log stamp checksum start=$SECONDS
   mkdir -p "$build_directory"
+  checksum=$(set -o pipefail; sources_checksum) || checksum=
   for product; do
     stamp=$build_directory/$product.built
-    if [ -e "$build_directory/release/$product" ] && [ -e "$stamp" ] \
-      && [ -z "$(find Package.swift Sources Examples -newer "$stamp" -print -quit)" ]; then continue; fi
-    touch "$stamp.next"
+    if [[ -e $build_directory/release/$product && -e $stamp && -n $checksum && $(<"$stamp") = "$checksum" ]]; then continue; fi
+    rm -f "$stamp"
     if ! build "$product" 2>&1 | tee "$log" | show_progress "building $product" "$start"; then
       grep -m 20 error: "$log" >&2 || tail -n 20 "$log" >&2
       echo "$product can't be built. All messages of the build are in $log" >&2
       return 1
     fi
-    mv "$stamp.next" "$stamp"
+    echo "$checksum" >"$stamp"
   done
 }
 
