@@ -28,7 +28,7 @@ import Testing
     let alone = folder.appending(path: "reeve")
     try FileManager.default.copyItem(at: Program.directory.appending(path: "reeve"), to: alone)
     let run = try Program.run(alone, ["simulate"])
-    #expect(run.status == 125 && run.errors.contains("--product reeve-lab"), "\(run)")
+    #expect(run.status == 125 && run.errors.contains("package or archive reeve-lab"), "\(run)")
     #expect(run.errors.contains("install the package or archive reeve-lab"), "\(run)")
   }
 }

@@ -35,6 +35,6 @@ struct MissingProgram: HintedError {
   }
 
   var hint: String {
-    "install the package or archive reeve-lab, or run `swift build -c release --product reeve-lab`"
+    "install the package or archive reeve-lab, or build it in a checkout with `Scripts/package`"
   }
 }

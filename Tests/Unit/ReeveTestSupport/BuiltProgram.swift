@@ -9,5 +9,5 @@ package func builtProgram(_ name: String) throws -> String {
     let candidate = URL(filePath: path).deletingLastPathComponent().appending(path: name).path
     if access(candidate, X_OK) == 0 { return candidate }
   }
-  throw Refusal(.unavailable, "\(name) not found next to the tests (\(own))", hint: "run `swift build` first")
+  throw Refusal(.unavailable, "\(name) not found next to the tests (\(own))", hint: "use `Scripts/test`")
 }
