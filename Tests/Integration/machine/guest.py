@@ -75,12 +75,12 @@ class Guest:
 
     # MARK: Commands
 
-    def ssh(self, user, command, shares=True, **options):
+    def ssh(self, user, command, shares=True, more=(), **options):
         """With `shares`, all commands of a user have one login, which is much faster."""
         settings = ["BatchMode=yes", "LogLevel=error", "ConnectTimeout=120", "StrictHostKeyChecking=no"]
         settings += ["UserKnownHostsFile=/dev/null", "KexAlgorithms=curve25519-sha256"]
         settings += ["ControlMaster=auto", "ControlPersist=yes", "ControlPath=ssh-%r"] if shares else []
-        words = ["ssh", "-F", "none", "-i", IMAGE / "key", "-p", self.port, *(f"-o{setting}" for setting in settings)]
+        words = ["ssh", "-F", "none", "-i", IMAGE / "key", "-p", self.port, *(f"-o{setting}" for setting in settings), *more]
         return support.run(*words, f"{user}@127.0.0.1", command, cwd=self.directory, timeout=PATIENCE_SECONDS, **options)
 
     def log_out(self, user="*"):
@@ -108,6 +108,20 @@ class Guest:
     def put(self, source, target):
         with open(source, "rb") as file:
             support.checked_output(self.ssh("root", f"cat >{target}", stdin=file))
+
+    def forward(self, address):
+        """Returns an address of the host that leads to one of the guest, as long as root is logged in."""
+        local = support.free_address()
+        support.checked_output(self.ssh("root", "true", more=["-L", f"{local}:{address}"]))
+        return local
+
+    @contextlib.contextmanager
+    def shifted_clock(self, seconds):
+        self.output(f"date --set '{seconds:+} seconds'")
+        try:
+            yield
+        finally:
+            self.output(f"date --set '{-seconds:+} seconds'")
 
     # MARK: Jobs
 

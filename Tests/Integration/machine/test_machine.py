@@ -277,12 +277,28 @@ def test_tasks_and_a_new_agent_run_after_a_step_of_the_clock(guest, step):
     assert (task["state"], task["attempts"]) == ("completed", 1), task
 
 
-@pytest.mark.parametrize("step", ["+10d", "-10d"])
-def test_an_agent_with_a_wrong_clock_says_so(guest, step):
-    agent = f"faketime --exclude-monotonic -f {step} reeve agent --name skewed --data /srv/skewed"
-    unit = "ahead" if step.startswith("+") else "behind"
-    guest.output(f"systemd-run --collect --unit {unit} -E REEVE_DATA=/var/lib/reeve -E REEVE_TOKEN_FILE=/var/lib/reeve/token {agent}")
-    try:
-        guest.wait_until(f"journalctl -u {unit} -I | grep -q 'check the clocks of both machines'")
-    finally:
-        guest.output(f"systemctl stop {unit}")
+def test_no_node_is_lost_if_the_clock_is_set_back(guest):
+    cursor = guest.output("journalctl --sync; journalctl -n 0 -q --show-cursor").split()[-1]
+    # The task outlasts the time after which a silent node is lost.
+    guest.start("back-an-hour", "touch back-an-hour; sleep 40")
+    with guest.shifted_clock(-3600):
+        task = guest.result("back-an-hour")
+    assert (task["state"], task["attempts"]) == ("completed", 1), task
+    assert "node lost" not in logs_of_units(guest, f"--after-cursor '{cursor}'")
+
+
+@pytest.mark.parametrize("days", [-10, 10])
+def test_an_agent_says_that_the_clocks_of_two_machines_differ(guest, days):
+    """The agent runs on the host, which keeps the true time."""
+    host = support.Cluster()
+    (token := host.directory / "token").touch(0o600)
+    token.write_text(guest.output("cat /var/lib/reeve/token"))
+    with guest.shifted_clock(days * 86_400):
+        # The server makes its certificate at its start.
+        guest.output("systemctl restart reeve-server")
+        address = guest.forward("127.0.0.1:7070")
+        command = ["reeve", "agent", "--name", "host", "--data", host.directory / "data"]
+        agent = host.start("agent", *command, REEVE_ADDRESS=address, REEVE_TOKEN_FILE=str(token))
+        guest.wait_for(lambda: host.log("agent"), lambda: "check the clocks of both machines" in host.log("agent"))
+        agent.terminate()
+        agent.wait()
