@@ -296,6 +296,8 @@ struct reeve_task {
   const char *image;
   const char *driver;  ///< the driver that runs the container, such as "docker". NULL: any that takes the image
   int32_t per_node;    ///< the ranks on each node. 0: the command runs once, on the first node
+  /// Names from `reeve secret set`, which the task gets as variables, then NULL. NULL: none.
+  const char *const *secrets;
 };
 
 /// Runs tasks in the slices of offers from one rack. Each slice holds one or several tasks. The accept uses up the

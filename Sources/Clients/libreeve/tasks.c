@@ -63,6 +63,8 @@ static Reeve__Api__V1__TaskSpec *make_spec(const struct reeve_task *task) {
   spec->command = (char **)task->argv;
   spec->n_command = list_length(task->argv);
   spec->env = make_variables(task->env, NULL, &spec->n_env);
+  spec->secrets = (char **)task->secrets;
+  spec->n_secrets = list_length(task->secrets);
   spec->inputs = (char **)task->inputs;
   spec->n_inputs = list_length(task->inputs);
   spec->outputs = (char **)task->outputs;

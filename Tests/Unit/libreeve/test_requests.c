@@ -80,6 +80,7 @@ static void an_accept_has_all_settings_of_its_tasks(void) {
   tasks[1].inputs = inputs;
   tasks[1].outputs = outputs;
   tasks[2].env = env;
+  tasks[2].secrets = (const char *[]){"API_KEY", NULL};
   tasks[2].retries = 2;
   tasks[2].time_limit_micros = 9;
   tasks[2].grace_micros = -1;
@@ -100,6 +101,7 @@ static void an_accept_has_all_settings_of_its_tasks(void) {
   CHECK(b->n_inputs == 1 && strcmp(b->inputs[0], "set:in") == 0 && b->n_outputs == 1 && strcmp(b->outputs[0], "out") == 0);
   CHECK(c->retry->limit == 2 && c->time_limit->nanos == 9000 && c->grace_period->nanos == 0 && c->priority == -4);
   CHECK(strcmp(c->directory, "/tmp") == 0 && c->on_node_loss == REEVE__API__V1__NODE_LOSS_ACTION__NODE_LOSS_ACTION_WAIT);
+  CHECK(a->n_secrets == 0 && c->n_secrets == 1 && strcmp(c->secrets[0], "API_KEY") == 0);
   // Only the first '=' separates a name from its value.
   CHECK(c->n_env == 2 && strcmp(c->env[1]->key, "A") == 0 && strcmp(c->env[1]->value, "b=c") == 0);
   heard_free(up);
