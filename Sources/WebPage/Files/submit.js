@@ -14,7 +14,8 @@ const gang = ['nodes', 'perNode', 'sameRack'];
 const lists = ['after', 'mounts', 'secrets'];
 const numbers = ['cpus', 'gpus', 'priority', 'retries', 'nodes', 'perNode'];
 // The options of `reeve submit` that aren't named like their field.
-const options = { job: 'id', mounts: 'mount', secrets: 'secret', perNode: 'per-node', sameRack: 'same-rack' };
+const options = { job: 'id', mounts: 'mount', secrets: 'secret' };
+const optionOf = (name) => options[name] ?? name.replace(/[A-Z]/g, '-$&').toLowerCase();
 
 const example = `name: nightly
 tasks:
@@ -84,7 +85,7 @@ function commandOf(form) {
   values.env = Object.entries(env).map((pair) => pair.join('='));
   const argument = (word) => (word === true ? '' : `${/^-/.test(word) ? '=' : ' '}${quoted(word)}`);
   const words = Object.entries(values).flatMap(([name, value]) =>
-    [value].flat().map((word) => `--${options[name] ?? name}${argument(word)}`),
+    [value].flat().map((word) => `--${optionOf(name)}${argument(word)}`),
   );
   const shell = (command || !values.image) && `-- bash -eo pipefail -c -- ${quoted(command ?? 'COMMAND')}`;
   return ['reeve submit', !values.directory && '--sandbox', ...words, shell].filter(Boolean).join(' ');
