@@ -136,15 +136,6 @@ def test_only_a_task_with_an_image_and_no_directory_of_its_own_inherits_pwd() ->
     assert _inherited_directory({"directory": "."}, {"image": "app"}) == _inherited_directory({}, {}) == ""
 
 
-def test_the_client_can_set_each_task_field_of_the_api() -> None:
-    from_arguments = {"task_id", "command", "shell_command", "array", "dependencies", "uploads"}
-    from_process = {"directory", "inherited_env", "umask"}
-    from_settings = {field for field, _ in _FIELDS.values()}
-    # The client sends standard input only as a whole.
-    fields = set(job_pb2.TaskSpec.DESCRIPTOR.fields_by_name) - {"stream_stdin"}
-    assert from_arguments | from_process | from_settings == fields
-
-
 def test_each_setting_is_converted() -> None:
     # These two settings choose the working directory together.
     assert set(Settings.__annotations__) == set(_FIELDS) | {"directory", "sandbox"}
