@@ -222,6 +222,25 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test(.enabled(if: geteuid() == 0, "only root can choose who runs tasks"))
+    func `the error names reeve-driver if the task's user can't reach it`() async throws {
+      try await TemporaryCluster.run(nodes: 1) { cluster in
+        let driver = try ToyDriver.install(in: cluster)
+        try await cluster.expectToy(
+          #"""
+          mkdir -m 700 closed; cp "$(command -v reeve)"{,-spawn,-driver} closed
+          closed/reeve agent --name closed --cpus 1 --data $TOY/../second --run-as nobody --driver toy=\#(driver) >&2 &
+          await 'reeve nodes --json | grep toy || ! kill -0 $!'
+          submit hidden --sandbox --driver toy -- true; result hidden
+          """#,
+          prints: """
+            failed driver-failed The node's program reeve-driver couldn't be started: Permission denied. Ask an \
+            operator to install Reeve in a directory that all users can enter.
+            """
+        )
+      }
+    }
+
     @Test(.enabled(if: geteuid() == 0, "only root can run tasks of several users"))
     func `only the drivers of engines run as the agent, and never open files for a user`() async throws {
       try await TemporaryCluster.prepare(nodes: 1) { cluster in

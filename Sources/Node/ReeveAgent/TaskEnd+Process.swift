@@ -82,11 +82,14 @@ extension TaskEnd {
       ended: now,
       detail: Detail(message: isShutdown ? "The node was shut down." : message)
     )
-    guard let driver = tag.image?.driver, failure.step == .program, !isShutdown else { return }
+    guard tag.image != nil, failure.step == .program, !isShutdown else { return }
+    // The supervisor starts `reeve-driver --prepare`, which itself reports a driver that can't be started.
+    let advice =
+      failure.errno == EACCES
+      ? " Ask an operator to install Reeve in a directory that all users can enter." : ""
     (reason, status) = (.driverFailed, 125)
     detail = Detail(
-      message: "The program of the driver \(driver.quoted) couldn't be started: \(failure.message). Ask an "
-        + "operator to make it executable for all users."
+      message: "The node's program reeve-driver couldn't be started: \(failure.message).\(advice)"
     )
   }
 }
