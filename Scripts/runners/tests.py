@@ -23,6 +23,16 @@ def hide_mounts():
         subprocess.run(["mount", "-t", "tmpfs", "reeve", "/run/netns"], check=True)
 
 
+def install_programs(directory):
+    """Copies the built programs to where all users can run them. The checkout may be closed to them, or belong to one."""
+    directory.mkdir()
+    for program in (ROOT / ".build/release").glob("reeve*"):
+        if program.is_file() and not program.suffix:
+            shutil.copyfile(program, directory / program.name)
+            (directory / program.name).chmod(0o755)
+    return str(directory)
+
+
 def minutes(seconds):
     return f"{int(seconds) // 60}:{int(seconds) % 60:02}"
 
@@ -122,7 +132,8 @@ def main(mode, repeat, pattern, *names):
     with Workspace() as workspace:
         # Tests also run programs as other users.
         workspace.path.chmod(0o1777)
-        os.environ.update(TMPDIR=str(workspace.path), NO_COLOR="1")
+        os.umask(0o022)
+        os.environ.update(TMPDIR=str(workspace.path), NO_COLOR="1", REEVE_PROGRAMS=install_programs(workspace.path / "bin"))
         for number in range(1, int(repeat) + 1):
             if repeat != "1":
                 print(f"Run {number} of {repeat}")

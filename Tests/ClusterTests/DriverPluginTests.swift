@@ -250,7 +250,7 @@ extension ClusterTests.ParallelTests {
           #"""
           as() {
             setpriv --reuid="$1" --regid="$(id -g "$1")" --clear-groups env -i -C / PATH=/usr/bin:/bin \
-              REEVE_DATA=$TOY/../data /proc/self/fd/9 run "${@:2}" 9<"$(command -v reeve)" </dev/null
+              REEVE_DATA=$TOY/../data "$(command -v reeve)" run "${@:2}" </dev/null
           }
           as nobody --sandbox --driver toy --image app -- id -un
           as nobody --sandbox --driver docker --image app -- sh -c 'id -un; stat -c %U .'

@@ -8,13 +8,13 @@ import Testing
 
 extension ClusterTests.ParallelTests {
   @Suite("Local logins", .timeLimit(.minutes(3))) struct LocalLoginTests {
-    /// Defines `as USER ARGUMENT…`, which runs `reeve` without a token. The user needs no access to its path.
+    /// Defines `as USER ARGUMENT…`, which runs `reeve` without a token.
     private func prelude(_ cluster: TemporaryCluster) -> String {
       """
-      chmod 711 '\(cluster.directory)'; cd /; exec 3<"$(which reeve)"
+      chmod 711 '\(cluster.directory)'; cd /
       as() {
         env -u REEVE_TOKEN_FILE -u REEVE_ADDRESS REEVE_DATA='\(cluster.data)' \\
-          setpriv --reuid "$1" --regid 65534 --clear-groups /proc/self/fd/3 "${@:2}"
+          setpriv --reuid "$1" --regid 65534 --clear-groups reeve "${@:2}"
       }
 
       """

@@ -190,9 +190,9 @@ extension ClusterTests {
       try #require(make.status == 0, "\(make)")
       let build = Example.root.appending(path: ".build/libreeve").path
       try await TemporaryCluster.run(nodes: 1) { cluster in
-        let example = try await cluster.shell("\(build)/example-client")
+        let example = try await cluster.shell("'\(build)/example-client'")
         #expect(example.status == 0 && example.stdout.hasSuffix("exit code 1:\npart 3\n"), "\(example)")
-        async let checks = cluster.shell("cd \(cluster.directory) && \(build)/check-client >said")
+        async let checks = cluster.shell("cd \(cluster.directory) && '\(build)/check-client' >said")
         try await waitUntil("the client follows a task") { cluster.text("said").contains("following") }
         try await cluster.killRole("master")
         _ = try cluster.write("", to: "go")

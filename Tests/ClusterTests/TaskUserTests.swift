@@ -9,14 +9,13 @@ extension ClusterTests.ParallelTests {
     .enabled(if: geteuid() == 0, "only root can run tasks of several users")
   )
   struct TaskUserTests {
-    /// Defines `as USER ARGUMENTS…`, which runs `reeve` as a local user. The user may not reach the build
-    /// directory, so the program is started through a descriptor.
+    /// Defines `as USER ARGUMENTS…`, which runs `reeve` as a local user.
     private static func prelude(_ cluster: TemporaryCluster) -> String {
       """
       export DATA='\(cluster.data)'
       as() {
         setpriv --reuid="$1" --regid="$(id -g "$1")" --clear-groups \\
-          env -i -C / PATH=/usr/bin:/bin REEVE_DATA="$DATA" /proc/self/fd/9 "${@:2}" 9<"$(command -v reeve)" </dev/null
+          env -i -C / PATH=/usr/bin:/bin REEVE_DATA="$DATA" "$(command -v reeve)" "${@:2}" </dev/null
       }
       mkdir -m 777 shared; SHARED=$PWD/shared
 

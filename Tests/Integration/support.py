@@ -21,10 +21,10 @@ from pathlib import Path
 
 REPOSITORY = Path(__file__).resolve().parents[2]
 BUILD = REPOSITORY / ".build"
-PROGRAMS, TOOLS = BUILD / "release", BUILD / "tools"
+PROGRAMS, TOOLS = Path(os.environ.get("REEVE_PROGRAMS", BUILD / "release")), BUILD / "tools"
 # Recorded workloads, which aren't part of the repository.
 SHARED_DATA = Path(os.environ.get("REEVE_SHARED_DATA", REPOSITORY.parent / "shared/data")).resolve()
-# The private files of an isolated sandbox. Its folder `bin` has the programs, because other users may not reach the build.
+# The private files of an isolated sandbox. Its folder `bin` has the programs, because containers have their own /tmp.
 BASE = Path("/run/tests")
 SYSTEM_PATH = "/usr/sbin:/usr/bin:/sbin:/bin:/usr/local/bin"
 # Only a failing test waits this long.
@@ -228,7 +228,7 @@ class Sandbox:
             os.chmod(self.directory, 0o1777)
         variables = {"HOME": self.directory, "TMPDIR": self.directory, "PYTHONPYCACHEPREFIX": BUILD / "python-cache"}
         variables.update(PATH=f"{BASE / 'bin' if is_isolated else PROGRAMS}:{SYSTEM_PATH}", LANG="C.UTF-8")
-        variables.update(REEVE_SHARED_DATA=SHARED_DATA)
+        variables.update(REEVE_SHARED_DATA=SHARED_DATA, REEVE_PROGRAMS=PROGRAMS)
         command = [*(UNSHARE if is_isolated else []), sys.executable, Path(__file__).resolve(), name, *command]
         self.process = subprocess.Popen(
             command, cwd=self.directory, env=variables, umask=0o022, stdin=subprocess.PIPE, start_new_session=True, **options

@@ -2,12 +2,16 @@ import Foundation
 import Glibc
 import ReeveModel
 
-/// Returns the path of a program that is built beside the tests.
+/// Returns the path of a built program.
+///
+/// `Scripts/test` names a directory with copies that all users can run. Otherwise the program is beside the tests.
 package func builtProgram(_ name: String) throws -> String {
   let own = try FileManager.default.destinationOfSymbolicLink(atPath: "/proc/self/exe")
-  for path in [own] + CommandLine.arguments where path.hasPrefix("/") {
-    let candidate = URL(filePath: path).deletingLastPathComponent().appending(path: name).path
-    if access(candidate, X_OK) == 0 { return candidate }
+  let directory =
+    ProcessInfo.processInfo.environment["REEVE_PROGRAMS"]
+    ?? URL(filePath: own).deletingLastPathComponent().path
+  guard access("\(directory)/\(name)", X_OK) == 0 else {
+    throw Refusal(.unavailable, "\(name) not found in \(directory)", hint: "run the tests with Scripts/test")
   }
-  throw Refusal(.unavailable, "\(name) not found next to the tests (\(own))", hint: "use `Scripts/test`")
+  return "\(directory)/\(name)"
 }
