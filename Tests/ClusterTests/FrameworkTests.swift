@@ -10,7 +10,7 @@ extension ClusterTests.ParallelTests {
   /// Runs example frameworks in Swift, C and Python on real clusters. Each checks its own result and exits
   /// with 0 if it is right.
   @Suite("Frameworks", .timeLimit(.minutes(10))) struct FrameworkTests {
-    /// The first run of an example also builds or installs it, which takes minutes on a busy machine.
+    /// The first run of the example in C also builds it, which takes minutes on a busy machine.
     private static let exampleTimeout = Duration.seconds(480)
 
     @Test func `three frameworks and the queue share a cluster, and all results are right`() async throws {
@@ -298,11 +298,13 @@ extension TemporaryCluster {
     try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
     let words = URL(filePath: try Built.reeve()).deletingLastPathComponent().appending(path: "reeve-words")
       .path
+    // With this `python3`, the example installs nothing.
+    let path = try PythonTools.adapters.directory() + ":/usr/local/bin:/usr/bin:/bin"
     return try program(
       Example.root.appending(path: "Examples/framework-\(example.rawValue)/run").path,
       example.arguments(role: role, id: id, directory: directory),
       // A killed framework can't remove its temporary files.
-      environment: ["REEVE_WORDS": words, "TMPDIR": directory]
+      environment: ["REEVE_WORDS": words, "TMPDIR": directory, "PATH": path]
     )
   }
 

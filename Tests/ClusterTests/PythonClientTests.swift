@@ -5,7 +5,7 @@ extension ClusterTests.ParallelTests {
   @Suite("Python client", .timeLimit(.minutes(10))) struct PythonClientTests {
     /// The tests are in `Sources/Clients/reeve-python/tests/cluster`. The last one kills the leader.
     @Test func `the Python client passes its tests on a cluster with two masters`() async throws {
-      let programs = try await PythonPackage.install()
+      let programs = try PythonTools.adapters.directory()
       let tests = Example.root.appending(path: "Sources/Clients/reeve-python/tests/cluster").path
       try await TemporaryCluster.prepare(nodes: 2, cpus: 4) { cluster in
         try await cluster.start("--masters", "2")
@@ -16,16 +16,5 @@ extension ClusterTests.ParallelTests {
         #expect(ended.status == 0, "\(ended.stdout.suffix(12_000))\(ended.stderr.suffix(2_000))")
       }
     }
-  }
-}
-
-enum PythonPackage {
-  /// Installs the package of this checkout, unless it is up to date.
-  /// - Returns: the directory with a `python3` that can import it.
-  static func install(withFrameworks: Bool = false) async throws -> String {
-    let script = Example.root.appending(path: "Sources/Clients/reeve-python/install").path
-    let ended = try await Example.command(script, withFrameworks ? ["frameworks"] : [])
-    guard ended.status == 0 else { throw TestFailure("cannot install the Python package: \(ended)") }
-    return ended.stdout.trimmingCharacters(in: .newlines)
   }
 }

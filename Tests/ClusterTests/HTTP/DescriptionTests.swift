@@ -3,9 +3,6 @@ import Testing
 
 extension ClusterTests.ParallelTests {
   @Suite("OpenAPI description", .timeLimit(.minutes(5))) struct DescriptionTests {
-    private static let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-      .deletingLastPathComponent().deletingLastPathComponent()
-
     /// Submits the jobs of `existing_jobs.py`. Then it drains the nodes, so that no random command runs.
     private func submitJobs(to cluster: TemporaryCluster) async throws {
       let ended = try await cluster.shell(
@@ -27,19 +24,14 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run { cluster in
         let web = try await Web(cluster)
         try await submitJobs(to: cluster)
-        let tools = Self.root.appending(path: ".build/schemathesis").path
-        // The tool is installed once, because it needs fifty packages. The stream of topics never ends. The
-        // schema can't express all rules for names, and protobuf's JSON accepts more forms than it lists.
+        let tools = try PythonTools.schemathesis.directory()
+        // The stream of topics never ends. The schema can't express all rules for names, and protobuf's JSON
+        // accepts more forms than it lists.
         let ended = try await cluster.shell(
           """
-          set -e
-          if [ ! -x '\(tools)/bin/schemathesis' ]; then
-            python3 -m venv '\(tools)'
-            '\(tools)/bin/pip' install --quiet --disable-pip-version-check 'schemathesis>=4.3'
-          fi
           cd '\(cluster.directory)'
-          export PYTHONPATH='\(Self.root.path)/Tests/ClusterTests/HTTP' PYTHONDONTWRITEBYTECODE=1
-          SCHEMATHESIS_HOOKS=existing_jobs '\(tools)/bin/schemathesis' run 'http://\(web.address)/v1/openapi.json' \\
+          export PYTHONPATH='\(Example.root.path)/Tests/ClusterTests/HTTP' PYTHONDONTWRITEBYTECODE=1
+          SCHEMATHESIS_HOOKS=existing_jobs '\(tools)/schemathesis' run 'http://\(web.address)/v1/openapi.json' \\
             --header 'Authorization: Bearer \(web.token)' --phases fuzzing --max-examples 15 --seed 1 --no-color \\
             --exclude-path /v1/topics:watch --exclude-checks positive_data_acceptance,negative_data_rejection \\
             --suppress-health-check all --warnings off --continue-on-failure

@@ -57,8 +57,8 @@ struct ManualPage: Sendable, CustomTestStringConvertible {
     }
     let manual = try Manual(text)
     let hasPython = has(.pythonPackage) || has(.frameworks)
-    let python = hasPython ? try await PythonPackage.install(withFrameworks: has(.frameworks)) : nil
-    let setup = python.map { "PATH='\($0)':$PATH\n" } ?? ""
+    let tools: PythonTools = has(.frameworks) ? .frameworks : .adapters
+    let setup = try hasPython ? "PATH='\(tools.directory())':$PATH\n" : ""
     try await TemporaryCluster.prepare(nodes: 4, racks: 2) { cluster in
       if !has(.noCluster) { try await cluster.start() }
       let ended = try await cluster.shell(setup + manual.script, within: .seconds(hasPython ? 280 : 120))
