@@ -39,10 +39,9 @@ SWIFT_PATTERNS = {
     "chaos": r"^ChaosTests\.",
     "libraries": r"^ClusterTests\.ClusterTests/(FrameworkLibrary|CClient)Tests",
     "frameworks-manual": r"^ClusterTests\.ClusterTests/FrameworkManualTests",
-    "manual-timed": r"^ClusterTests\.ClusterTests/TimedManualTests",
     "manual": r"^ClusterTests\.ClusterTests/ParallelTests/Manual",
     "cluster": r"^ClusterTests\.ClusterTests/ParallelTests",
-    "cluster-timed": r"^ClusterTests\.",
+    "cluster-alone": r"^ClusterTests\.",
     "etcd": r"^ReeveReplicationTests\.Etcd(Store|Security)Tests",
     "s3-client": r"^ReeveCloudTests\.S3ClientTests",
     # Their short timeouts expire if long synchronous tests occupy all threads of the process.
@@ -147,8 +146,8 @@ def stages(mode):
         [[pytest("mpi", jobs=1)]],
         long_chaos,
         [[pytest("browser", jobs=3), pytest("screens", jobs=2)]],
-        # These tests measure times, so they run one at a time.
-        [[*(swift(name, width=None) for name in ("manual-timed", "cluster-timed")), pytest("aws")]],
+        # These tests fill the machine, so they run one at a time.
+        [[swift("cluster-alone", width=None), pytest("aws")]],
         # With -rA, the log has the measurements of passed tests, too.
         [[pytest("quality", "-rA")]],
         [

@@ -6,7 +6,7 @@ import Testing
   /// Clusters that mostly wait. `Scripts/test` runs a few of these tests at the same time.
   ///
   /// The simulator and the chaos tests run beside them, so they must pass on a busy machine. Tests that
-  /// measure times or throughput belong directly to `ClusterTests`.
+  /// fill the machine themselves belong directly to `ClusterTests`.
   @Suite("Parallel") struct ParallelTests {}
 }
 

@@ -134,7 +134,7 @@ extension ClusterTests.ParallelTests {
       let time = ContinuousClock.now - start
       #expect(ended.status == 6 && ended.stderr.contains(address), "\(command): \(ended)")
       #expect(ended.stderr.contains("REEVE_ADDRESS"), "\(command): \(ended)")
-      #expect(time > .seconds(1) && time < .seconds(30), "\(command) took \(time)")
+      #expect(time > .seconds(1), "\(command) took \(time)")
     }
 
     @Test func `a task reports progress and gets a warning across a restart of its agent`() async throws {

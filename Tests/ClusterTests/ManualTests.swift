@@ -4,7 +4,7 @@ import Testing
 extension ClusterTests.ParallelTests {
   /// Runs all examples of the manual and the README.
   @Suite("Manual", .timeLimit(.minutes(5))) struct ManualTests {
-    @Test(arguments: ManualPage.all.filter { !$0.has(.measuresTime) && !$0.has(.frameworks) })
+    @Test(arguments: ManualPage.all.filter { !$0.has(.frameworks) })
     func `each example of a page prints the output shown there`(page: ManualPage) async throws {
       try await page.run()
     }
@@ -59,13 +59,6 @@ extension ClusterTests.ParallelTests {
 extension ClusterTests {
   @Suite("Manual: pages about other systems", .timeLimit(.minutes(10))) struct FrameworkManualTests {
     @Test(arguments: ManualPage.all.filter { $0.has(.frameworks) })
-    func `each example of a page prints the output shown there`(page: ManualPage) async throws {
-      try await page.run()
-    }
-  }
-
-  @Suite("Manual: pages that measure time", .timeLimit(.minutes(5))) struct TimedManualTests {
-    @Test(arguments: ManualPage.all.filter { $0.has(.measuresTime) })
     func `each example of a page prints the output shown there`(page: ManualPage) async throws {
       try await page.run()
     }

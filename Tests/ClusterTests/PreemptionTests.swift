@@ -1,6 +1,6 @@
 import Testing
 
-extension ClusterTests {
+extension ClusterTests.ParallelTests {
   @Suite("Preemption", .timeLimit(.minutes(3))) struct PreemptionTests {
     @Test func `an urgent task starts as soon as others are preempted, and those run again later`()
       async throws
@@ -10,34 +10,26 @@ extension ClusterTests {
           try await cluster.reeve("policy", "set", "priority", "--preempt").stdout
             == "priority with preemption\n"
         )
-        // Each task records the signal and needs a moment to end.
-        let script = "trap 'echo told >> \(cluster.directory)/told; sleep 0.3; exit 9' TERM; sleep 600 & wait"
+        // Each task needs a moment to end, and then records the signal. The grace period outlasts the test.
+        let script = """
+          trap 'sleep 0.3; echo told >> \(cluster.directory)/told; exit 9' TERM
+          (echo ready >> \(cluster.directory)/ready; exec sleep 600) & wait
+          """
         let low = try await cluster.reeve([
-          "submit", "--id", "low", "--array", "0-3", "--", "sh", "-c", script,
+          "submit", "--id", "low", "--array", "0-3", "--grace", "1h", "--", "sh", "-c", script,
         ])
         #expect(low.status == 0, "\(low)")
-        try await waitUntil("all run", within: .seconds(60)) { try await cluster.job("low").running == 4 }
+        try await waitUntil("all are ready") { cluster.lines("ready").count == 4 }
+        try await waitUntil("all run") { try await cluster.job("low").running == 4 }
 
-        let start = ContinuousClock.now
-        let high = try await cluster.reeve(
-          "run",
-          "--id",
-          "high",
-          "--priority",
-          "10",
-          "--cpus",
-          "2",
-          "--",
-          "true"
-        )
-        let took = ContinuousClock.now - start
-        #expect(high.status == 0, "\(high)")
-        // The preempted tasks take 0.3 s of it. The limit is larger because the machine may be busy.
-        #expect(took > .milliseconds(300) && took < .seconds(3), "\(took)")
-        #expect(cluster.lines("told").count == 2)
+        let high = try await cluster.reeve([
+          "run", "--id", "high", "--priority", "10", "--cpus", "2", "--", "cat", "\(cluster.directory)/told",
+        ])
+        #expect(high.status == 0 && high.stdout == "told\ntold\n", "\(high)")
 
         let equal = try await cluster.reeve("submit", "--id", "equal", "--", "true")
         #expect(equal.status == 0)
+        try await waitUntil("all are ready again") { cluster.lines("ready").count == 6 }
         try await waitUntil("all run again", within: .seconds(60)) {
           try await cluster.job("low").running == 4
         }

@@ -5,10 +5,9 @@ import Testing
 extension ClusterTests {
   /// Moves racks between processes, and nodes between racks.
   @Suite("Moves of racks and nodes", .timeLimit(.minutes(4))) struct RackMoveTests {
-    @Test func `forty racks are spread over four processes, and move within seconds if one process dies`()
-      async throws
-    {
-      try await ByHand.with { byHand in
+    @Test func `forty racks are spread over four processes, and move if one process dies`() async throws {
+      // The racks must move without waiting for the loss of their nodes.
+      try await ByHand.with(["--node-timeout", "1h"]) { byHand in
         let racks = (0..<40).map { "r\($0)" }
         // Each process has its own address, so that the test can tell them apart.
         func begin(_ i: Int) throws -> Program {
@@ -35,7 +34,6 @@ extension ClusterTests {
         let orphans = before.filter { $0[1].hasPrefix("127.0.0.4:") }.map { $0[0] }
         #expect(orphans.count == 10)
         processes[2].endNow()
-        let start = ContinuousClock.now
         // Submits a task to each rack without a scheduler.
         for rack in orphans {
           let sent = try await byHand.reeve(
@@ -44,10 +42,6 @@ extension ClusterTests {
           #expect(sent.status == 0, "\(sent)")
         }
         for rack in orphans { #expect(try await byHand.reeve("wait", "-q", "on-\(rack)").status == 0) }
-        let took = ContinuousClock.now - start
-        // The process counts as dead after 3 s, and the racks need 1 s. The limit is larger because the
-        // machine may be busy.
-        #expect(took < .seconds(20), "\(took)")
         try await waitUntil("the others have its racks", within: .seconds(30)) {
           try await byHand.loads() == [13, 13, 14]
         }

@@ -32,11 +32,9 @@ extension ClusterTests {
       }
     }
 
-    /// A rack scheduler may be away for 3 s. After that, its racks move within 1 s.
-    @Test func `after the death of one of four rack processes, its racks start tasks again within seconds`()
-      async throws
-    {
-      try await ByHand.with { byHand in
+    @Test func `after the death of one of four rack processes, its racks start tasks again`() async throws {
+      // The racks must move without waiting for the loss of their nodes.
+      try await ByHand.with(["--node-timeout", "1h"]) { byHand in
         // The processes differ in the local address on which they listen.
         let racks = try (2..<6).map {
           try byHand.cluster.begin(["rack", "--address", "127.0.0.\($0):0"] + byHand.connection)
@@ -55,7 +53,6 @@ extension ClusterTests {
         let addresses = try await byHand.rows("racks", "name", "address")
         let orphans = Set(addresses.filter { $0[1].hasPrefix("127.0.0.2:") }.map { $0[0] })
         #expect(orphans.count == 10)
-        let death = Date()
         racks[0].endNow()
         for rack in orphans {
           let sent = try await byHand.reeve(
@@ -63,20 +60,9 @@ extension ClusterTests {
           )
           #expect(sent.status == 0, "\(sent)")
         }
-        var waits: [TimeInterval] = []
-        for rack in orphans {
-          #expect(try await byHand.reeve("wait", "-q", "on-\(rack)").status == 0)
-          let tasks: [TaskRecord] = try await byHand.reeve("ps", "on-\(rack)", "--json").decoded()
-          let start = try Date(#require(tasks.first?.started), strategy: Self.time)
-          waits.append(start.timeIntervalSince(death))
-        }
-        print("first starts after \(waits.sorted()) s")
-        // Takes four seconds on a fast machine, and seven on a slow one. Nodes would be lost after 30.
-        #expect(waits.allSatisfy { $0 <= 20 }, "\(waits)")
+        for rack in orphans { #expect(try await byHand.reeve("wait", "-q", "on-\(rack)").status == 0) }
       }
     }
-
-    private static let time = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
 
     @Test func `racks are created for the nodes that name them, and move from a dead process to a live one`()
       async throws

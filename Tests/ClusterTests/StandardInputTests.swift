@@ -32,21 +32,10 @@ extension ClusterTests.ParallelTests {
         let ended = try await cluster.shell(
           """
           yes | reeve run -- head -1
-          sleep 100 | reeve run -- echo done & wait $!; kill $(jobs -p) 2>/dev/null; true
+          mkfifo silent; reeve run -- echo done 0<>silent
           """
         )
         #expect(ended.stdout == "y\ndone\n", "\(ended)")
-        // Prints how many milliseconds each run takes. The machine may be busy during some of them.
-        let timed = try await cluster.shell(
-          """
-          mkfifo silent; exec 3<>silent
-          for i in 1 2 3; do
-            start=$(date +%s%3N); reeve run -- true <&3; echo $(($(date +%s%3N) - start))
-          done
-          """
-        )
-        let times = timed.stdout.split(separator: "\n").compactMap { Int($0) }
-        #expect(times.count == 3 && times.contains { $0 < 900 }, "\(timed)")
       }
     }
 

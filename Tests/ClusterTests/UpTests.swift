@@ -22,6 +22,39 @@ extension ClusterTests.ParallelTests {
       }
     }
 
+    @Test func `a command waits for a cluster that is starting, and otherwise says how to start one`()
+      async throws
+    {
+      try await TemporaryCluster.prepare { cluster in
+        // A command that waits in vain doesn't end within the test.
+        func nodes() async throws -> Ended {
+          let environment = ["REEVE_ADDRESS": "", "REEVE_TOKEN_FILE": "", "REEVE_DATA": cluster.data]
+          return try await cluster.reeve("nodes", "--connect-timeout", "1h", environment: environment)
+        }
+        let never = try await nodes()
+        #expect(never.status == 6 && never.stderr.contains("reeve up"), "\(never)")
+        try await cluster.start()
+        #expect(try await nodes().status == 0)
+        try await cluster.stop()
+        let ended = try await nodes()
+        #expect(ended.status == 6 && ended.stderr.contains("reeve up"), "\(ended)")
+        #expect(ended.stderr.split(separator: "\n").count == 2, "\(ended)")
+        let early = try await cluster.shell(
+          """
+          export REEVE_ADDRESS= REEVE_TOKEN_FILE= REEVE_DATA='\(cluster.data)'
+          reeve up >/dev/null & up=$!
+          until grep -qx $up "$REEVE_DATA/up.lock"; do sleep 0.01; done
+          reeve nodes --connect-timeout 1h -o name; echo $?
+          kill $up; wait $up
+          """
+        )
+        #expect(early.stdout == "node-0\n0\n", "\(early)")
+        let before = cluster.address
+        try await cluster.start()
+        #expect(cluster.address == before)
+      }
+    }
+
     @Test func `the next start has the first address again, also after a fail-over`() async throws {
       try await TemporaryCluster.prepare { cluster in
         try await cluster.start("--masters", "2")

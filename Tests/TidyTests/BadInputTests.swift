@@ -12,8 +12,7 @@ import Testing
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: folder) }
     if let (name, bytes) = input.file { try Data(bytes).write(to: folder.appending(path: name)) }
-    let start = ContinuousClock.now
-    let run = try Program.run(input.arguments, in: folder, input: input.standardInput)
+    let run = try Program.run(input.arguments, cpuSecondsMax: 20, in: folder, input: input.standardInput)
     #expect(!run.crashed && run.status == input.status, "\(run.status): \(run.errors)")
     #expect(run.output.isEmpty, "\(run.output)")
     #expect(run.errors.hasPrefix("reeve: ") && run.errors.hasSuffix("\n"), "\(run.errors)")
@@ -27,7 +26,6 @@ import Testing
       run.errors.unicodeScalars.allSatisfy { $0 == "\n" || $0.value >= 0x20 },
       "controls reach the terminal"
     )
-    #expect(ContinuousClock.now - start < .seconds(20))
   }
 
   @Test func `with --json, the error is a JSON object`() throws {

@@ -4,6 +4,8 @@ import Testing
 /// Parsing must take linear time. Otherwise thousands of words would take seconds.
 @Suite("Long command lines", .timeLimit(.minutes(5))) struct LongCommandLineTests {
   private static let count = 10_000
+  /// A line takes less than 0.1 s, and more than 3 s if the time grows quadratically.
+  private static let cpuSecondsMax = 2
   private static func words(_ form: (Int) -> [String]) -> [String] { (0..<count).flatMap(form) }
 
   enum Line: String, CaseIterable {
@@ -27,15 +29,12 @@ import Testing
     }
   }
 
-  @Test(arguments: Line.allCases) func `ten thousand words are parsed within 2 s`(line: Line) throws {
+  @Test(arguments: Line.allCases) func `ten thousand words are parsed in linear time`(line: Line) throws {
     let folder = FileManager.default.temporaryDirectory.appending(path: "reeve-long-\(UUID().uuidString)")
     try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
     defer { try? FileManager.default.removeItem(at: folder) }
     try Data("#!/bin/sh\n".utf8).write(to: folder.appending(path: "script"))
-    let start = ContinuousClock.now
-    let run = try Program.run(line.arguments, in: folder)
-    // Takes less than 0.1 s on an idle machine, and more than 3 s if the time grows quadratically.
-    #expect(ContinuousClock.now - start < .seconds(2))
+    let run = try Program.run(line.arguments, cpuSecondsMax: Self.cpuSecondsMax, in: folder)
     if line == .commandToRun || line == .dependencies {
       // Everything was parsed. The command fails because the token is missing or a job has too many labels.
       #expect([0, 3, 5].contains(run.status), "\(run.errors.prefix(1_000))")
@@ -48,12 +47,12 @@ import Testing
     ["cancel"], ["wait", "-q"], ["hold"], ["close"], ["delete"],
     ["priority", "--set=5"], ["nodes", "drain"], ["retry", "--"],
   ])
-  func `long lists of jobs and nodes are parsed within 2 s, and each name is checked`(verb: [String]) throws {
-    let start = ContinuousClock.now
-    let run = try Program.run(verb + Self.words { ["name-\($0)"] })
+  func `long lists of jobs and nodes are parsed in linear time, and each name is checked`(verb: [String])
+    throws
+  {
+    let run = try Program.run(verb + Self.words { ["name-\($0)"] }, cpuSecondsMax: Self.cpuSecondsMax)
     // Everything was parsed. The command fails because the token is missing.
     #expect(run.status == 5 && run.errors.contains("token"), "\(run.errors.prefix(1_000))")
-    #expect(ContinuousClock.now - start < .seconds(2))
     guard verb != ["nodes", "drain"] else { return }
     let wrong = try Program.run(verb + Self.words { ["name-\($0)"] } + ["a b"])
     #expect(

@@ -30,6 +30,14 @@ enum Program {
     try run(directory.appending(path: "reeve"), arguments, in: folder, input: input, environment: environment)
   }
 
+  /// Runs `reeve`, and kills it after this much CPU time. Unlike the time of a clock, it doesn't grow under load.
+  static func run(_ arguments: [String], cpuSecondsMax: Int, in folder: URL? = nil, input: [UInt8] = [])
+    throws -> Run
+  {
+    let limited = ["--cpu=\(cpuSecondsMax)", "--", try directory.appending(path: "reeve").path]
+    return try run(URL(filePath: "/usr/bin/prlimit"), limited + arguments, in: folder, input: input)
+  }
+
   static func run(
     _ program: URL,
     _ arguments: [String],

@@ -64,11 +64,8 @@ extension ClusterTests.ParallelTests {
       }
       let found = try await user.ask(web, "tasks?text=\(secret)").body
       #expect(found.contains("busy") == mayRead, "\(user.rank): \(found)")
-      let event = try await user.ask(web, "topics:watch?tasks=broken/task", ["-N", "--max-time", "1"]).body
-      #expect(
-        event.contains("TASK_STATE_FAILED") && event.contains(secret) == mayRead,
-        "\(user.rank): \(event)"
-      )
+      let event = try await user.watch(web, "topics:watch?tasks=broken/task", until: "TASK_STATE_FAILED")
+      #expect(event.contains(secret) == mayRead, "\(user.rank): \(event)")
       for (command, job) in [("show", "broken/task"), ("explain", "broken"), ("ps", "files")] {
         let shown = try await user.reeve(command, job, "--json")
         #expect(shown.status == 0 && shown.stdout.contains(secret) == mayRead, "\(user.rank): \(shown)")

@@ -51,6 +51,19 @@ struct GateUser: Sendable {
     try await web.bare(path, ["-H", "Authorization: Bearer \(login.token)"] + options)
   }
 
+  /// Reads a stream of events up to the end of a line with `text`.
+  func watch(_ web: Web, _ path: String, until text: String) async throws -> String {
+    let curl = try cluster.program(
+      "/usr/bin/curl",
+      ["-s", "-N", "-g", "-H", "Authorization: Bearer \(login.token)", "http://\(web.address)/v1/\(path)"],
+      environment: [:]
+    )
+    defer { curl.endNow() }
+    try await curl.says(text)
+    try await waitUntil("the line is complete") { curl.output.last == UInt8(ascii: "\n") }
+    return curl.stdout
+  }
+
   func connect(_ body: @escaping @concurrent @Sendable (Channel) async throws -> Void) async throws {
     try await withChannel(to: login.addresses[0], .master, credentials: Credentials(login), body: body)
   }

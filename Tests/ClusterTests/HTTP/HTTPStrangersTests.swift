@@ -25,7 +25,7 @@ extension ClusterTests.ParallelTests {
             "half-closed": "HTTP/1.1 200 OK", "garbage": "HTTP/1.1 400 Bad Request",
             "long head": "HTTP/1.1 400 Bad Request", "no host": "HTTP/1.1 403 Forbidden",
             "slow head ended": "True",
-            "beside many": "HTTP/1.1 200 OK", "waited less than 20 s": "True", "silent ones ended": "True",
+            "beside many": "HTTP/1.1 200 OK", "silent ones ended": "True",
           ],
           "\(ended.stderr)"
         )

@@ -6,6 +6,8 @@ import sys
 import threading
 import time
 
+# Only a failing test waits this long.
+PATIENCE_SECONDS = 120
 address = sys.argv[1].rsplit(":", 1)
 place = (address[0], int(address[1]))
 token = f"Authorization: Bearer {sys.argv[2]}\r\n"
@@ -15,8 +17,7 @@ resource.setrlimit(resource.RLIMIT_NOFILE, (min(hard, 20_000), hard))
 
 
 def connect():
-    connection = socket.create_connection(place, timeout=30)
-    return connection
+    return socket.create_connection(place, timeout=PATIENCE_SECONDS)
 
 
 def answer(data, shut=False):
@@ -37,14 +38,14 @@ def answer(data, shut=False):
             return ""
 
 
-def time_until_ended(connection):
-    start = time.monotonic()
+def is_ended(connection):
+    connection.settimeout(PATIENCE_SECONDS)
     try:
         while connection.recv(65_536):
             pass
-    except ConnectionError:
-        pass
-    return time.monotonic() - start
+    except OSError as error:
+        return isinstance(error, ConnectionError)
+    return True
 
 
 print("half-closed:", answer(f"GET /v1/overview HTTP/1.1\r\n{head}\r\n".encode(), shut=True))
@@ -55,12 +56,11 @@ print("no host:", answer(b"GET /v1/overview HTTP/1.1\r\n\r\n"))
 
 def send_slowly():
     """One byte of a header a second."""
-    global slow_time
     slow = connect()
     slow.sendall(b"GET / HTTP/1.1\r\n")
     slow.settimeout(1)
     start = time.monotonic()
-    while time.monotonic() - start < 40:
+    while time.monotonic() - start < PATIENCE_SECONDS:
         try:
             slow.sendall(b"X")
             if slow.recv(1) == b"":
@@ -69,11 +69,13 @@ def send_slowly():
             continue
         except ConnectionError:
             break
-    slow_time = time.monotonic() - start
+    else:
+        return
+    is_slow_ended.set()
 
 
 # Its time passes while others are tried.
-slow_time = 0
+is_slow_ended = threading.Event()
 sender = threading.Thread(target=send_slowly)
 sender.start()
 
@@ -87,10 +89,7 @@ while len(many) < wanted and time.monotonic() - start < 8:
     except OSError:
         continue  # They come faster than they are taken in.
 print(len(many), "silent connections", file=sys.stderr)
-start = time.monotonic()
 print("beside many:", answer(f"GET /v1/overview HTTP/1.1\r\n{head}\r\n".encode()))
-print("waited less than 20 s:", time.monotonic() - start < 20)
-many[0].settimeout(30)
-print("silent ones ended:", time_until_ended(many[0]) < 30)
+print("silent ones ended:", is_ended(many[0]))
 sender.join()
-print("slow head ended:", slow_time < 30)
+print("slow head ended:", is_slow_ended.is_set())

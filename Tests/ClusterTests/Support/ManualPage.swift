@@ -7,8 +7,6 @@ struct ManualPage: Sendable, CustomTestStringConvertible {
   enum Marker: String {
     /// The page has no block marked `sh`.
     case noExamples = "no examples"
-    /// The page runs while no other test does.
-    case measuresTime = "measures time"
     /// The test starts no cluster, because the page needs none or starts its own.
     case noCluster = "no cluster"
     /// The page's `python3` can import `reeve_scheduler`, Dask and scikit-learn.
