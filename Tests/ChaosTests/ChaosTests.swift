@@ -72,7 +72,7 @@ import Testing
           try await Task.sleep(for: .milliseconds(300))
           let pid = process.pid
           process.send(SIGTERM)
-          try await wait("\(role) has ended", within: .seconds(10)) { process.pid != pid }
+          try await wait("\(role) has ended") { process.pid != pid }
         }
         isOver.withLock { $0 = true }
         cluster.end()

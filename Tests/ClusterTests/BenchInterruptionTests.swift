@@ -11,8 +11,7 @@ extension ClusterTests {
           # The mask of caught signals must contain SIGHUP, SIGINT and SIGTERM.
           until (( (0x$(awk '/^SigCgt/ { print $2 }' /proc/$!/status) & 0x4003) == 0x4003 )); do sleep 0.05; done
           kill -\(signal) $!; wait $!; echo $?; ls
-          """,
-          within: .seconds(60)
+          """
         )
         #expect(run.stdout == "130\n", "\(run.stderr)")
       }

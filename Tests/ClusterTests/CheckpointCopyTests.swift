@@ -29,7 +29,7 @@ extension ClusterTests.ParallelTests {
           racks.append(try cluster.begin(["rack", "--name", name] + byHand.connection))
           try begin(name)
         }
-        try await waitUntil("both are up", within: .seconds(60)) {
+        try await waitUntil("both are up") {
           try await byHand.rows("nodes", "state") == [["up"], ["up"]]
         }
         let submitted = try await byHand.reeve(
@@ -39,7 +39,7 @@ extension ClusterTests.ParallelTests {
           ] + ["--", "sh", "-c", Self.script]
         )
         #expect(submitted.status == 0, "\(submitted)")
-        try await waitUntil("each has two", within: .seconds(60)) {
+        try await waitUntil("each has two") {
           ["west", "east"].allSatisfy { checkpoints(of: $0, cluster).count == 2 }
         }
         let task: TaskRecord = try await byHand.reeve("show", "count/sh", "--json").decoded()
@@ -58,13 +58,13 @@ extension ClusterTests.ParallelTests {
         }
         let newest = try #require(copies.last)
         #expect(truncate("\(store(of: second, cluster))/\(newest)", 30) == 0)
-        try await waitUntil("it goes on", within: .seconds(120)) { cluster.lines("begins").count == 2 }
+        try await waitUntil("it goes on") { cluster.lines("begins").count == 2 }
         let begins = cluster.lines("begins").compactMap { Int($0) }
         #expect(begins[0] == 0 && begins[1] > 0, "\(begins)")
 
         agents[second]?.endNow()
         try begin(second)
-        try await waitUntil("the next agent says that there is only one copy by now", within: .seconds(60)) {
+        try await waitUntil("the next agent says that there is only one copy by now") {
           try await byHand.reeve("show", "count/sh", "--json").stdout.contains("has no second copy")
         }
         #expect(checkpoints(of: second, cluster).count == 2)

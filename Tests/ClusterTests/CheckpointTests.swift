@@ -32,7 +32,7 @@ extension ClusterTests.ParallelTests {
         environment: ["REEVE_CHECKPOINT": directory],
         files: "\(directory)/out"
       )
-      return try await program.end(within: .seconds(120)).stdout
+      return try await program.end().stdout
     }
 
     /// Stops the running attempt, and lets the next one end soon after its progress.
@@ -60,7 +60,7 @@ extension ClusterTests.ParallelTests {
         // The first `node` is the current one. The others belong to earlier attempts.
         let node = String(try #require(shown.firstMatch(of: /"node": "([^"]+)"/)).output.1)
         #expect(try await cluster.reeve("nodes", "drain", node).status == 0)
-        try await waitUntil("\(node) is drained", within: .seconds(60)) {
+        try await waitUntil("\(node) is drained") {
           try await cluster.reeve("nodes").stdout.contains("drained")
         }
         #expect(try await cluster.reeve("nodes", "resume", node).status == 0)
@@ -83,7 +83,7 @@ extension ClusterTests.ParallelTests {
         #expect(submitted.status == 0, "\(submitted)")
         var attempts = 1
         func waitForAttempt() async throws {
-          try await waitUntil("attempt \(attempts) runs", within: .seconds(60)) {
+          try await waitUntil("attempt \(attempts) runs") {
             began(cluster).count == attempts
           }
         }
@@ -124,7 +124,7 @@ extension ClusterTests.ParallelTests {
           environment: ["PATH": "/usr/bin:/bin"],
           files: "\(cluster.directory)/cc"
         )
-        #expect(try await built.end(within: .seconds(60)).status == 0)
+        #expect(try await built.end().status == 0)
         let submitted = try await cluster.reeve([
           "submit", "--id", "collatz", "--checkpoint", "state", "--checkpoint-every", "2s",
           "--checkpoint-warn", "USR1@500ms", "--time", "5s", "--retries", "20", "--retry-delay", "10ms", "--",
@@ -132,7 +132,7 @@ extension ClusterTests.ParallelTests {
           script("\(program) 50000000", in: cluster),
         ])
         #expect(submitted.status == 0, "\(submitted)")
-        try await waitUntil("it is saved", within: .seconds(30)) {
+        try await waitUntil("it is saved") {
           let shown = try await cluster.reeve("show", "collatz/sh", "--json").stdout
           return shown.contains(#""checkpointBytes": "#) && !shown.contains(#""checkpointed": null"#)
         }

@@ -36,7 +36,7 @@ extension ClusterTests.ParallelTests {
         #expect(ContinuousClock.now - started > .milliseconds(900))
         pause.end()
         for ((command, text), program) in zip(Self.commands, programs) {
-          let ended = try await program.end(within: .seconds(30))
+          let ended = try await program.end()
           #expect(ended.status == 0 && (text.isEmpty || ended.stdout.contains(text)), "\(command): \(ended)")
           #expect(
             ended.stderr.components(separatedBy: "(--connect-timeout)").count <= 2,

@@ -19,7 +19,7 @@ extension ClusterTests.ParallelTests {
     }
 
     private func hasRun(_ cluster: TemporaryCluster, _ count: Int) async throws {
-      try await waitUntil("\(count) tasks have run", within: .seconds(60)) {
+      try await waitUntil("\(count) tasks have run") {
         cluster.lines("ran").count >= count
       }
     }
@@ -69,7 +69,7 @@ extension ClusterTests.ParallelTests {
           let pids = try roles.map { try cluster.pid($0.0, $0.1) }
           for pid in pids { kill(pid, SIGKILL) }
           for (role, old) in zip(roles, pids) {
-            try await waitUntil("there is another \(role)", within: .seconds(20)) {
+            try await waitUntil("there is another \(role)") {
               let new = try? cluster.pid(role.0, role.1)
               return new != nil && new != old
             }

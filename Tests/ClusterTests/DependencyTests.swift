@@ -86,7 +86,7 @@ extension ClusterTests.ParallelTests {
     @Test func `a cancelled task fails its dependents`() async throws {
       try await TemporaryCluster.run { cluster in
         let job = JobFile([
-          .init(id: "long", command: "sleep 60"), .init(id: "next", command: "true", after: ["long"]),
+          .init(id: "long", command: "sleep 600"), .init(id: "next", command: "true", after: ["long"]),
         ])
         try await cluster.submit(job, id: "pair")
         try await waitUntil("it runs") { try await cluster.task("pair/long").state == "running" }
@@ -150,7 +150,7 @@ extension ClusterTests.ParallelTests {
 
     @Test func `a task that exceeds its time limit has timed out`() async throws {
       try await TemporaryCluster.run { cluster in
-        let run = try await cluster.reeve("run", "--id", "slow", "--time", "300ms", "--", "sleep", "60")
+        let run = try await cluster.reeve("run", "--id", "slow", "--time", "300ms", "--", "sleep", "600")
         #expect(run.status == 143 && run.stderr.contains("timed-out"), "\(run)")
         let task = try await cluster.task("slow/sleep")
         #expect(task.state == "failed" && task.reason == "timed-out" && task.signal == 15, "\(task)")

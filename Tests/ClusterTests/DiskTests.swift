@@ -34,7 +34,7 @@ extension ClusterTests.ParallelTests {
         _ = try cluster.write("", to: "go")
         #expect(try await cluster.reeve("wait", "long").status == 0)
         #expect(mount("reeve", directory, "tmpfs", UInt(MS_REMOUNT), Self.large) == 0)
-        try await waitUntil("it takes jobs again", within: .seconds(20)) {
+        try await waitUntil("it takes jobs again") {
           try await cluster.reeve("submit", "--", "true").status == 0
         }
         #expect(try await cluster.reeve("run", "--", "echo", "on").stdout == "on\n")

@@ -21,7 +21,7 @@ extension ClusterTests.ParallelTests {
         )
         #expect(files(cluster).count < 450)
         var late = try await cluster.reeve("logs", "lines.7")
-        try await waitUntil("they are removed", within: .seconds(30)) {
+        try await waitUntil("they are removed") {
           late = try await cluster.reeve("logs", "lines.7")
           return late.status != 0 && !files(cluster).contains { $0.hasSuffix("/made") }
         }

@@ -20,7 +20,7 @@ extension ClusterTests.ParallelTests {
         try await cluster.start("--resource", "gpu=[4,7]")
         let task = ["--cpus", "0.1", "--gpus", "0.625", "--", "sleep", "600"]
         _ = try await cluster.reeve(["submit", "--id", "first", "--array", "1-2"] + task)
-        try await waitUntil("both GPUs are shared", within: .seconds(20)) {
+        try await waitUntil("both GPUs are shared") {
           try await cluster.reeve("nodes").stdout.contains(" 0.75/2")
         }
         #expect(try await cluster.reeve("nodes", "-o", "wide").stdout.contains(" 0.75/2 gpu"))
@@ -31,7 +31,7 @@ extension ClusterTests.ParallelTests {
         #expect(metrics.contains(#"reeve_gpus{state="free"} 0.75"#))
         _ = try await cluster.reeve(["submit", "--id", "next"] + task)
         let reason = "is short of free GPUs. The largest request that fits there is gpu=0.375."
-        try await waitUntil("the explanation names the GPUs", within: .seconds(20)) {
+        try await waitUntil("the explanation names the GPUs") {
           try await cluster.reeve("explain", "next").stdout.contains(reason)
         }
       }

@@ -38,7 +38,7 @@ extension ClusterTests.ParallelTests {
           """
         let attacker = try cluster.begin("run", "--", "python3", "-c", flood)
         defer { attacker.endNow() }
-        try await attacker.says("connected", within: .seconds(60))
+        try await attacker.says("connected")
         #expect(try await cluster.reeve("run", "--", "reeve", "task", "progress", "1").status == 0)
         let open = try FileManager.default.contentsOfDirectory(atPath: "/proc/\(try cluster.pid("agent"))/fd")
         #expect(open.count < 300)

@@ -237,7 +237,7 @@ extension ClusterTests.ParallelTests {
       guard status == 0 else { throw TestFailure("nobody listens at \(port)") }
       _ = bytes.withUnsafeBytes { send(socket, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL)) }
       var isClosed = false
-      try? await waitUntil("the connection is closed", within: .seconds(10)) {
+      try? await waitUntil("the connection is closed") {
         var buffer = [UInt8](repeating: 0, count: 1 << 16)
         let count = recv(socket, &buffer, buffer.count, Int32(MSG_DONTWAIT))
         isClosed = count == 0 || count < 0 && errno != EAGAIN

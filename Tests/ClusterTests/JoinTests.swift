@@ -83,7 +83,7 @@ extension ClusterTests.ParallelTests {
     @Test func `a bad invitation gets an error with the next step`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         func expect(_ name: String, _ invitation: String, says text: String) async throws {
-          let ended = try await agent(name, of: cluster, join: invitation).end(within: .seconds(30))
+          let ended = try await agent(name, of: cluster, join: invitation).end()
           #expect(ended.status != 0 && ended.stderr.contains(text), "\(ended.stderr)")
         }
         let text = try await invite(cluster)

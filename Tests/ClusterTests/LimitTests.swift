@@ -37,7 +37,7 @@ extension ClusterTests.ParallelTests {
 
     @Test func `a task that exceeds its disk space is killed, and the reason says so`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
-        let script = "echo begun; head -c 20000000 /dev/zero > large; sleep 100"
+        let script = "echo begun; head -c 20000000 /dev/zero > large; sleep 600"
         let ended = try await cluster.reeve("run", "--sandbox", "--disk", "4MiB", "--", "sh", "-c", script)
         #expect(ended.stdout == "begun\n" && ended.stderr.contains("out-of-disk"), "\(ended)")
         #expect(ended.status != 0)

@@ -78,11 +78,10 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let ended = try await cluster.shell(
           """
-          reeve submit -q --id long -- sh -c 'echo begun; sleep 100' > /dev/null
+          reeve submit -q --id long -- sh -c 'echo begun; sleep 600' > /dev/null
           (umask 077; reeve token create --user ada --access operator --expires 4s > login)
           REEVE_TOKEN_FILE=login reeve logs -f long
-          """,
-          within: .seconds(60)
+          """
         )
         #expect(ended.status == 5 && ended.stderr.contains("expired"), "\(ended)")
       }
@@ -90,7 +89,7 @@ extension ClusterTests.ParallelTests {
 
     @Test func `an agent gets no login for a task of another node`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
-        let script = "echo $REEVE_ATTEMPT $REEVE_TASK_ID > attempt; sleep 60"
+        let script = "echo $REEVE_ATTEMPT $REEVE_TASK_ID > attempt; sleep 600"
         _ = try await cluster.reeve("submit", "--id", "far", "--", "sh", "-c", script)
         try await waitUntil("the task runs") { cluster.text("attempt").hasSuffix("\n") }
         let words = cluster.text("attempt").split(whereSeparator: \.isWhitespace).map(String.init)

@@ -41,12 +41,12 @@ extension ClusterTests.ParallelTests {
         }
         try await cluster.start()
         #expect(try await cluster.reeve("submit", "--id", "long", "--", "sleep", "1000").status == 0)
-        try await waitUntil("it runs", within: .seconds(20)) { try await cluster.job("long").running == 1 }
+        try await waitUntil("it runs") { try await cluster.job("long").running == 1 }
         let busy = try await cluster.reeve("store", "reset", "--yes", "--data", cluster.data)
         #expect(busy.status != 0 && busy.stderr.contains("a cluster is already running"), "\(busy)")
         // The task continues without any other process of the cluster.
         cluster.killUp()
-        try await waitUntil("the master is gone", within: .seconds(20)) {
+        try await waitUntil("the master is gone") {
           let check = try await cluster.reeve("store", "reset", "--data", cluster.data)
           return check.stderr.contains("--yes")
         }

@@ -39,7 +39,7 @@ extension ClusterTests.ParallelTests {
     /// Waits for three masters. One of them leads, and the others keep up.
     fileprivate func settled(_ cluster: TemporaryCluster) async throws -> [Master] {
       var all: [Master] = []
-      try await waitUntil("three masters are there", within: .seconds(30)) {
+      try await waitUntil("three masters are there") {
         all = try await masters(cluster)
         return all.count == 3 && all.allSatisfy { $0.behind <= 1 }
       }
@@ -107,11 +107,11 @@ extension ClusterTests.ParallelTests {
           ["-shared", "-fPIC", "-o", library, source],
           environment: [:]
         )
-        #expect(try await compiler.end(within: .seconds(60)).status == 0)
+        #expect(try await compiler.end().status == 0)
         let sign = "\(cluster.directory)/fails"
         try await cluster.start("--masters", "2", environment: ["LD_PRELOAD": library, "SYNC_FAILS": sign])
         var leader: Master?
-        try await waitUntil("two masters are there", within: .seconds(30)) {
+        try await waitUntil("two masters are there") {
           let all = try await masters(cluster)
           leader = all.first
           return all.count == 2
@@ -164,7 +164,7 @@ extension ClusterTests.ParallelTests {
         for member in etcd.members { member.endNow() }
 
         async let started: Void = cluster.start(options)
-        try await waitUntil("the master has missed etcd", within: .seconds(30)) {
+        try await waitUntil("the master has missed etcd") {
           cluster.log("master").contains("standby failed")
         }
         // The master tries twice a second, but doesn't repeat the line.
@@ -185,7 +185,7 @@ extension ClusterTests.ParallelTests {
         try await cluster.start("--masters", "2", "--store", "etcd://\(etcd.addresses)/test")
         let command = "sleep 8; echo $REEVE_TASK_ID >> \(cluster.directory)/ran"
         try await cluster.submit(JobFile([.init(id: "t", command: command)]), id: "long")
-        try await waitUntil("it runs", within: .seconds(20)) { try await cluster.job("long").running == 1 }
+        try await waitUntil("it runs") { try await cluster.job("long").running == 1 }
         for member in etcd.members.prefix(2) { member.send(SIGSTOP) }
         try await Task.sleep(for: .seconds(10))
         try await waitUntil("the task has ended") { cluster.lines("ran").count == 1 }

@@ -25,7 +25,7 @@ extension ClusterTests.ParallelTests {
         #expect(
           try await cluster.reeve("show", "jump/bash", "-o", "wide").stdout.contains(/memory +(128|256)MiB/)
         )
-        try await waitUntil("it has more", within: .seconds(60)) {
+        try await waitUntil("it has more") {
           try await cluster.reeve("show", "slow/bash", "-o", "wide").stdout.contains(/memory +(96|144)MiB/)
         }
         #expect(try await cluster.reeve("wait", "slow").status == 0)

@@ -22,7 +22,7 @@ extension ClusterTests.ParallelTests {
         #expect(early.status == 3 && early.stderr.contains("isn't lost"), "\(early)")
 
         first.endNow()
-        try await waitUntil("it waits", within: .seconds(40)) {
+        try await waitUntil("it waits") {
           try await cluster.task("patient/sh").phase == "waiting for its node"
         }
         let files = try await cluster.reeve("get", "patient")
@@ -31,7 +31,7 @@ extension ClusterTests.ParallelTests {
         try await waitUntil("it goes on") { try await cluster.task("patient/sh").phase == "running" }
         #expect(try await cluster.task("patient/sh").attempts == 1)
         second.endNow()
-        try await waitUntil("it waits again", within: .seconds(40)) {
+        try await waitUntil("it waits again") {
           try await cluster.task("moved/sh").phase == "waiting for its node"
         }
 

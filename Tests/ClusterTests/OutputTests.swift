@@ -118,7 +118,7 @@ extension ClusterTests.ParallelTests {
         #expect(cluster.lines("ran") == ["ran"])
         #expect(try await cluster.tasks("once").count == 1)
         for known in [false, true] {
-          let ended = try await cluster.reeve("submit", "--id", "long", "--", "sleep", "60")
+          let ended = try await cluster.reeve("submit", "--id", "long", "--", "sleep", "600")
           let isFound = ended.stdout.hasPrefix("nothing submitted: job long already exists (")
           #expect(ended.status == 0 && isFound == known, "\(ended)")
         }
@@ -183,7 +183,7 @@ extension ClusterTests.ParallelTests {
           JobFile.Task(id: "t\(number)", command: "true", after: number == 0 ? [] : ["t0"])
         }
         var job = JobFile(tasks)
-        job.tasks[0].command = "sleep 60"
+        job.tasks[0].command = "sleep 600"
         let file = try cluster.write(try job.text, to: "large.json")
         for known in [false, true] {
           let ended = try await cluster.reeve("submit", "--id", "large", "--json", "-f", file)

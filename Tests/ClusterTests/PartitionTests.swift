@@ -109,11 +109,9 @@ extension ClusterTests.ParallelTests {
             "REEVE_ADDRESS": "\(network.address("master")):7070", "REEVE_TOKEN_FILE": "\(data)/token",
           ]
           func reeve(_ arguments: [String]) async throws -> Ended {
-            try await network.begin(arguments, in: "client", environment: environment).end(
-              within: .seconds(100)
-            )
+            try await network.begin(arguments, in: "client", environment: environment).end()
           }
-          try await waitUntil("both nodes are up", within: .seconds(30)) {
+          try await waitUntil("both nodes are up") {
             try await reeve(["nodes", "-o", "csv"]).stdout.components(separatedBy: ",up,").count == 3
           }
           try await body(cluster, network, processes, reeve)

@@ -30,7 +30,7 @@ extension ClusterTests.ParallelTests {
         let equal = try await cluster.reeve("submit", "--id", "equal", "--", "true")
         #expect(equal.status == 0)
         try await waitUntil("all are ready again") { cluster.lines("ready").count == 6 }
-        try await waitUntil("all run again", within: .seconds(60)) {
+        try await waitUntil("all run again") {
           try await cluster.job("low").running == 4
         }
         let views = try await cluster.tasks("low")

@@ -75,7 +75,7 @@ extension ClusterTests.ParallelTests {
         let ended = try await cluster.shell(
           """
           reeve submit -q --wait --memory 200MiB --upload project --checkpoint state --time 2s --retries 1 \\
-            --retry-delay 0s -- sh -c '[ -e state/a ] && exit; trap "touch state/a; exit 1" TERM; sleep 99 & wait' >&2
+            --retry-delay 0s -- sh -c '[ -e state/a ] && exit; trap "touch state/a; exit 1" TERM; sleep 600 & wait' >&2
           uniq -c limits
           """
         )

@@ -21,7 +21,7 @@ extension ClusterTests.ParallelTests {
           }
           try await askAll(ids, client)
           try await cluster.killRole("master")
-          try await waitUntil("the master answers", within: .seconds(20)) {
+          try await waitUntil("the master answers") {
             (try? await client.job(ids[0].text)) != nil
           }
           try await askAll(ids, client)

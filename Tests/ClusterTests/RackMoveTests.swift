@@ -23,11 +23,11 @@ extension ClusterTests {
             + ["--data", "\(byHand.data)-nodes"] + racks.flatMap { ["--rack", $0] } + byHand.connection
         )
         defer { nodes.endNow() }
-        try await waitUntil("the only process schedules all", within: .seconds(60)) {
+        try await waitUntil("the only process schedules all") {
           try await byHand.loads() == [40]
         }
         for i in 1..<4 { processes.append(try begin(i)) }
-        try await waitUntil("each has its part", within: .seconds(90)) {
+        try await waitUntil("each has its part") {
           try await byHand.loads() == [10, 10, 10, 10]
         }
         let before = try await byHand.rows("racks", "name", "address")
@@ -42,7 +42,7 @@ extension ClusterTests {
           #expect(sent.status == 0, "\(sent)")
         }
         for rack in orphans { #expect(try await byHand.reeve("wait", "-q", "on-\(rack)").status == 0) }
-        try await waitUntil("the others have its racks", within: .seconds(30)) {
+        try await waitUntil("the others have its racks") {
           try await byHand.loads() == [13, 13, 14]
         }
       }
@@ -63,7 +63,7 @@ extension ClusterTests {
             )
           )
         }
-        try await waitUntil("both are up", within: .seconds(30)) {
+        try await waitUntil("both are up") {
           try await byHand.rows("nodes", "state") == [["up"], ["up"]]
         }
         let file = "\(byHand.cluster.directory)/go"
@@ -76,7 +76,7 @@ extension ClusterTests {
 
         let moved = try await byHand.reeve("nodes", "move", "n1", "--rack", "east")
         #expect(moved.stdout == "moved 1 node to rack east\n", "\(moved)")
-        try await waitUntil("it is there", within: .seconds(30)) {
+        try await waitUntil("it is there") {
           try await byHand.rows("nodes", "name", "rack", "state", "running")
             == [["n1", "east", "up", "2"], ["n2", "east", "up", "0"]]
         }
@@ -85,7 +85,7 @@ extension ClusterTests {
         if let other = all.first(where: { $0 != here }) {
           let given = try await byHand.reeve("racks", "move", "east", other)
           #expect(given.stdout == "moving rack east to \(other)\n", "\(given)")
-          try await waitUntil("it is scheduled there", within: .seconds(30)) {
+          try await waitUntil("it is scheduled there") {
             try await byHand.rows("racks", "name", "state", "address").contains(["east", "connected", other])
           }
         }

@@ -16,13 +16,13 @@ extension ClusterTests {
         let hung = try cluster.pid("rack", "rack-0")
         kill(hung, SIGSTOP)
         defer { kill(hung, SIGCONT) }
-        try await waitUntil("its rack has gone to the other", within: .seconds(30)) {
+        try await waitUntil("its rack has gone to the other") {
           cluster.log("rack-1").contains("serving another rack")
         }
         let before = cluster.lines("ran").count
         try await waitUntil("tasks run on") { cluster.lines("ran").count > before + 60 }
         kill(hung, SIGCONT)
-        try await waitUntil("it has its rack again", within: .seconds(30)) {
+        try await waitUntil("it has its rack again") {
           cluster.log("rack-1").contains("session revoked")
         }
         #expect(try await cluster.reeve("wait", "-q", "four-hundred").status == 0)
@@ -45,7 +45,7 @@ extension ClusterTests {
             + ["--run-time", "1s", "--data", "\(byHand.data)-nodes"] + byHand.connection
         )
         defer { for process in racks + [agents] { process.endNow() } }
-        try await waitUntil("all are up, and racks are spread evenly", within: .seconds(120)) {
+        try await waitUntil("all are up, and racks are spread evenly") {
           let states = try await byHand.rows("nodes", "state")
           guard states.count == 1_000, states.allSatisfy({ $0 == ["up"] }) else { return false }
           return try await byHand.loads() == [10, 10, 10, 10]
@@ -76,12 +76,12 @@ extension ClusterTests {
           )
         }
         defer { for process in racks + agents { process.endNow() } }
-        try await waitUntil("all are up, each in its rack", within: .seconds(30)) {
+        try await waitUntil("all are up, each in its rack") {
           let rows = try await byHand.reeve("nodes", "-o", "csv").stdout
           return ["west", "east", "north"].allSatisfy { rows.contains("in-\($0),\($0),up") }
         }
         racks[0].endNow()
-        try await waitUntil("they are the other's", within: .seconds(30)) {
+        try await waitUntil("they are the other's") {
           let run = try await byHand.reeve("run", "--cpus", "1", "--", "echo", "on")
           #expect(run.stdout == "on\n")
           return racks[1].stderr.split(separator: "\n").count { $0.contains("serving another rack") } == 3

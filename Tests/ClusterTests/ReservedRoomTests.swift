@@ -44,7 +44,7 @@ extension ClusterTests.ParallelTests {
         #expect(try await cluster.reeve("roles", "set", "gold", "--guarantee", "cpus=2").status == 0)
         let long = try await cluster.reeve("submit", "--id", "long", "--array", "0-3", "--", "sleep", "600")
         #expect(long.status == 0, "\(long)")
-        try await waitUntil("the queue has it all", within: .seconds(60)) {
+        try await waitUntil("the queue has it all") {
           try await cluster.job("long").running == 4
         }
         var options = cluster.framework("f")
@@ -69,7 +69,7 @@ extension ClusterTests.ParallelTests {
           try await framework.tearDown()
         }
         // The preempted tasks run again as soon as there are resources.
-        try await waitUntil("the queue has it all again", within: .seconds(60)) {
+        try await waitUntil("the queue has it all again") {
           try await cluster.job("long").running == 4
         }
         #expect(try await cluster.reeve("cancel", "long").status == 0)

@@ -9,13 +9,13 @@ extension ClusterTests.ParallelTests {
           reeve task resize --memory 256MiB --cpus +1 || exit 9
           head -c 100000000 /dev/zero | tail -n 1 | wc -c
           reeve task resize --memory 32MiB --cpus -1 || exit 8
-          sleep 100
+          sleep 600
           """
         let submitted = try await cluster.reeve([
           "submit", "--id", "grow", "--memory", "32MiB", "--", "bash", "-c", script,
         ])
         #expect(submitted.status == 0, "\(submitted)")
-        try await waitUntil("it has shrunk", within: .seconds(60)) {
+        try await waitUntil("it has shrunk") {
           try await cluster.reeve("logs", "grow").stdout.split(separator: "\n").count == 3
         }
         #expect(

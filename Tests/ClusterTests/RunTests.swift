@@ -141,7 +141,7 @@ extension ClusterTests.ParallelTests {
     @Test(arguments: [SIGINT, SIGTERM, SIGHUP])
     func `a signal to run cancels the task and waits for its end`(signal: Int32) async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
-        let script = "trap 'sleep 0.3; echo bye; exit 7' TERM; echo begun; sleep 60 & wait"
+        let script = "trap 'sleep 0.3; echo bye; exit 7' TERM; echo begun; sleep 600 & wait"
         let run = try cluster.begin("run", "--id", "long", "--", "sh", "-c", script)
         try await run.says("begun")
         run.send(signal)

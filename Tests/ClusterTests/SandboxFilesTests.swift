@@ -6,7 +6,7 @@ extension ClusterTests.ParallelTests {
   @Suite("Files of tasks", .timeLimit(.minutes(2))) struct SandboxFilesTests {
     @Test func `files of a running task are copied, with their mode, and large ones in parts`() async throws {
       try await TemporaryCluster.run { cluster in
-        let script = "seq 300000 > large; touch empty; echo true > run; chmod +x run; touch ready; sleep 60"
+        let script = "seq 300000 > large; touch empty; echo true > run; chmod +x run; touch ready; sleep 600"
         try await cluster.submit("--sandbox", "--id", "long", script: script)
         try await waitUntil("the task has written its files") {
           try await cluster.reeve("ls", "long", "ready").status == 0

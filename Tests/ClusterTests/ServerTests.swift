@@ -43,7 +43,7 @@ extension ClusterTests.ParallelTests {
         let roles = Processes.roles(of: server.pid)
         #expect(roles.count == 2)
         server.send(SIGTERM)
-        #expect(try await server.end(within: .seconds(20)).status == 0)
+        #expect(try await server.end().status == 0)
         #expect(!roles.contains { Processes.isAlive($0.pid) })
       }
     }

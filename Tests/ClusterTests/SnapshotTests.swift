@@ -25,7 +25,7 @@ extension ClusterTests.ParallelTests {
           id: "many"
         )
         for progress in stride(from: 30, to: Self.count - 50, by: 40) {
-          try await waitUntil("\(progress) tasks have run", within: .seconds(60)) {
+          try await waitUntil("\(progress) tasks have run") {
             cluster.lines("ran").count >= progress
           }
           try await cluster.killRole("master")

@@ -16,7 +16,7 @@ extension ClusterTests.ParallelTests {
           while !hasChangedAction(master.pid), !master.hasEnded { await Task.yield() }
           try #require(!master.hasEnded, "\(master.stderr)")
           master.send(SIGTERM)
-          _ = try await master.end(within: .seconds(30))
+          _ = try await master.end()
         }
       }
     }
@@ -30,7 +30,7 @@ extension ClusterTests.ParallelTests {
         data += "/" + String(repeating: "x", count: max(1, bytes - data.utf8.count - 1))
         let up = try cluster.begin("up", "--data", data, "--nodes", "1")
         defer { up.send(15) }
-        try await up.says("export REEVE_TOKEN_FILE=", within: .seconds(60))
+        try await up.says("export REEVE_TOKEN_FILE=")
         let environment = ["REEVE_ADDRESS": "", "REEVE_TOKEN_FILE": "", "REEVE_DATA": data]
         let script = "reeve task progress 50% half && reeve task output n=1 && echo told"
         let ended = try await cluster.reeve("run", "--", "sh", "-c", script, environment: environment)
@@ -89,7 +89,7 @@ extension ClusterTests.ParallelTests {
           ["-shared", "-fPIC", "-o", library, source],
           environment: [:]
         )
-        #expect(try await compiler.end(within: .seconds(60)).status == 0)
+        #expect(try await compiler.end().status == 0)
         let preload = ["LD_PRELOAD": library]
         try await cluster.start(["--masters", "2"], environment: preload)
         let ended = try await cluster.reeve("run", "--", "echo", "a b", "c", environment: preload)

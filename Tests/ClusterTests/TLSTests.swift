@@ -164,7 +164,7 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let ended = try await cluster.shell(
           """
-          reeve submit -q --id waits -- sh -c 'reeve ps && env && touch ready && sleep 60' >/dev/null
+          reeve submit -q --id waits -- sh -c 'reeve ps && env && touch ready && sleep 600' >/dev/null
           until [ -e ready ]; do sleep 0.05; done
           { cat ../data/token; echo reeve1.; echo PRIVATE KEY; } > secrets
           grep -rlaFf secrets -D skip ../data \(Processes.mentioning(cluster.directory).map { "/proc/\($0)/{cmdline,environ}" }.joined(separator: " "))

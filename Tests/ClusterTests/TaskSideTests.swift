@@ -18,7 +18,7 @@ extension ClusterTests.ParallelTests {
         ])
         #expect(submitted.status == 0, "\(submitted)")
         var shown = ""
-        try await waitUntil("its progress is seen", within: .seconds(60)) {
+        try await waitUntil("its progress is seen") {
           shown = try await cluster.reeve("show", "talk/sh", "--json").stdout
           return shown.contains(#""progressMessage": "a quarter""#)
         }
@@ -76,7 +76,7 @@ extension ClusterTests.ParallelTests {
           to: "sums.yaml"
         )
         #expect(try await cluster.reeve("submit", "-f", file, "-q").status == 0)
-        try await waitUntil("all have said it", within: .seconds(60)) { cluster.lines("said").count == 3 }
+        try await waitUntil("all have said it") { cluster.lines("said").count == 3 }
         // Agents know the values after a restart. The master knows those that were reported before its own.
         for node in ["node-0", "node-1"] { try await cluster.killRole("agent", node) }
         try Data().write(to: URL(filePath: go))

@@ -11,7 +11,7 @@ extension ClusterTests.ParallelTests {
         ["up", "server", "master"].map { [$0, "--data", cluster.directory] }
         + ["rack", "agent"].map { [$0] + member }
       for command in commands {
-        let ended = try await cluster.begin(command).end(within: .seconds(30))
+        let ended = try await cluster.begin(command).end()
         #expect(ended.status == 5 && ended.stderr.contains(reason), "\(command): \(ended.stderr)")
       }
     }

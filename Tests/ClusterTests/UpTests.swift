@@ -7,7 +7,7 @@ extension ClusterTests.ParallelTests {
   @Suite("Start and end of reeve up", .timeLimit(.minutes(2))) struct UpTests {
     private func start(_ cluster: TemporaryCluster, _ more: String...) async throws -> Program {
       let up = try cluster.begin(["up", "--data", cluster.data] + more)
-      try await up.says("export REEVE_TOKEN_FILE=", within: .seconds(60))
+      try await up.says("export REEVE_TOKEN_FILE=")
       return up
     }
 
@@ -16,7 +16,7 @@ extension ClusterTests.ParallelTests {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let data = verb == "rack" ? [] : ["--data", "\(cluster.directory)/other"]
         for (address, reason) in [(cluster.address, "already in use"), ("192.0.2.1:7070", "Cannot assign")] {
-          let ended = try await cluster.begin([verb, "--address", address] + data).end(within: .seconds(20))
+          let ended = try await cluster.begin([verb, "--address", address] + data).end()
           #expect(ended.status == 6 && ended.stderr.contains(reason), "\(ended)")
         }
       }
@@ -69,7 +69,7 @@ extension ClusterTests.ParallelTests {
 
     private func stop(_ up: Program) async throws -> String {
       up.send(SIGINT)
-      let ended = try await up.end(within: .seconds(30))
+      let ended = try await up.end()
       #expect(ended.status == 0, "\(ended)")
       return ended.stderr
     }

@@ -111,9 +111,9 @@ final class ChaosRun: Sendable {
   }
 
   private func waitForEnd(_ isSelected: (Role) -> Bool) async throws {
-    let deadline = ContinuousClock.now + .seconds(20)
+    let deadline = ContinuousClock.now + .seconds(120)
     while cluster.roles.contains(where: { $0.value.pid > 0 && isSelected($0.key) }) {
-      guard ContinuousClock.now < deadline else { throw ChaosError("roles do not end within 20 s of TERM") }
+      guard ContinuousClock.now < deadline else { throw ChaosError("roles do not end after TERM") }
       try await Task.sleep(for: .milliseconds(20))
     }
   }

@@ -29,7 +29,7 @@ extension ClusterTests.ParallelTests {
           #expect(try await owner.ask(web, "jobs", ["-d", Web.submission(job)]).status == 200, "\(job)")
         }
         for job in ["done", "broken"] { _ = try await owner.reeve("wait", job) }
-        try await waitUntil("busy runs", within: .seconds(20)) {
+        try await waitUntil("busy runs") {
           try await web.ask("jobs/busy/tasks/task").body.contains("TASK_STATE_RUNNING")
         }
         for user in users {

@@ -96,7 +96,7 @@ extension ClusterTests.ParallelTests {
         for master in masters { #expect(try await Web(cluster, at: master.http).ask("nodes").status == 200) }
         kill(masters[0].pid, SIGKILL)
         for master in masters {
-          try await waitUntil("\(master.http) answers again", within: .seconds(30)) {
+          try await waitUntil("\(master.http) answers again") {
             (try? await Web(cluster, at: master.http).ask("nodes").status) == 200
           }
         }

@@ -15,7 +15,7 @@ extension ClusterTests.ParallelTests {
         print(sum(len(f.samples) for f in families))
         """
       let read = try await cluster.program("/usr/bin/python3", ["-c", script, file], environment: [:])
-        .end(within: .seconds(20))
+        .end()
       #expect(
         read.status == 0 && Int(read.stdout.dropLast()) ?? 0 > 20,
         "\(read.stderr)\n\(text.prefix(3_000))"
@@ -63,7 +63,7 @@ extension ClusterTests.ParallelTests {
           "127.0.0.1:0"
         )
         var address = ""
-        try await waitUntil("the agent says where", within: .seconds(20)) {
+        try await waitUntil("the agent says where") {
           address = agent.stderr.matches(of: /http=(\S+)/).first.map { String($0.output.1) } ?? ""
           return !address.isEmpty
         }
@@ -74,7 +74,7 @@ extension ClusterTests.ParallelTests {
         try await check(text, cluster)
         #expect(value("reeve_launches_total", in: text) == 1)
         agent.send(SIGTERM)
-        _ = try await agent.end(within: .seconds(20))
+        _ = try await agent.end()
       }
     }
   }

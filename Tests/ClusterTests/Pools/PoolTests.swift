@@ -14,8 +14,6 @@ extension ClusterTests.ParallelTests {
       var machines: Int { ordered + starting + running + stopping }
     }
 
-    private static let patience = Duration.seconds(120)
-
     private func pool(_ name: String, of cluster: TemporaryCluster) async throws -> ListedPool? {
       try await cluster.reeve("pools", "--json").decoded([ListedPool].self).first { $0.name == name }
     }
@@ -69,7 +67,7 @@ extension ClusterTests.ParallelTests {
 
         let gate = "until [ -e \(cluster.directory)/go ]; do sleep 0.1; done"
         try await cluster.submit("--id", "work", "--array", "1-100", "--cpus", "2", script: gate)
-        try await waitUntil("three machines work", within: Self.patience) {
+        try await waitUntil("three machines work") {
           try await cluster.job("work").running == 3
         }
         let invitation = try #require(cluster.lines("joins").first)
@@ -78,11 +76,11 @@ extension ClusterTests.ParallelTests {
           !Processes.mentioning(cluster.directory).contains { Processes.describe($0).contains(invitation) }
         )
         for (name, reason) in [("full", "sold out"), ("garbage", "instead of a JSON object")] {
-          try await waitUntil("pool \(name) has its reason", within: Self.patience) {
+          try await waitUntil("pool \(name) has its reason") {
             try await pool(name, of: cluster)?.reason?.contains(reason) == true
           }
         }
-        try await waitUntil("the provider has listed the machines", within: Self.patience) {
+        try await waitUntil("the provider has listed the machines") {
           try await pool("good", of: cluster)?.running == 3
         }
         let nodes = try await cluster.reeve("nodes", "-o", "name").stdout
@@ -105,7 +103,7 @@ extension ClusterTests.ParallelTests {
         #expect(
           try await cluster.reeve("pools", "set", "good", "--idle", "1s").stdout == "updated pool good\n"
         )
-        try await waitUntil("all machines are gone", within: Self.patience) {
+        try await waitUntil("all machines are gone") {
           try await pool("good", of: cluster)?.machines == 0
         }
         #expect(try await cluster.reeve("nodes", "-o", "name").stdout == "")
@@ -124,7 +122,7 @@ extension ClusterTests.ParallelTests {
         try await prepareFiles(in: cluster)
         try #require(try await cluster.reeve("pools", "set", "-f", "forged.yaml").status == 0)
         try await cluster.submit("--id", "waits", script: "true")
-        try await waitUntil("the machine is given up", within: Self.patience) {
+        try await waitUntil("the machine is given up") {
           let pool = try await pool("forged", of: cluster)
           return pool?.error == "not-joined" && pool?.machines == 0
         }

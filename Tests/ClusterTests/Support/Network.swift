@@ -100,9 +100,7 @@ struct Network {
   }
 
   @discardableResult private func ip(_ arguments: [String]) async throws -> Ended {
-    let ended = try await cluster.program("/usr/sbin/ip", arguments, environment: [:]).end(
-      within: .seconds(20)
-    )
+    let ended = try await cluster.program("/usr/sbin/ip", arguments, environment: [:]).end()
     guard ended.status == 0 else {
       throw TestFailure("ip \(arguments.joined(separator: " ")) ended with \(ended.status): \(ended.stderr)")
     }

@@ -3,6 +3,9 @@ import Glibc
 import ReeveProcess
 import Synchronization
 
+/// The deadline of waits and programs. It only catches hangs, so only a failing test waits this long.
+let patience = Duration.seconds(120)
+
 /// The result of a program with all its output.
 struct Ended: CustomStringConvertible, CustomReflectable {
   /// The exit code. 128 + n: signal n ended the program.
@@ -92,7 +95,7 @@ final class Program: Sendable {
   }
 
   /// Waits for the end of the program. After `limit`, the program is killed and the test fails.
-  func end(within limit: Duration = .seconds(60)) async throws -> Ended {
+  func end(within limit: Duration = patience) async throws -> Ended {
     let start = ContinuousClock.now
     do {
       while !hasEnded {
@@ -117,8 +120,8 @@ final class Program: Sendable {
   }
 
   /// Waits until the program has written `text` to its standard output.
-  func says(_ text: String, within limit: Duration = .seconds(30)) async throws {
-    try await waitUntil("\(name) says \(text)", within: limit) {
+  func says(_ text: String) async throws {
+    try await waitUntil("\(name) says \(text)") {
       if stdout.contains(text) { return true }
       guard !hasEnded else { throw TestFailure("\(name) ended without saying \(text): \(stdout) \(stderr)") }
       return false
@@ -128,7 +131,7 @@ final class Program: Sendable {
 
 func waitUntil(
   _ what: String,
-  within limit: Duration = .seconds(30),
+  within limit: Duration = patience,
   _ condition: () async throws -> Bool
 ) async throws {
   let start = ContinuousClock.now

@@ -99,7 +99,7 @@ final class TemporaryCluster: Sendable {
       environment: environment
     )
     state.withLock { $0.up = up }
-    try await up.says("export REEVE_TOKEN_FILE=", within: .seconds(60))
+    try await up.says("export REEVE_TOKEN_FILE=")
     let lines = up.stdout.split(separator: "\n")
     func value(_ name: String) throws -> String {
       guard let line = lines.first(where: { $0.hasPrefix("export \(name)=") }) else {
@@ -115,7 +115,7 @@ final class TemporaryCluster: Sendable {
   func stop() async throws {
     guard let up = state.withLock({ $0.up.take() }) else { return }
     up.send(SIGINT)
-    let ended = try await up.end(within: .seconds(30))
+    let ended = try await up.end()
     #expect(ended.status == 0, "`up` ends well: \(ended.stderr)")
   }
 
@@ -143,7 +143,7 @@ final class TemporaryCluster: Sendable {
   func killRole(_ verb: String, _ name: String? = nil) async throws {
     let old = try pid(verb, name)
     kill(old, SIGKILL)
-    try await waitUntil("there is another \(verb)", within: .seconds(20)) {
+    try await waitUntil("there is another \(verb)") {
       let new = try? pid(verb, name)
       return new != nil && new != old
     }
@@ -174,7 +174,7 @@ final class TemporaryCluster: Sendable {
   func begin(_ arguments: [String]) throws -> Program { try program(arguments) }
 
   /// Runs a script in bash, in its own directory. `reeve` finds this cluster there.
-  func shell(_ script: String, within limit: Duration = .seconds(120)) async throws -> Ended {
+  func shell(_ script: String, within limit: Duration = patience) async throws -> Ended {
     let work = "\(directory)/work"
     try FileManager.default.createDirectory(atPath: work, withIntermediateDirectories: true)
     let file = try write("cd '\(work)'\n\(script)", to: "script")

@@ -48,9 +48,9 @@ struct Web: Sendable {
     let url = "http://\(address)" + (path.hasPrefix("/") ? path : "/v1/\(path)")
     let ended = try await cluster.program(
       "/usr/bin/curl",
-      ["-s", "-i", "-g", "--max-time", "20", "--path-as-is"] + options + [url],
+      ["-s", "-i", "-g", "--path-as-is"] + options + [url],
       environment: [:]
-    ).end(within: .seconds(30))
+    ).end()
     guard let end = ended.stdout.range(of: "\r\n\r\n") else {
       throw TestFailure("\(path): curl ended with \(ended.status): \(ended.stdout) \(ended.stderr)")
     }

@@ -22,7 +22,7 @@ import Testing
       let end = if let early { early } else { try await after.end(of: 1) }
       #expect(end.exit == .code(4) && end.reason == 0 && end.tag == [1] && end.cpuMicros > 0)
       #expect(node.text("slots/1/stdout") == "done\n" && node.text("slots/3/stdout") == "on\n")
-      second.kill([SupervisorKill(attempt: 2, reason: 7, grace: .seconds(5))])
+      second.kill([SupervisorKill(attempt: 2, reason: 7, grace: .seconds(600))])
       let killed = try await after.end(of: 2)
       #expect(killed.exit == .signal(SIGTERM) && killed.reason == 7)
     }

@@ -10,7 +10,7 @@ import Testing
       let (supervisor, _) = try node.connect(events)
       supervisor.spawn([node.shell(1, "trap 'exit 0' TERM; echo ready; while :; do sleep 0.01; done")])
       try await waitUntil("it is ready") { node.text("slots/1/stdout") == "ready\n" }
-      supervisor.kill([SupervisorKill(attempt: 1, reason: 42, grace: .seconds(10))])
+      supervisor.kill([SupervisorKill(attempt: 1, reason: 42, grace: .seconds(600))])
       let end = try await events.end(of: 1)
       #expect(end.exit == .code(0))
       #expect(end.reason == 42)

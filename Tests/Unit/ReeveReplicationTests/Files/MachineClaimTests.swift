@@ -104,7 +104,7 @@ private final class Beat: Sendable {
     #expect(lease?.isHeld == true)
     // Simulates that another machine took over while this one slept.
     try files.write(foreign(count: 9).encoded, to: path)
-    let deadline = ContinuousClock.now + .seconds(10)
+    let deadline = ContinuousClock.now + .seconds(60)
     while lease?.isHeld == true, .now < deadline {
       usleep(5_000)
       lease?.renew()
