@@ -11,13 +11,15 @@ extension ClusterTests.ParallelTests {
       return up
     }
 
-    @Test(arguments: ["up", "master", "rack", "agent"])
-    func `a process that can't listen says why, and ends`(verb: String) async throws {
+    @Test func `a process that can't listen says why, and ends`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
-        let data = verb == "rack" ? [] : ["--data", "\(cluster.directory)/other"]
-        for (address, reason) in [(cluster.address, "already in use"), ("192.0.2.1:7070", "Cannot assign")] {
-          let ended = try await cluster.begin([verb, "--address", address] + data).end()
-          #expect(ended.status == 6 && ended.stderr.contains(reason), "\(ended)")
+        for verb in ["up", "master", "rack", "agent"] {
+          let data = verb == "rack" ? [] : ["--data", "\(cluster.directory)/other-\(verb)"]
+          for (address, reason) in [(cluster.address, "already in use"), ("192.0.2.1:7070", "Cannot assign")]
+          {
+            let ended = try await cluster.begin([verb, "--address", address] + data).end()
+            #expect(ended.status == 6 && ended.stderr.contains(reason), "\(verb): \(ended)")
+          }
         }
       }
     }

@@ -14,17 +14,20 @@ extension ClusterTests.ParallelTests {
   /// Each is refused with a status, a code and one helpful message. Nothing changes, and the same connection
   /// still works.
   @Suite("Bad requests", .timeLimit(.minutes(5))) struct BadRequestTests {
-    @Test(arguments: BadRequest.groups)
-    func `bad requests are refused with a helpful message`(group: BadRequest.Group) async throws {
+    @Test func `bad requests are refused with a helpful message`() async throws {
       try await TemporaryCluster.run(nodes: 1) { cluster in
         let pids = try ["master", "rack", "agent"].map { try cluster.pid($0) }
         try await API.run(cluster) { api in
           let good = try await api.scheduler.submit(.with { $0.job = BadRequest.job })
           #expect(!good.hasProblem, "\(good.problem)")
-          let before = try await api.state()
-          for request in group.requests {
-            await request.check(api)
-            #expect(try await api.state() == before, "\(request) changed something")
+        }
+        for group in BadRequest.groups {
+          try await API.run(cluster) { api in
+            let before = try await api.state()
+            for request in group {
+              await request.check(api)
+              #expect(try await api.state() == before, "\(request) changed something")
+            }
           }
         }
         #expect(try await cluster.reeve("run", "--", "echo", "well").stdout == "well\n")
@@ -36,7 +39,7 @@ extension ClusterTests.ParallelTests {
     }
 
     @Test func `there are at least 60 different cases`() {
-      let all = BadRequest.groups.flatMap(\.requests)
+      let all = Array(BadRequest.groups.joined())
       #expect(all.count >= 60 && Set(all.map(\.description)).count == all.count, "\(all.count)")
     }
   }
@@ -44,20 +47,8 @@ extension ClusterTests.ParallelTests {
 
 /// A request that the cluster must refuse.
 struct BadRequest: Sendable, CustomStringConvertible {
-  struct Group: Sendable, CustomTestStringConvertible {
-    var testDescription: String
-    var requests: [BadRequest]
-  }
-
-  static let groups = [
-    Group(testDescription: "jobs", requests: jobs),
-    Group(testDescription: "entries of jobs", requests: entries),
-    Group(testDescription: "jobs in chunks", requests: chunks),
-    Group(testDescription: "questions", requests: questions),
-    Group(testDescription: "orders", requests: orders),
-    Group(testDescription: "calls", requests: calls),
-    Group(testDescription: "sessions", requests: sessions),
-  ]
+  /// Each group has its own connections.
+  static let groups: [[BadRequest]] = [jobs, entries, chunks, questions, orders, calls, sessions]
 
   let description: String
   /// The status of the call. `.ok`: the answer contains the problem.

@@ -135,13 +135,19 @@ func waitUntil(
   _ condition: () async throws -> Bool
 ) async throws {
   let start = ContinuousClock.now
-  while try await !condition() {
+  while true {
+    let checkStart = ContinuousClock.now
+    if try await condition() { return }
     guard .now - start < limit else { throw TestFailure("waited for \(limit) in vain until \(what)") }
-    try await Task.sleep(for: max(.milliseconds(10), pause(after: .now - start)))
+    // A check that starts a program takes at most a quarter of the time, up to the longest pause.
+    let rest: Duration = min((ContinuousClock.now - checkStart) * 3, pauseMax)
+    try await Task.sleep(for: max(.milliseconds(10), rest, pause(after: .now - start)))
   }
 }
 
+private let pauseMax = Duration.milliseconds(200)
+
 /// The time until the next check. It grows, because many checks start a program, which slows down other tests.
 private func pause(after waited: Duration) -> Duration {
-  min(max(.milliseconds(3), waited / 20), .milliseconds(200))
+  min(max(.milliseconds(3), waited / 20), pauseMax)
 }

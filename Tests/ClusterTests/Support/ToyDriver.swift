@@ -62,7 +62,7 @@ extension TemporaryCluster {
   {
     let prelude = #"""
       TOY=\#(directory)/toy; : > $TOY/calls
-      await() { until eval "$1" >/dev/null 2>&1; do sleep 0.05; done; }
+      await() { until eval "$1" >/dev/null 2>&1; do sleep 0.1; done; }
       task() { reeve ps $1 -o jsonl | cut -d'"' -f4; }
       field() { reeve show $(task $1) --json | python3 -c "import json, sys; t = json.load(sys.stdin); print($2)"; }
       result() { reeve wait $1 >/dev/null 2>&1; field $1 "t['state'], t['reason'], t['message']"; }
