@@ -411,7 +411,7 @@ let package = Package(
         // These two are not imported. Listing them compiles the programs in parallel with the tests.
         "ReeveCLI", "ReeveBench",
       ] + grpc + protobuf,
-      exclude: ["HTTP/existing_jobs.py", "HTTP/strangers.py"],
+      exclude: ["HTTP/existing_jobs.py", "HTTP/requirements.txt", "HTTP/strangers.py"],
       swiftSettings: tests
     ),
     .testTarget(
