@@ -1,7 +1,8 @@
 # Builds the sweep and the program of its tasks with the libreeve of this repository.
 BUILD ?= ../../.build/framework-c
 LIBREEVE = ../../Sources/Clients/libreeve
-LIBREEVE_BUILD = $(abspath ../../.build/libreeve)
+# All paths are relative, because make can't handle a checkout with a space in its path.
+LIBREEVE_BUILD = ../../.build/libreeve
 CFLAGS ?= -O2 -g
 WARNINGS = -Wall -Wextra $(WERROR)
 
@@ -17,6 +18,6 @@ $(BUILD)/logistic: logistic.c logistic.h
 	$(CC) -std=gnu11 $(CFLAGS) $(WARNINGS) -o $@ logistic.c -lm
 
 $(LIBREEVE_BUILD)/libreeve.a: always
-	@$(MAKE) -C $(LIBREEVE) BUILD=$(LIBREEVE_BUILD) $@
+	@$(MAKE) -C $(LIBREEVE) BUILD=../../../.build/libreeve ../../../.build/libreeve/libreeve.a
 
 .PHONY: all always

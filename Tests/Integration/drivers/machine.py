@@ -32,7 +32,8 @@ def prepare(driver):
     with open("/etc/passwd", "a") as users, open("/etc/group", "a") as groups:
         users.write(f"{USER}:x:{UID}:{GID}::{HOME}:/bin/sh\n")
         groups.write(f"{USER}:x:{GID}:\ndriver-team:x:{TEAM}:{USER}\n")
-    bind(REPOSITORY / "Examples", BASE / "examples")
+    output_of("cp", "--recursive", REPOSITORY / "Examples", BASE / "examples")
+    output_of("chmod", "--recursive", "a+rX", BASE / "examples")
     if driver == "apptainer":
         bind(TOOLS / "apptainer", BASE / "apptainer")
         os.environ["PATH"] += f":{BASE}/apptainer/bin"

@@ -26,7 +26,7 @@ time.sleep(999)
 def test_each_rank_gets_one_warning_one_stop_and_its_grace_period(api_cluster, header):
     (api_cluster.directory / "program.py").write_text(PROGRAM)
     launcher = "srun" if "SBATCH" in header else ""
-    (api_cluster.directory / "job.sh").write_text(f"#!/bin/sh\n{header}\n{launcher} {sys.executable} program.py\necho wrapper\n")
+    (api_cluster.directory / "job.sh").write_text(f"#!/bin/sh\n{header}\n{launcher} '{sys.executable}' program.py\necho wrapper\n")
     job = api_cluster.reeve("submit", "-q", "--time=600s", "--warn=USR1@590s", "--grace=60s", "job.sh").strip()
 
     def events():
