@@ -49,7 +49,7 @@ extension ClusterTests.ParallelTests {
         ),
         Case(script: "for i in {1..500}; do sleep 1000 & done; kill -9 $$", status: 137, "signal"),
         Case(script: "exec >&- 2>&- <&-; sleep 0.1", status: 0),
-        Case("--time", "1s", script: "yes | head -c 3000000000; sleep 10", status: 143, "timed-out"),
+        Case("--time", "1s", script: "yes | head -c 3000000000; sleep 600", status: 143, "timed-out"),
         Case("--sandbox", "--disk", "8MiB", script: "cat /dev/zero > full", status: 143, "out-of-disk"),
       ]
     }

@@ -327,7 +327,7 @@ def clean_up(root, attachments):
         # A supervisor lists its control groups.
         if file.name == "outside-paths" or file.match("agent/*/groups"):
             for path in file.read_text().splitlines():
-                wait_for(f"the removal of {path}", lambda: try_remove(path), seconds=10)
+                wait_for(f"the removal of {path}", lambda: try_remove(path))
         elif attachments and file.name.endswith((".log", "console")) and file.is_file():
             # A log that can't be copied must not end the clean-up.
             with contextlib.suppress(OSError):

@@ -5,7 +5,6 @@ import collections
 import dataclasses
 import re
 import threading
-import time
 import traceback
 
 import access
@@ -47,7 +46,6 @@ class Launch:
     request: dict
     settings: dict
     tags: dict
-    time: float = dataclasses.field(default_factory=time.time)
 
     @property
     def user_data(self):

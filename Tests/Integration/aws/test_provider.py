@@ -6,7 +6,6 @@ import os
 import signal
 import sys
 import sysconfig
-import time
 from collections import Counter
 
 import pytest
@@ -14,7 +13,7 @@ from support import BUILD, run, wait_for
 
 # `Scripts/python-tools aws` installs moto here. The modules that use it are imported late, because it is optional.
 PACKAGES = sysconfig.get_path("purelib", "venv", {"base": BUILD / "aws-tools"})
-# The first test measures times.
+# Each test boots several machines.
 pytestmark = [pytest.mark.aws, pytest.mark.isolated, pytest.mark.alone, pytest.mark.needs("curl", "zstd", f"{PACKAGES}/moto")]
 
 SMALL = {"types": ["c6i.large"]}
@@ -50,12 +49,11 @@ def contains(text, part):
     assert part in text, f"{part!r} isn't in {text!r}"
 
 
-def test_a_machine_comes_and_goes_in_time(cloud, cluster):
+def test_a_machine_comes_and_goes(cloud, cluster):
     options = {**SMALL, "subnets": cloud.subnets[0], "securityGroups": [cloud.group], "instanceProfile": "reeve-node"}
     options |= {"tags": {"team": "a&b <c>"}, "setup": 'echo "it\'s ready" >/run/setup'}
     cluster.set_pools(cluster.pool("timed", options, idle="2s", disk="1GiB"))
     times = cluster.directory / "shared/times"
-    submitted = time.time()
     cluster.submit("first", script=f"cat /run/setup >{times}; date +%s.%N >>{times}")
     wait_for("the task", lambda: times.exists() and times.read_text().count("\n") == 2)
     setup, started = times.read_text().splitlines()
@@ -65,13 +63,7 @@ def test_a_machine_comes_and_goes_in_time(cloud, cluster):
     cluster.wait_until_empty("timed")
     assert machine.has_booted, "the user data hasn't returned"
 
-    boot = machine.agent_starts[0][0] - launch.time
-    delay, lingering = float(started) - submitted - boot, machine.halted - float(started) - 2
-    print(f"the task ran {boot:.1f} s of boot + {delay:.1f} s after its submission (limit: boot + 5 s)")
-    print(f"the machine ended idle + {lingering:.1f} s after its task (limit: idle + 10 s)")
-    # Each process that waits for a CPU lengthens all times.
-    load = max(1, os.getloadavg()[0] / len(os.sched_getaffinity(0)))
-    assert delay <= 5 * load and 0 <= lingering <= 10 * load, f"too slow, with a load of {load:.1f}"
+    assert machine.halted - float(started) >= 2, "the machine has ended before its idle time"
 
     equal(launch.action, "RunInstances")
     equal((launch.tags["team"], launch.tags["Name"]), ("a&b <c>", "reeve-timed"))

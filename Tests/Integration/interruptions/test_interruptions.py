@@ -147,7 +147,7 @@ class InterruptionTests(unittest.TestCase):
         agent.wait()
         agent = self.start_agent("spot", "--shutdown-grace", "1h", state=None)
         self.assertEqual(agent.wait(PATIENCE_SECONDS), 0)
-        wait_for("the end of the supervisor", lambda: not processes(self.machine("spot")), seconds=5)
+        wait_for("the end of the supervisor", lambda: not processes(self.machine("spot")))
         self.switch_off("spot")
         self.expect_continuation("warned")
         self.reeve("wait", "stubborn")

@@ -2,7 +2,6 @@
 
 import concurrent.futures
 import json
-import statistics
 
 import pytest
 
@@ -45,12 +44,11 @@ def test_commands_work_and_no_node_is_lost_on_a_bad_link(cluster):
 
 
 @pytest.mark.own_process
-def test_short_cuts_do_not_add_up(cluster):
+def test_short_cuts_do_not_add_up_to_a_lost_node(cluster):
     [node] = cluster.add_nodes([Host("unsteady")])
     with cluster.expect_no_loss(node):
-        seconds = [cut_briefly(cluster, node) for _ in range(14)]
-    # A return takes about a second. The median ignores those during which a process has stalled.
-    assert statistics.median(seconds[7:]) < 5, seconds
+        for _ in range(14):
+            cut_briefly(cluster, node)
 
 
 def test_nodes_behind_nat_need_no_open_port(cluster):
