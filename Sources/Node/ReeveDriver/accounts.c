@@ -27,34 +27,34 @@ static const char *line_of(const char *text, unsigned id) {
   return NULL;
 }
 
-const char *account_home(const char *users, uid_t uid) { return field_of(line_of(users, uid), FIELD_HOME); }
+static const char *home_in(const void *users) { return field_of(line_of(users, setting_user().uid), FIELD_HOME); }
 
-/// The user comes first, because the image may have another user with the same name or ID.
-static char *complete_users(const char *of_image) {
+const char *account_home(const char *users) { return parse_unprivileged(home_in, users, "/etc/passwd"); }
+
+static const char *missing_users(const void *of_image) {
   struct task_user user = setting_user();
   const char *name = setting("USER"), *home = setting("SET_HOME"), *line = line_of(of_image, user.uid);
   if (*home != '/' || strpbrk(home, ":\n") != NULL) home = "/";
-  if (strcmp(field_of(line, FIELD_NAME), name) == 0 && strcmp(field_of(line, FIELD_HOME), home) == 0) return formatted("%s", of_image);
-  if (of_image == NULL) of_image = "root:x:0:0::/root:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n";
-  return formatted("%s:x:%u:%u::%s:/bin/sh\n%s", name, user.uid, user.gid, home, of_image);
+  if (strcmp(field_of(line, FIELD_NAME), name) == 0 && strcmp(field_of(line, FIELD_HOME), home) == 0) return "";
+  const char *others = of_image == NULL ? "root:x:0:0::/root:/bin/sh\nnobody:x:65534:65534::/:/bin/false\n" : "";
+  return formatted("%s:x:%u:%u::%s:/bin/sh\n%s", name, user.uid, user.gid, home, others);
 }
 
-static char *complete_groups(const char *of_image) {
+static const char *missing_groups(const void *of_image) {
   struct task_user user = setting_user();
-  const char *of_node = file_text("/etc/group");
-  char *text = formatted("%s", of_image == NULL ? "root:x:0:\n" : of_image), *added = "";
+  const char *of_node = file_text("/etc/group"), *added = of_image == NULL ? "root:x:0:\n" : "";
   for (size_t i = 0; i <= user.group_count; i++) {
     gid_t gid = i < user.group_count ? user.groups[i] : user.gid;
-    if (line_of(text, gid) != NULL || line_of(added, gid) != NULL) continue;
+    if (line_of(of_image, gid) != NULL || line_of(added, gid) != NULL) continue;
     // A static program can't ask a directory service.
     const char *name = field_of(line_of(of_node, gid), FIELD_NAME);
     added = formatted("%s%s:x:%u:\n", added, *name == 0 ? formatted("group%u", gid) : name, gid);
   }
-  return formatted("%s%s", added, text);
+  return added;
 }
 
 const struct account_file *account_files(void) {
-  static const struct account_file all[] = {{"/etc/passwd", complete_users}, {"/etc/group", complete_groups}};
+  static const struct account_file all[] = {{"/etc/passwd", missing_users}, {"/etc/group", missing_groups}};
   static struct account_file needed[3];
   size_t count = 0;
   for (size_t i = 0; i < 2 && *setting("USER") != 0; i++) {
@@ -64,9 +64,14 @@ const struct account_file *account_files(void) {
   return needed;
 }
 
+/// The new lines come first, because the image may have another user with the same name or ID.
+char *account_file_complete(const struct account_file *file, const char *of_image) {
+  return formatted("%s%s", parse_unprivileged(file->missing_lines, of_image, file->path), of_image == NULL ? "" : of_image);
+}
+
 char *account_file_store(const struct account_file *file, const char *of_image) {
   char *path = formatted("%s%s", setting_required("TEMPORARY"), strrchr(file->path, '/'));
   FILE *stream = fopen(path, "we");
-  if (stream != NULL && fputs(file->complete(of_image), stream) >= 0 && fclose(stream) == 0) return path;
+  if (stream != NULL && fputs(account_file_complete(file, of_image), stream) >= 0 && fclose(stream) == 0) return path;
   fail(REASON_START, "cannot write %s: %s; check the node's disk", path, strerror(errno));
 }

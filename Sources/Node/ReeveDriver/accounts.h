@@ -1,12 +1,12 @@
 // The files /etc/passwd and /etc/group of a container, which give the task's user and groups their names.
 #pragma once
 
-#include <sys/types.h>
+#include "unprivileged.h"
 
 struct account_file {
   const char *path;
-  /// Adds the task's user to the text of the image. NULL: the image has no such file.
-  char *(*complete)(const char *of_image);
+  /// Finds the lines that the text of the image lacks.
+  unprivileged_parser *missing_lines;
 };
 
 #define ACCOUNT_FILES_EACH(file) for (const struct account_file *file = account_files(); file->path != NULL; file++)
@@ -14,8 +14,11 @@ struct account_file {
 /// Ends with a NULL path. Files that the user mounts are left out.
 const struct account_file *account_files(void);
 
+/// Adds the task's user to the text of the image. NULL: the image has no such file.
+char *account_file_complete(const struct account_file *file, const char *of_image);
+
 /// Writes the completed file into the task's temporary directory, and returns its path.
 char *account_file_store(const struct account_file *file, const char *of_image);
 
-/// The home directory of a user in the text of /etc/passwd. Empty: none.
-const char *account_home(const char *users, uid_t uid);
+/// The home directory of the task's user in the text of /etc/passwd, which may be NULL. Empty: none.
+const char *account_home(const char *users);

@@ -1,8 +1,6 @@
 // The driver for Apptainer. It keeps images of registries as directories, so that tasks need no FUSE.
 #define _GNU_SOURCE
 #include <errno.h>
-#include <fcntl.h>
-#include <jansson.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,13 +9,12 @@
 #include "accounts.h"
 #include "driver.h"
 #include "failure.h"
+#include "image_metadata.h"
 #include "launcher.h"
 #include "settings.h"
 #include "tools.h"
 
 #define RUNSCRIPT "/.singularity.d/runscript"
-// Offsets in the header of a SIF file, and in each of its descriptors.
-enum { SIF_COUNT = 88, SIF_DESCRIPTORS = 96, SIF_OFFSET = 17, SIF_NAME = 73, SIF_DESCRIPTOR_BYTES = 585 };
 
 /// Keeps all temporary files and settings of Apptainer in a new directory.
 static void use_directory(const char *path) {
@@ -27,36 +24,19 @@ static void use_directory(const char *path) {
   setenv("APPTAINER_CONFIGDIR", path, 1);
 }
 
-static const char *directory_in(const json_t *config) { return json_string_value(json_object_get(config, "WorkingDir")); }
-
-/// The JSON file in Apptainer's cache that a descriptor names. NULL: none.
-static json_t *blob(const char *cache, const json_t *descriptor) {
-  const char *digest = json_string_value(json_object_get(descriptor, "digest"));
-  if (digest == NULL || !has_prefix(digest, "sha256:")) return NULL;
-  return json_load_file(formatted("%s/cache/blob/blobs/sha256/%s", cache, digest + strlen("sha256:")), 0, NULL);
+/// The path of a file in Apptainer's cache. Empty: the digest is invalid.
+static const char *blob(const char *cache, const char *digest) {
+  if (!has_prefix(digest, "sha256:") || strchr(digest, '/') != NULL) return "";
+  return formatted("%s/cache/blob/blobs/sha256/%s", cache, digest + strlen("sha256:"));
 }
 
 /// An unpacked image lacks its working directory, so it is stored as `skopeo_pull` does.
-static void store_settings(const char *cache, const json_t *manifest, const char *path) {
-  const char *text = directory_in(json_object_get(blob(cache, json_object_get(manifest, "config")), "config"));
+static void store_settings(const char *cache, const char *digest, const char *path) {
+  const char *text = metadata_directory(blob(cache, metadata_configuration_digest(blob(cache, digest))));
   FILE *file = fopen(path, "we");
   if (file != NULL) fputc('D', file);
-  for (; file != NULL && text != NULL && *text != 0; text++) fprintf(file, "%02hhx", *text);
+  for (; file != NULL && *text != 0; text++) fprintf(file, "%02hhx", *text);
   if (file == NULL || fclose(file) != 0) fail(REASON_DRIVER, "cannot write %s: %s", path, strerror(errno));
-}
-
-/// A SIF file that was built from a registry has the configuration of that image. NULL: it has no working directory.
-static const char *directory_of_sif(const char *path) {
-  int file = open(path, O_RDONLY | O_CLOEXEC);
-  int64_t count, start, offset;
-  if (pread(file, &count, sizeof count, SIF_COUNT) != sizeof count || pread(file, &start, sizeof start, SIF_DESCRIPTORS) < 0) return NULL;
-  char descriptor[SIF_DESCRIPTOR_BYTES + 1] = "";
-  for (; count > 0 && pread(file, descriptor, SIF_DESCRIPTOR_BYTES, start) > 0; count--, start += SIF_DESCRIPTOR_BYTES) {
-    if (strcmp(descriptor + SIF_NAME, "oci-config.json") != 0) continue;
-    memcpy(&offset, descriptor + SIF_OFFSET, sizeof offset);
-    return lseek(file, offset, SEEK_SET) < 0 ? NULL : directory_in(json_loadfd(file, JSON_DISABLE_EOF_CHECK, NULL));
-  }
-  return NULL;
 }
 
 static char *pull(const char *name, const char *known_digest, const char *directory) {
@@ -73,12 +53,10 @@ static char *pull(const char *name, const char *known_digest, const char *direct
     fail(REASON_IMAGE, "cannot pull %s: %s: check the name, the registry and ~/.docker/config.json", name, result.message);
   }
   // Apptainer prints no digest. But its cache was empty, so the index lists only this image.
-  const json_t *index = json_load_file(formatted("%s/cache/blob/index.json", temporary), 0, NULL);
-  const json_t *entry = json_array_get(json_object_get(index, "manifests"), 0);
-  const char *digest = json_string_value(json_object_get(entry, "digest"));
-  store_settings(temporary, blob(temporary, entry), formatted("%s/settings", directory));
+  const char *digest = metadata_manifest_digest(formatted("%s/cache/blob/index.json", temporary));
+  store_settings(temporary, digest, formatted("%s/settings", directory));
   remove_tree(temporary);
-  if (digest == NULL) fail(REASON_IMAGE, "apptainer hasn't stored the digest of %s: use a .sif file", name);
+  if (*digest == 0) fail(REASON_IMAGE, "apptainer hasn't stored the digest of %s: use a .sif file", name);
   return formatted("%s", digest);
 }
 
@@ -130,7 +108,7 @@ static int run(const char *image, char **command) {
   if (*image == 0) fail(REASON_START, "apptainer needs an image: add --image");
   struct launch launch = {.image = image_open(&store, image), .has_image_variables = true};
   if (!lacks_command(launch.image.root)) words_add(&launch.image.command, RUNSCRIPT);
-  if (*image == '/' && *command == NULL) launch.image.directory = directory_of_sif(image);
+  if (*image == '/' && *command == NULL) launch.image.directory = metadata_directory_of_sif(image);
   image_choose_directory(&launch.image, command);
   char *directory = formatted("%s/%s", attempts_path(), checked_attempt(setting_required("ATTEMPT")));
   use_directory(directory);

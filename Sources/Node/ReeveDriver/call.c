@@ -3,7 +3,6 @@
 
 #include <errno.h>
 #include <fcntl.h>
-#include <grp.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,6 +13,7 @@
 #include "failure.h"
 #include "settings.h"
 #include "tools.h"
+#include "user_rights.h"
 
 #define GRACE_SECONDS 1
 
@@ -38,10 +38,7 @@ static noreturn void become_program(char **words, bool is_for_user) {
   if (*setting("TASK_CGROUPS") != 0) join_task(atoi(setting("TASK_PID")), words_split(setting("TASK_CGROUPS"), "\n"));
   if (is_for_user) {
     struct task_user user = setting_user();
-    if (setgroups(user.group_count, user.groups) != 0 || setgid(user.gid) != 0 || setuid(user.uid) != 0 ||
-        prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) != 0) {
-      fail(REASON_DRIVER, "cannot act as user %u: %s; run the agent as root", user.uid, strerror(errno));
-    }
+    if (!user_become(&user)) fail(REASON_DRIVER, "cannot act as user %u: %s; run the agent as root", user.uid, strerror(errno));
   }
   sigset_t none;
   sigemptyset(&none);

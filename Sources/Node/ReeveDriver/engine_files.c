@@ -54,7 +54,7 @@ static char *text_of_image(int root, const char *path) {
 static void choose_home(int root, const json_t *description) {
   if (strcmp(setting("SET_HOME"), formatted("%s/home", setting("TEMPORARY"))) != 0) return;
   uid_t uid = setting_user().uid;
-  const char *home = account_home(text_of_image(root, "/etc/passwd"), uid);
+  const char *home = account_home(text_of_image(root, "/etc/passwd"));
   size_t index;
   json_t *variable;
   json_array_foreach(json_object_get(json_object_get(description, "Config"), "Env"), index, variable) {
@@ -88,7 +88,7 @@ void engine_add_account(const char *attempt, int root, const json_t *description
   struct engine_request upload = {"PUT", engine_container_path(attempt, "/archive?path=%2F"), .body = NULL};
   FILE *archive = open_memstream(&upload.archive, &upload.archive_size);
   ACCOUNT_FILES_EACH(file) {
-    const char *before = text_of_image(root, file->path), *text = file->complete(before);
+    const char *before = text_of_image(root, file->path), *text = account_file_complete(file, before);
     if (before != NULL && strcmp(before, text) == 0) continue;
     // The engine takes a hundred times as long, but an agent without root needs it.
     int direct = open_of_image(root, file->path, O_WRONLY);

@@ -9,16 +9,27 @@
 
 #include "engine_api.h"
 #include "failure.h"
+#include "unprivileged.h"
 #include "user_rights.h"
 
 // The user controls the file, and the driver may be root.
 #define FILE_BYTES_MAX (1 << 20)
 #define DOCKER_HUB "docker.io"
 #define BASE64_COMMON "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
+#define BASE64_FOR_URLS BASE64_COMMON "-_"
+
+/// The first character of the parser's answer. The header follows `FOUND_PASSWORD`.
+enum finding { FOUND_PASSWORD = 'P', FOUND_HELPER = 'H', FOUND_NOTHING = 'N', FOUND_INVALID_ENTRY = 'E', FOUND_INVALID_FILE = 'F' };
+
+struct password_search {
+  const char *registry;
+  char *text;  // of the file; NULL: it is too large, or isn't a regular file
+  size_t size;
+};
 
 /// Base64 in its form for URLs, with padding.
 static char *encoded(const char *text) {
-  static const char digits[] = BASE64_COMMON "-_";
+  static const char digits[] = BASE64_FOR_URLS;
   size_t length = strlen(text);
   char *result = resized(NULL, (length + 2) / 3 * 4 + 1), *end = result;
   for (size_t start = 0; start < length; start += 3) {
@@ -61,27 +72,10 @@ static const char *registry_of(const char *image) {
   return strpbrk(host, ".:") != NULL || strcmp(host, "localhost") == 0 ? host : DOCKER_HUB;
 }
 
-/// NULL: the user has no such file.
-static json_t *read_configuration(const char *path) {
-  struct task_user user = setting_user();
-  int file = open_as_user(&user, path, O_RDONLY | O_NONBLOCK | O_NOCTTY);
-  // Accounts such as `nobody` can't enter their home directory.
-  if (file < 0 && (errno == ENOENT || errno == ENOTDIR || errno == EACCES)) return NULL;
-  struct stat found;
-  if (file < 0 || fstat(file, &found) != 0) fail(REASON_IMAGE, "cannot read %s: %s; repair or remove it", path, strerror(errno));
-  json_t *configuration = NULL;
-  if (S_ISREG(found.st_mode) && found.st_size <= FILE_BYTES_MAX) {
-    char *text = resized(NULL, (size_t)found.st_size);
-    ssize_t count = read(file, text, (size_t)found.st_size);
-    if (count >= 0) configuration = count == 0 ? json_object() : json_loadb(text, (size_t)count, 0, NULL);
-  }
-  close(file);
-  if (!json_is_object(configuration)) fail(REASON_IMAGE, "invalid file %s: remove it, and run `docker login` again", path);
-  return configuration;
-}
+// MARK: Without the rights of root
 
 /// NULL: the entry is empty, because a credential helper has the password.
-static const char *header_for(const json_t *entry, const char *registry, const char *path) {
+static const char *finding_in_entry(const json_t *entry, const char *registry) {
   const char *name = engine_text(entry, "username"), *password = engine_text(entry, "password");
   const char *token = engine_text(entry, "identitytoken"), *both = engine_text(entry, "auth");
   if (*both != 0) {
@@ -91,22 +85,60 @@ static const char *header_for(const json_t *entry, const char *registry, const c
   }
   json_t *login = json_pack("{ss ss ss ss}", "username", name, "password", password, "identitytoken", token,
                             "serveraddress", registry);
-  if (login == NULL) fail(REASON_IMAGE, "invalid entry for %s in %s: run `docker login %s` again", registry, path, registry);
-  return *password == 0 && *token == 0 ? NULL : encoded(json_dumps(login, JSON_COMPACT));
+  if (login == NULL) return formatted("%c", FOUND_INVALID_ENTRY);
+  return *password == 0 && *token == 0 ? NULL : formatted("%c%s", FOUND_PASSWORD, encoded(json_dumps(login, JSON_COMPACT)));
+}
+
+static const char *finding_in_file(const void *input) {
+  const struct password_search *search = input;
+  json_t *configuration = search->text == NULL ? NULL : json_loadb(search->text, search->size, 0, NULL), *entry;
+  if (!json_is_object(configuration)) return formatted("%c", FOUND_INVALID_FILE);
+  const char *address;
+  json_object_foreach(json_object_get(configuration, "auths"), address, entry) {
+    const char *finding = strcmp(host_of(address), search->registry) == 0 ? finding_in_entry(entry, search->registry) : NULL;
+    if (finding != NULL) return finding;
+  }
+  bool has_helper = *engine_text(configuration, "credsStore") != 0
+                    || *engine_text(json_object_get(configuration, "credHelpers"), search->registry) != 0;
+  return formatted("%c", has_helper ? FOUND_HELPER : FOUND_NOTHING);
+}
+
+// MARK: In the driver
+
+/// False: the user has no such file, or it is empty.
+static bool read_configuration(const char *path, struct password_search *search) {
+  struct task_user user = setting_user();
+  int file = open_as_user(&user, path, O_RDONLY | O_NONBLOCK | O_NOCTTY);
+  // Accounts such as `nobody` can't enter their home directory.
+  if (file < 0 && (errno == ENOENT || errno == ENOTDIR || errno == EACCES)) return false;
+  struct stat found;
+  if (file < 0 || fstat(file, &found) != 0) fail(REASON_IMAGE, "cannot read %s: %s; repair or remove it", path, strerror(errno));
+  ssize_t count = -1;
+  if (S_ISREG(found.st_mode) && found.st_size <= FILE_BYTES_MAX) {
+    search->text = resized(NULL, (size_t)found.st_size);
+    count = read(file, search->text, (size_t)found.st_size);
+  }
+  close(file);
+  search->size = count < 0 ? 0 : (size_t)count;
+  return count != 0;
 }
 
 struct registry_login engine_login(const char *image) {
   const char *registry = registry_of(image), *path = formatted("%s/.docker/config.json", setting("HOME"));
-  json_t *configuration = *setting("HOME") == 0 ? NULL : read_configuration(path), *entry;
-  const char *address;
-  json_object_foreach(json_object_get(configuration, "auths"), address, entry) {
-    const char *header = strcmp(host_of(address), registry) == 0 ? header_for(entry, registry, path) : NULL;
-    if (header != NULL) return (struct registry_login){header, formatted("check the password for %s in %s", registry, path)};
+  struct password_search search = {.registry = registry};
+  bool has_file = *setting("HOME") != 0 && read_configuration(path, &search);
+  const char *finding = has_file ? parse_unprivileged(finding_in_file, &search, path) : formatted("%c", FOUND_NOTHING);
+  switch (*finding) {
+    case FOUND_PASSWORD:
+      // Other characters could change the request to the engine.
+      if (strspn(finding + 1, BASE64_FOR_URLS "=") != strlen(finding + 1)) break;
+      return (struct registry_login){finding + 1, formatted("check the password for %s in %s", registry, path)};
+    case FOUND_HELPER:
+      return (struct registry_login){NULL, formatted("store the password in %s, because credential helpers aren't used", path)};
+    case FOUND_NOTHING:
+      return (struct registry_login){NULL, formatted("run `docker login %s` on the node as the task's user", registry)};
+    case FOUND_INVALID_ENTRY:
+      fail(REASON_IMAGE, "invalid entry for %s in %s: run `docker login %s` again", registry, path, registry);
   }
-  bool has_helper = *engine_text(configuration, "credsStore") != 0
-                    || *engine_text(json_object_get(configuration, "credHelpers"), registry) != 0;
-  if (has_helper) {
-    return (struct registry_login){NULL, formatted("store the password in %s, because credential helpers aren't used", path)};
-  }
-  return (struct registry_login){NULL, formatted("run `docker login %s` on the node as the task's user", registry)};
+  fail(REASON_IMAGE, "invalid file %s: remove it, and run `docker login` again", path);
 }

@@ -187,7 +187,7 @@ static void add_private_files(json_t *annotations, json_t *mounts, json_t *volum
   }
   ACCOUNT_FILES_EACH(file) {
     const char *name = strrchr(file->path, '/') + 1, *key = formatted("reeve/%s", name);
-    json_object_set_new(annotations, key, checked_string(file->complete(NULL)));
+    json_object_set_new(annotations, key, checked_string(account_file_complete(file, NULL)));
     json_t *item = json_pack("{s:s,s:{s:s}}", "path", name, "fieldRef", "fieldPath", formatted("metadata.annotations['%s']", key));
     add_volume(json_pack("{s:{s:[o]}}", "downwardAPI", "items", item), file->path, name, mounts, volumes);
   }

@@ -6,6 +6,7 @@
 #include <grp.h>
 #include <linux/openat2.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -22,6 +23,11 @@ void user_rights_leave(void) {
   int error = errno;
   if (seteuid(getuid()) != 0 || setegid(getgid()) != 0) _exit(EXIT_DRIVER_FAILED);
   errno = error;
+}
+
+bool user_become(const struct task_user *user) {
+  return setgroups(user->group_count, user->groups) == 0 && setgid(user->gid) == 0 && setuid(user->uid) == 0
+         && prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0;
 }
 
 int open_as_user(const struct task_user *user, const char *path, int flags) {

@@ -14,6 +14,9 @@ bool user_rights_take(const struct task_user *user);
 /// Returns to the rights from before `user_rights_take`. Keeps errno.
 void user_rights_leave(void);
 
+/// Takes the IDs of the user for good, without a way to new privileges. False, with errno: that failed.
+bool user_become(const struct task_user *user);
+
 /// Opens a file with the rights of the user. -1 with errno: that failed.
 ///
 /// For another user, it rejects links such as /proc/self/fd/3, because they lead to the files of this process.

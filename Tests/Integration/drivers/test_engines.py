@@ -1,6 +1,7 @@
 """Tests that only concern Docker and Podman, whose driver runs as root."""
 
 import base64
+import ctypes
 import json
 import os
 import re
@@ -25,6 +26,7 @@ ENGINES = [
 PASSWORD = "s3:c>>>???t"
 PASSWORD_FILE = "ada:$2y$04$qWY4ehXQk4HbkbLYla6YMuARG2lCvr/KXv77ASQQQaB4k4iJDUFPS"
 SECURED = "localhost:5000"
+PR_CAPBSET_DROP, CAP_SETUID = 24, 7
 
 
 @pytest.fixture(scope="module", params=ENGINES)
@@ -175,6 +177,21 @@ class TestHostileUsers(EngineTest):
         name, _ = private.push("of-root", root)
         self.expect_failure(self.start("fetch", name, HOME=self.work), "image-missing", "docker login")
         self.output(self.start("fetch", name, HOME=self.work, UID=0))
+
+    def test_root_parses_no_passwords(self):
+        def forbid_other_users():
+            assert ctypes.CDLL(None).prctl(PR_CAPBSET_DROP, CAP_SETUID) == 0
+
+        task = self.start("fetch", image, PULL="always", UID=0, account={"preexec_fn": forbid_other_users})
+        self.expect_failure(task, "driver-failed", "config.json as another user than root")
+
+    def test_root_parses_no_accounts(self, request):
+        # The parser takes the names of the user's groups from this file, if it may read it.
+        request.addfinalizer(lambda: os.chmod("/etc/group", 0o644))
+        for mode, uid, name in [(0o644, UID, "driver-team"), (0o600, UID, f"group{TEAM}"), (0o600, 0, f"group{TEAM}")]:
+            os.chmod("/etc/group", mode)
+            task = self.shell(f"grep :{TEAM}: /etc/group", UID=uid, USER=machine.USER, TEMPORARY=self.work)
+            assert self.output(task) == f"{name}:x:{TEAM}:\n"
 
     def test_name_that_changes_the_request(self):
         for name in ["a/../../containers/x", "a?force=1", "a HTTP/1.1\r\n", "/srv/image"]:
