@@ -27,6 +27,21 @@ let archives =
 
 let pmixHeaders = ["x86_64", "aarch64"].map { "-isystem/usr/lib/\($0)-linux-gnu/pmix2/include" }
 
+// The programs in C read the input of users and of the network, and root runs some of them.
+let hardened: [CSetting] = [
+  .unsafeFlags(["-Wall", "-Wextra", "-fstack-protector-strong", "-fstack-clash-protection"]),
+  .define("_FORTIFY_SOURCE", to: "3"),
+]
+// The start files of Swift would need its whole runtime.
+let programInC: [LinkerSetting] = [
+  .unsafeFlags(["-nostartfiles", "-Xclang-linker", "-Wl,-z,relro,-z,now,-z,noexecstack"])
+]
+let staticProgramInC: [LinkerSetting] =
+  programInC + [
+    .unsafeFlags(["-static-executable", "-Xclang-linker", "-static-pie"]),
+    .unsafeFlags(["-ld-path=\(Context.packageDirectory)/Sources/System/link-static-pie"]),
+  ]
+
 // The standard library and Foundation are linked statically. A process then starts in 4 ms of CPU time instead of 7.
 // The order matters: each library comes before its dependencies.
 let selfContained: [LinkerSetting] = [
@@ -221,37 +236,27 @@ let package = Package(
       ] + grpc + nio,
       swiftSettings: strict
     ),
-    .executableTarget(
-      name: "ReeveSpawn",
-      cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
-      // The start files of Swift would need its whole runtime.
-      linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"])]
-    ),
+    .executableTarget(name: "ReeveSpawn", cSettings: hardened, linkerSettings: staticProgramInC),
     .executableTarget(
       name: "ReeveStep",
       exclude: ["README.md"],
-      cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
-      linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"])]
-        + ["mbedtls", "mbedx509", "mbedcrypto"].map { .linkedLibrary($0) }
+      cSettings: hardened,
+      linkerSettings: staticProgramInC + ["mbedtls", "mbedx509", "mbedcrypto"].map { .linkedLibrary($0) }
     ),
     // libpmix has no archive. Nodes need it only to start ranks of Open MPI without mpirun.
     .executableTarget(
       name: "ReevePMIx",
-      cSettings: [.unsafeFlags(["-Wall", "-Wextra"] + pmixHeaders)],
-      linkerSettings: [
-        .unsafeFlags(["-static-stdlib", "-nostartfiles", "-Xlinker", "--as-needed"]), .linkedLibrary("pmix"),
+      cSettings: hardened + [.unsafeFlags(pmixHeaders)],
+      linkerSettings: programInC + [
+        .unsafeFlags(["-static-stdlib", "-Xlinker", "--as-needed"]), .linkedLibrary("pmix"),
       ]
     ),
-    .executableTarget(
-      name: "ReeveRelay",
-      cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
-      linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"])]
-    ),
+    .executableTarget(name: "ReeveRelay", cSettings: hardened, linkerSettings: staticProgramInC),
     // The driver is static, so that it also runs inside each container.
     .executableTarget(
       name: "ReeveDriver",
-      cSettings: [.unsafeFlags(["-Wall", "-Wextra"])],
-      linkerSettings: [.unsafeFlags(["-static-executable", "-nostartfiles"]), .linkedLibrary("jansson")]
+      cSettings: hardened,
+      linkerSettings: staticProgramInC + [.linkedLibrary("jansson")]
     ),
 
     // Startup code that runs before `main`.

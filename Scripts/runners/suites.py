@@ -117,6 +117,7 @@ def stages(mode):
             [
                 shell("style-format", "swift format lint --strict -r Package.swift Sources Tests"),
                 shell("style-warnings", "Scripts/runners/check-warnings"),
+                shell("style-hardening", "Scripts/runners/check-hardening"),
                 shell("style-foundation", "Scripts/runners/check-foundation"),
                 shell("style-proto", "Scripts/generate --check && Scripts/check-api"),
                 # These tests build in directories that other cluster tests use.

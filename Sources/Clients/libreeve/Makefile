@@ -17,6 +17,7 @@ MAJOR = 1
 
 WARNINGS = -Wall -Wextra $(WERROR) -Wconversion -Wshadow -Wstrict-prototypes
 CFLAGS ?= -O2 -g
+HARDENING = -fstack-protector-strong -fstack-clash-protection -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2
 COMMON = -std=c11 -fPIC -fvisibility=hidden -I. -I$(GENERATED) -MMD -MP
 LIBRARIES = $(shell pkg-config --libs libprotobuf-c yaml-0.1) -lgrpc -lgpr -lcrypto -pthread
 
@@ -46,7 +47,7 @@ $(BUILD)/$(1)/%.o: %.c $(PB_H)
 -include $$($(1)_OBJECTS:.o=.d)
 endef
 SANITIZE = -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
-$(eval $(call objects,release,$(CC),$(CFLAGS)))
+$(eval $(call objects,release,$(CC),$(HARDENING) $(CFLAGS)))
 # The tests must not find a service on this machine, so they use a socket in their own directory. It may answer slowly.
 $(eval $(call objects,checked,$(CC),$(SANITIZE) -DSERVICE_SOCKET='"service.sock"' -DRENEWAL_SECONDS_MAX=30))
 
@@ -61,7 +62,7 @@ $(BUILD)/libreeve.a: $(release_OBJECTS)
 	$(AR) rcs $@ $^
 
 $(BUILD)/libreeve.so: $(release_OBJECTS)
-	$(CC) -shared -Wl,-soname,libreeve.so.$(MAJOR) -Wl,-z,defs -o $@ $^ $(LIBRARIES)
+	$(CC) -shared -Wl,-soname,libreeve.so.$(MAJOR) -Wl,-z,defs,-z,relro,-z,now,-z,noexecstack -o $@ $^ $(LIBRARIES)
 
 # MARK: Tests
 
