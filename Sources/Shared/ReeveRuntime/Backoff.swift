@@ -94,6 +94,6 @@ struct AnswerTimeout: Sendable {
     let hasLasted = BootClock.boot() - started > .seconds(1)
     if hasLasted { backoff.reset() }
     if wasTooSlow { timeout.grow() } else if hasLasted { timeout.reset() }
-    try? await Task.sleep(backoff.delay() + timeout.jitter)
+    try? await Task.sleep(for: backoff.delay() + timeout.jitter)
   }
 }

@@ -103,7 +103,7 @@ package struct JoinedIdentity: Sendable {
           "join failed, retrying",
           metadata: ["addresses": "\(masters.addresses.list)", "reason": "\(error)"]
         )
-        try await Task.sleep(backoff.delay())
+        try await Task.sleep(for: backoff.delay())
       }
     }
   }
