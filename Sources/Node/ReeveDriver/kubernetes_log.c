@@ -49,7 +49,8 @@ static int64_t parse_timestamp(const char *text) {
   }
   if (strptime(rest, "%z", &date) == NULL) return 0;
   long offset = date.tm_gmtoff;
-  return (timegm(&date) - offset) * NANOSECONDS + fraction;
+  int64_t seconds = timegm(&date) - offset;
+  return seconds >= 0 && seconds < INT64_MAX / NANOSECONDS ? seconds * NANOSECONDS + fraction : 0;
 }
 
 static void begin_line(int64_t timestamp) {
