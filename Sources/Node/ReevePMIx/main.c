@@ -45,7 +45,7 @@ static void send_frame(enum frame_type type, int number, const char *bytes, size
 /// NULL: the runner has closed the socket.
 static char *receive_frame(struct frame_header *header) {
   if (fread(header, sizeof *header, 1, stdin) != 1) return NULL;
-  char *bytes = calloc((size_t)header->length + 1, 1);
+  char *bytes = header->length > FRAME_BYTES_MAX ? NULL : calloc((size_t)header->length + 1, 1);
   if (bytes == NULL || fread(bytes, 1, header->length, stdin) != header->length) _exit(1);
   return bytes;
 }
@@ -124,7 +124,7 @@ static struct step receive_step(void) {
   struct step step = {.name = receive_frame(&header)};
   size_t lengths[2];
   FILE *hosts = open_memstream(&step.hosts, &lengths[0]), *ranks = open_memstream(&step.ranks, &lengths[1]);
-  if (step.name == NULL || hosts == NULL || ranks == NULL) _exit(1);
+  if (step.name == NULL || header.length == 0 || step.name[header.length - 1] != 0 || hosts == NULL || ranks == NULL) _exit(1);
   char *host = strchr(step.name, 0) + 1;
   for (int node = 0; host < step.name + header.length; node++) {
     char *list = strchr(host, 0) + 1;

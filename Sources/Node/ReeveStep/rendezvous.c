@@ -132,6 +132,9 @@ static int join_first(void) {
   struct frame frame;
   while (!link_await(link, &frame, NEVER)) check_peer(0);
   gang_unpack(frame.bytes, frame.length);
+  for (int rank = 0; rank < gang.count; rank++) {
+    if (gang.members[rank].host == NULL) fail("the list of nodes lacks node %d; retry the task", rank);
+  }
   write_file(gang_file("members"), (struct buffer){.bytes = frame.bytes, .length = frame.length});
   return frame.number;
 }

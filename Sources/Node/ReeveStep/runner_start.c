@@ -43,7 +43,7 @@ static bool read_request(void) {
         request.pmix = words_unpack(frame.bytes, frame.length);
         break;
       case FRAME_RANK: add_rank(frame); break;
-      case FRAME_START: request.input_rank = frame.number; return request.command.count > 1;
+      case FRAME_START: request.input_rank = frame.number; return request.command.count > 1 && runner.rank_count > 0;
       default: return false;
     }
   }
