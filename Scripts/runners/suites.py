@@ -31,6 +31,7 @@ OPTIONAL = {
     "screens": "Firefox and axe-core",
     "mpi": "Open MPI, MPICH and root",
     "network": "nftables, Prometheus and root",
+    "fuzz": "five minutes",
 }
 
 # Each Swift test belongs to the first lane whose pattern matches its ID.
@@ -120,6 +121,7 @@ def stages(mode):
                 shell("style-hardening", "Scripts/runners/check-hardening"),
                 shell("style-foundation", "Scripts/runners/check-foundation"),
                 shell("style-proto", "Scripts/generate --check && Scripts/check-api"),
+                shell("parsers", "make -s -k -C Tests/Sanitizers replay"),
                 # These tests build in directories that other cluster tests use.
                 swift("libraries", width=None),
             ],
@@ -144,6 +146,7 @@ def stages(mode):
         ],
         [[pytest("frameworks", jobs=2), swift("frameworks-manual", width=1)]],
         [[pytest("network")]],
+        [[shell("fuzz", "make -s -k -j $(nproc) -C Tests/Sanitizers fuzz")]],
         [[pytest("mpi", jobs=1)]],
         long_chaos,
         [[pytest("browser", jobs=3), pytest("screens", jobs=2)]],

@@ -9,9 +9,9 @@
 # Wants Debian's libgrpc-dev, libprotobuf-dev, libprotobuf-c-dev, libssl-dev, libyaml-dev and protobuf-c-compiler, or as much from
 # elsewhere. The tests also need openssl and protobuf-compiler.
 
+include ../../../Tests/Sanitizers/flags.mk
 BUILD ?= ../../../.build/libreeve
 PREFIX ?= /usr/local
-FUZZ_SECONDS ?= 20
 VERSION = 1.1.0
 MAJOR = 1
 
@@ -46,7 +46,6 @@ $(BUILD)/$(1)/%.o: %.c $(PB_H)
 	$(2) $(COMMON) $(WARNINGS) $(3) -c -o $$@ $$<
 -include $$($(1)_OBJECTS:.o=.d)
 endef
-SANITIZE = -O1 -g -fno-omit-frame-pointer -fsanitize=address,undefined -fno-sanitize-recover=all
 $(eval $(call objects,release,$(CC),$(HARDENING) $(CFLAGS)))
 # The tests must not find a service on this machine, so they use a socket in their own directory. It may answer slowly.
 $(eval $(call objects,checked,$(CC),$(SANITIZE) -DSERVICE_SOCKET='"service.sock"' -DRENEWAL_SECONDS_MAX=30))
@@ -96,12 +95,10 @@ $(BUILD)/bench: $(addprefix $(TESTS)/,bench.c certificates.c master.c story.c) $
 bench: $(BUILD)/bench
 	$<
 
-# Swift's toolchain brings a clang with libFuzzer, which Debian's gcc lacks.
-CLANG ?= $(shell command -v clang || dirname "$$(readlink -f "$$(command -v swift)")" | sed 's|$$|/clang|')
 FUZZED = $(TESTS)/fuzz.c incoming.c messages.c $(PB_C)
 
 $(BUILD)/fuzz: $(FUZZED) incoming.h messages.h reeve.h
-	$(CLANG) $(COMMON) -O1 -g -fsanitize=fuzzer,address,undefined -fno-sanitize-recover=all -fuse-ld=lld -o $@ $(FUZZED) $(LIBRARIES)
+	$(CLANG) $(COMMON) $(SANITIZE) -fsanitize=fuzzer -fuse-ld=lld -o $@ $(FUZZED) $(LIBRARIES)
 
 # One message of each kind; what is found beside them stays in the build folder.
 SEEDS = $(patsubst $(TESTS)/seeds/%.txt,$(BUILD)/seeds/%,$(wildcard $(TESTS)/seeds/*.txt))
@@ -110,7 +107,7 @@ $(BUILD)/seeds/%: $(TESTS)/seeds/%.txt
 	protoc -I $(PROTO) --encode=reeve.api.v1.OpenSessionResponse reeve/api/v1/framework_service.proto <$< >$@
 
 fuzz: $(BUILD)/fuzz $(SEEDS)
-	$< -max_total_time=$(FUZZ_SECONDS) -max_len=4096 -timeout=60 -rss_limit_mb=1024 -artifact_prefix=$(BUILD)/ \
+	$< $(FUZZ_OPTIONS) -rss_limit_mb=1024 -artifact_prefix=$(BUILD)/ \
 	  $(BUILD)/corpus $(BUILD)/seeds
 
 install: all
