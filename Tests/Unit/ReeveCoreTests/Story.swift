@@ -31,7 +31,7 @@ struct Story<Subject: SelfChecking> {
 
   @discardableResult
   mutating func turn(_ now: Now, _ events: [Subject.Event]) -> [Subject.Effect] {
-    effects = []
+    var effects: [Subject.Effect] = []
     for event in events {
       core.handle(event, at: now, into: &effects)
       #expect(core.violations() == [], "after \(event)")
@@ -39,6 +39,7 @@ struct Story<Subject: SelfChecking> {
     core.decide(at: now, into: &effects)
     #expect(core.violations() == [])
     checkRest(at: now)
+    self.effects = effects
     return effects
   }
 
