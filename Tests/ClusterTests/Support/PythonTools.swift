@@ -1,4 +1,4 @@
-import Glibc
+import Foundation
 
 /// A virtual environment that `Scripts/setup` installs.
 enum PythonTools: String {
