@@ -41,7 +41,7 @@ step_member_FILES = $(call step,member rendezvous listener probes)
 step_member_WRAPS = accept4 link_open link_port_choice write_file fork signals_open descendants_warn descendants_signal
 step_runner_FILES = $(call step,runner runner_start environment input)
 step_runner_WRAPS = fork chdir umask mkdtemp mkostemp close_files_except signals_open
-WRAPS = open read recv poll unlink kill setpgid exit _exit
+WRAPS = realloc free open read recv poll unlink kill setpgid exit _exit
 
 FUZZERS = $(basename $(notdir $(wildcard fuzzers/*.c)))
 replay: $(FUZZERS:%=replay-%)
@@ -80,11 +80,11 @@ $(BUILD)/seeds: seeds.py
 replay-%: $(BUILD)/replay/% $(BUILD)/seeds
 	$< $(BUILD)/seeds/$*/*
 
-# The programs free little, because they are short-lived. So each process of libFuzzer takes only some inputs.
+# The programs free few of their strings. So each process of libFuzzer takes only some inputs.
 fuzz-%: $(BUILD)/fuzz/% $(BUILD)/seeds
 	@mkdir -p $(BUILD)/corpus/$*
 	end=$$(($$(date +%s) + $(FUZZ_SECONDS))); while [ $$(date +%s) -lt $$end ]; do \
-	  $< $(FUZZ_OPTIONS) -runs=10000 -detect_leaks=0 -close_fd_mask=3 -verbosity=0 -artifact_prefix=$(BUILD)/$*- \
+	  $< $(FUZZ_OPTIONS) -runs=10000 -detect_leaks=0 -close_fd_mask=3 -verbosity=0 -print_funcs=0 -artifact_prefix=$(BUILD)/$*- \
 	    $(BUILD)/corpus/$* $(BUILD)/seeds/$* || exit; \
 	done
 

@@ -120,6 +120,38 @@ void __wrap__exit(int code) {
   __real__exit(code);
 }
 
+// MARK: Memory
+
+void *__real_realloc(void *memory, size_t size);
+void __real_free(void *memory);
+
+/// The results of `realloc` in this run. They include all large buffers, which the programs keep until their end.
+static struct {
+  void **items;
+  size_t count;
+} buffers;
+
+static void forget_buffer(const void *memory) {
+  for (size_t i = buffers.count; run.is_active && i > 0; i--) {
+    if (buffers.items[i - 1] != memory) continue;
+    buffers.items[i - 1] = buffers.items[--buffers.count];
+    return;
+  }
+}
+
+void *__wrap_realloc(void *memory, size_t size) {
+  forget_buffer(memory);
+  void *result = __real_realloc(memory, size);
+  if (!run.is_active) return result;
+  buffers.items = __real_realloc(buffers.items, (buffers.count + 1) * sizeof *buffers.items);
+  return buffers.items[buffers.count++] = result;
+}
+
+void __wrap_free(void *memory) {
+  forget_buffer(memory);
+  __real_free(memory);
+}
+
 // MARK: Runs
 
 // The linker defines these for the sections of variables.h, unless a section is empty.
@@ -147,6 +179,7 @@ static void run_once(struct span input, size_t piece_bytes) {
   if (setjmp(end_of_run) == 0) fuzz(input.bytes, input.size);
   run.is_active = false;
   lift_guard();
+  while (buffers.count > 0) free(buffers.items[--buffers.count]);
   closefrom(first_free);
 }
 

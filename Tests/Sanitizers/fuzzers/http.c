@@ -1,8 +1,6 @@
 // A response over HTTP, whose body is consumed while it arrives.
 #include "ReeveDriver/http.h"
 
-#include <stdlib.h>
-
 #include "harness.h"
 
 void fuzz(const uint8_t *, size_t size) {
@@ -15,5 +13,4 @@ void fuzz(const uint8_t *, size_t size) {
     use_bytes(stream.body, stream.length + stream.undecoded);
     http_consume(&stream, stream.length / 2);
   }
-  free(stream.body);
 }
