@@ -4,7 +4,7 @@
 node_programs=(reeve-spawn reeve-driver reeve-step reeve-pmix reeve-relay)
 
 default_suites=(style unit parsers simulator cluster chaos etcd api libraries browser manual bubblewrap pools scripts steps)
-optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality frameworks genomics network screens mpi fuzz)
+optional_suites=(docker podman apptainer charliecloud kubernetes slurm s3 aws arm go packages machine quality frameworks genomics network screens mpi fuzz sanitizers)
 
 check_suite() { # NAME
   local name

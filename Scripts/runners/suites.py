@@ -31,7 +31,8 @@ OPTIONAL = {
     "screens": "Firefox and axe-core",
     "mpi": "Open MPI, MPICH and root",
     "network": "nftables, Prometheus and root",
-    "fuzz": "five minutes",
+    "fuzz": "five minutes of CPU time",
+    "sanitizers": "Docker and root",
 }
 
 # Each Swift test belongs to the first lane whose pattern matches its ID.
@@ -54,6 +55,7 @@ SWIFT_PATTERNS = {
     "unit": ".",
 }
 ARM_PATTERN = r"^ReeveNodeTests\..*(exit codes and signals|a failed start reports|five hundred tasks|a known attempt)"
+SANITIZED = "Scripts/runners/sanitized"
 # The kernel may divide the CPUs between sessions first, so the session needs the lowest priority, too.
 WHEN_IDLE = ["setsid", "--wait", "sh", "-c", 'echo 19 >/proc/self/autogroup; exec chrt --idle 0 "$@"', "sh"]
 QUICK_LANES = {"simulator", "unit", "unit-calls", "unit-files", "style", "style-format"}
@@ -104,6 +106,11 @@ def stages(mode):
         options = ["-m", marker, f"--jobs={jobs}", f"--junitxml={report_path(name)}", *more]
         return Lane(name, [".build/integration-tools/bin/pytest", "Tests/Integration", *options], read_junit)
 
+    def sanitized(name, marker):
+        lane = pytest(name, "-m", marker, jobs=2)
+        lane.command.insert(0, SANITIZED)
+        return lane
+
     machine = pytest("machine")
     machine.command = ["sh", "-c", 'Scripts/package && exec "$@"', "sh", *machine.command]
     chaos, long_chaos = [swift("chaos", width=None)], []
@@ -147,6 +154,13 @@ def stages(mode):
         [[pytest("frameworks", jobs=2), swift("frameworks-manual", width=1)]],
         [[pytest("network")]],
         [[shell("fuzz", "make -s -k -j $(nproc) -C Tests/Sanitizers fuzz")]],
+        [
+            [
+                swift("sanitizers-node", SANITIZED, pattern=r"^ReeveNodeTests\."),
+                sanitized("sanitizers-steps", "steps"),
+                sanitized("sanitizers-drivers", "bubblewrap or docker"),
+            ]
+        ],
         [[pytest("mpi", jobs=1)]],
         long_chaos,
         [[pytest("browser", jobs=3), pytest("screens", jobs=2)]],

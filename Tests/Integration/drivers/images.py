@@ -42,7 +42,8 @@ def make_busybox(root):
     shutil.copy(shutil.which("busybox"), root / "usr/bin")
     for name in set(output_of("busybox", "--list").split()) - {"busybox"}:
         (root / "usr/bin" / name).symlink_to("busybox")
-    for program in ["busybox", "reeve"]:
+    # A sanitized driver isn't static.
+    for program in ["busybox", "reeve", "reeve-driver"]:
         copy_libraries(root, shutil.which(program))
     # glibc loads this library when a thread exits.
     copy_into(root, f"/usr/lib/{sysconfig.get_config_var('MULTIARCH')}/libgcc_s.so.1")
