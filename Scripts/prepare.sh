@@ -118,12 +118,13 @@ use_unoptimised_build() {
 # build PRODUCT...: builds products of Reeve or of a dependency in release mode. All scripts use the same options, so they
 # share their build results. Only products are built, because a full build would compile protoc from source.
 build() {
-  local product
+  local product checks
   for product; do
-    # A check that a plain build does not make: imports of targets that are not declared as dependencies.
+    # This check finds imports of targets that aren't declared as dependencies. It is slow, and scans all targets in each call.
+    checks=()
+    [ "$product" != reevePackageTests ] || checks=(--explicit-target-dependency-import-check error)
     # With random hashing, SwiftPM passes the traits of swift-protobuf in any order, and then compiles it again.
-    SWIFT_DETERMINISTIC_HASHING=1 swift build -c release --explicit-target-dependency-import-check error \
-      "${build_options[@]}" --product "$product" || return
+    SWIFT_DETERMINISTIC_HASHING=1 swift build -c release "${checks[@]}" "${build_options[@]}" --product "$product" || return
   done
 }
 
@@ -134,7 +135,7 @@ sources_checksum() {
     xargs -0 stat -c '%n %s %y' 2>/dev/null | cksum
 }
 
-# Builds products of Reeve, and shows only the progress. Skips a program if no source file has changed since its last build.
+# Builds products, and shows only the progress. Skips a program if no source file has changed since its last build.
 build_programs() { # PRODUCT...
   local product log=$build_directory/build.log stamp checksum start=$SECONDS
   mkdir -p "$build_directory"
