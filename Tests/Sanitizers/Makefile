@@ -102,7 +102,8 @@ $(INTO)/reeve-relay: $(call objects,ReeveRelay)
 $(INTO)/reeve-spawn: $(call objects,ReeveSpawn)
 $(INTO)/reeve-step: $(call objects,ReeveStep)
 $(PROGRAMS): reports.c
-	$(LINK) -DREPORTS='"$(INTO)/reports"' -o $@ $^ $(LIBRARIES)
+	$(LINK) -DREPORTS='"$(INTO)/reports"' -DSYMBOLIZER='"$(shell $(CLANG) -print-prog-name=llvm-symbolizer)"' \
+	  -o $@ $^ $(LIBRARIES)
 
 programs: $(PROGRAMS)
 

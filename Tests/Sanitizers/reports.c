@@ -8,7 +8,8 @@
 ///
 /// The sanitizer calls this function before it is ready.
 __attribute__((no_sanitize("address"))) const char *__asan_default_options(void) {
-  return access(REPORTS, W_OK) == 0 ? OPTIONS ":log_exe_name=1:log_path=" REPORTS "/report" : OPTIONS;
+  if (access(REPORTS, W_OK) != 0) return OPTIONS;
+  return OPTIONS ":log_exe_name=1:log_path=" REPORTS "/report:external_symbolizer_path=" SYMBOLIZER;
 }
 
 const char *__ubsan_default_options(void) { return "print_stacktrace=1"; }

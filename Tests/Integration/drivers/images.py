@@ -42,8 +42,8 @@ def make_busybox(root):
     shutil.copy(shutil.which("busybox"), root / "usr/bin")
     for name in set(output_of("busybox", "--list").split()) - {"busybox"}:
         (root / "usr/bin" / name).symlink_to("busybox")
-    # A sanitized driver isn't static.
-    for program in ["busybox", "reeve", "reeve-driver"]:
+    # Sanitized builds of the programs in C aren't static.
+    for program in ["busybox", "reeve", "reeve-driver", "reeve-step"]:
         copy_libraries(root, shutil.which(program))
     # glibc loads this library when a thread exits.
     copy_into(root, f"/usr/lib/{sysconfig.get_config_var('MULTIARCH')}/libgcc_s.so.1")
