@@ -22,7 +22,7 @@ struct mapped_file {
 
 /// The file is mapped, because a SIF file has gigabytes.
 static const char *parse_file(unprivileged_parser *parse, const char *path) {
-  int file = open(path, O_RDONLY | O_CLOEXEC);
+  int file = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
   if (file < 0) return "";
   struct stat status;
   struct mapped_file mapped = {.size = fstat(file, &status) == 0 ? (size_t)status.st_size : 0};

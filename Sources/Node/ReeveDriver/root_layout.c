@@ -66,7 +66,7 @@ static char *resolve(struct planner *planner, const char *target) {
     is_in_image &= !is_mount_point(planner, next);
     char *link = is_in_image ? link_text(formatted("%s%s", planner->image, next)) : NULL;
     if (link != NULL) {
-      if (++links > LINKS_MAX) fail(REASON_START, "the image has a loop of links at %s: use another target", target);
+      if (++links > LINKS_MAX) fail(REASON_START, "the image has a loop of links at %s: repair the image", target);
       if (*link == '/') *path = 0;
       rest = formatted("%s/%s", link, rest == NULL ? "" : rest);
       continue;

@@ -15,6 +15,8 @@
 #include "failure.h"
 
 #define CHUNK_BYTES 4096
+// An image controls some of the files that the driver reads into its memory. The accounts of a large site need a few MiB.
+#define TEXT_MEBIBYTES_MAX 16
 
 char *tool_find(const char *name) {
   const char *search = getenv("PATH");
@@ -76,9 +78,14 @@ struct tool_result tool_run(char *const *command, bool shows_progress) {
 }
 
 char *file_text(const char *path) {
-  int file = open(path, O_RDONLY | O_CLOEXEC);
+  int file = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
   if (file < 0) return NULL;
-  char *text = read_to_end(file, NULL);
+  struct stat status;
+  bool is_regular = fstat(file, &status) == 0 && S_ISREG(status.st_mode);
+  if (is_regular && status.st_size > TEXT_MEBIBYTES_MAX << 20) {
+    fail(REASON_START, "%s has more than %d MiB: make it smaller", path, TEXT_MEBIBYTES_MAX);
+  }
+  char *text = is_regular ? read_to_end(file, NULL) : NULL;
   close(file);
   return text;
 }

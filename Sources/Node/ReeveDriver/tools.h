@@ -29,7 +29,7 @@ struct tool_result tool_run(char *const *command, bool shows_progress);
 /// Reads a descriptor to its end, and adds a NUL. `size` may be NULL.
 char *read_to_end(int file, size_t *size);
 
-/// The content of a file. NULL: it can't be opened.
+/// The content of a small file. Fails if it is huge. NULL: it can't be opened, or isn't a regular file.
 char *file_text(const char *path);
 
 /// The last line that isn't empty, without codes for colours.

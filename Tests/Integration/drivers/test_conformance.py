@@ -397,6 +397,17 @@ class TestOrdinaryImages(TaskTest):
         self.expect_output(f"{USER}\n{USER}\n0\n1\n", "bare")
         self.expect_output(f"{HOME}\n", "at-home")
 
+    @only_with("bubblewrap")
+    def test_account_files_that_never_end(self):
+        pipe, huge = images.make_busybox(BASE / "pipe"), images.make_busybox(BASE / "huge")
+        (pipe / "etc/passwd").unlink()
+        os.mkfifo(pipe / "etc/passwd")
+        os.truncate(huge / "etc/group", 100 * MIB)
+        self.submit("whoami", using=str(pipe))
+        self.submit("true", using=str(huge), job="huge")
+        assert "/etc/group has more than 16 MiB" in self.expect("huge", state="failed")["message"]
+        self.expect_output(f"{USER}\n")
+
     def test_usage(self):
         # The sandbox's /run is in memory.
         disk = Path(os.environ["TMPDIR"], "disk")
