@@ -2,14 +2,14 @@ import Foundation
 import Testing
 
 extension ClusterTests.ParallelTests {
-  @Suite("OpenAPI description", .timeLimit(.minutes(5))) struct DescriptionTests {
+  @Suite("OpenAPI description", .timeLimit(.minutes(25))) struct DescriptionTests {
     /// Submits the jobs of `existing_jobs.py`. Then it drains the nodes, so that no random command runs.
     private func submitJobs(to cluster: TemporaryCluster) async throws {
       let ended = try await cluster.shell(
         """
         submit() { echo "tasks: [{id: task, command: '$2'}]" > job.yaml; reeve submit --id $1 -f job.yaml $3; }
         cd '\(cluster.directory)'
-        submit running 'sleep 600'
+        submit running 'sleep 3600'
         submit completed 'echo hello' --wait
         submit failed 'exit 3' --wait
         until reeve show running/task | grep -q '^state.*running'; do sleep 0.1; done
@@ -36,7 +36,8 @@ extension ClusterTests.ParallelTests {
             --exclude-path /v1/topics:watch --exclude-checks positive_data_acceptance,negative_data_rejection \\
             --suppress-health-check all --warnings off --continue-on-failure
           """,
-          within: .seconds(240)
+          // Schemathesis computes for minutes, and shares the CPUs with all other tests.
+          within: .seconds(1_200)
         )
         #expect(ended.status == 0, "\(ended.stdout.suffix(8_000))\(ended.stderr.suffix(1_000))")
         let succeeded = cluster.text("succeeded").split(separator: "\n")
