@@ -1,6 +1,7 @@
 """Reads the reports of Swift Testing and pytest."""
 
 import json
+import re
 from dataclasses import dataclass
 from xml.etree import ElementTree
 
@@ -14,12 +15,17 @@ class Result:
     """`passed`, `failed` or `skipped`."""
     reason: str = ""
     seconds: float = 0
-    """The time from the start of the test to its end."""
+    """The time for which the test ran. 0: unknown."""
+    start: float = 0
+    """The beginning of that time on the monotonic clock, only for Swift."""
 
 
-def read_swift_events(path):
-    """Returns a result for each test function. A test that has started and not ended has failed."""
-    functions, results, starts = {}, {}, {}
+def read_swift_events(path, is_queued):
+    """Returns a result for each test function. A test that has started and not ended has failed.
+
+    With `is_queued`, tests wait for each other after their start. Only those with an `ElapsedTimeTrait` then have a time.
+    """
+    functions, results, unfinished = {}, {}, set()
     # A crash can cut the last line.
     for line in path.read_bytes().split(b"\n")[:-1]:
         event = json.loads(line)["payload"]
@@ -32,9 +38,11 @@ def read_swift_events(path):
         result = results.setdefault(test, Result(group, functions[test], "passed"))
         message = (event["messages"] or [{}])[0]
         if kind == "testStarted":
-            starts[test] = event["instant"]["absolute"]
-        elif kind == "testEnded" and test in starts:
-            result.seconds = event["instant"]["absolute"] - starts.pop(test)
+            unfinished.add(test)
+            result.start = event["instant"]["absolute"]
+        elif kind == "testEnded" and test in unfinished:
+            unfinished.remove(test)
+            result.seconds = 0 if is_queued else event["instant"]["absolute"] - result.start
         if result.outcome == "failed":
             continue
         if kind == "issueRecorded" and event["issue"]["isFailure"]:
@@ -43,8 +51,12 @@ def read_swift_events(path):
             result.outcome, result.reason = "skipped", message["text"].rpartition(': "')[2].removesuffix('"')
         elif kind == "testCaseCancelled":
             result.outcome, result.reason = "skipped", "some of its cases can't run here"
-    for test in starts:
+    for test in unfinished:
         results[test].outcome, results[test].reason = "failed", "the test didn't end"
+    log = path.with_suffix(".log").read_text(errors="replace") if is_queued else ""
+    for seconds, test in re.findall(r"^elapsed: (\S+) (.*)", log, re.MULTILINE):
+        if test in results:
+            results[test].seconds += float(seconds)
     return list(results.values())
 
 

@@ -1,5 +1,6 @@
 """The lanes of each suite, and their order. A lane is one process that runs tests."""
 
+import functools
 import os
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -91,7 +92,7 @@ def swift(name, *prefix, pattern=None, width=4):
         for earlier in list(SWIFT_PATTERNS.values())[: list(SWIFT_PATTERNS).index(name)]:
             command += ["--skip", earlier]
     variables = [f"SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH={width}"] if width else []
-    return Lane(name, variables + command, read_swift_events)
+    return Lane(name, variables + command, functools.partial(read_swift_events, is_queued=(width or 1) > 1))
 
 
 def shell(name, script):
@@ -121,7 +122,9 @@ def stages(mode):
             long_chaos.append([swift(f"chaos-{store}", f"REEVE_CHAOS_STORE={store}", pattern=SWIFT_PATTERNS["chaos"], width=None)])
     return [
         [
-            [swift(name) for name in ("style", "style-commands", "unit", "unit-files", "unit-calls", "etcd")],
+            # Tests that only compute gain nothing from running at once.
+            [swift(name, width=1) for name in ("style", "style-commands", "unit")]
+            + [swift(name) for name in ("unit-files", "unit-calls", "etcd")],
             [
                 shell("style-format", "swift format lint --strict -r Package.swift Sources Tests"),
                 shell("style-warnings", "Scripts/runners/check-warnings"),
@@ -188,7 +191,7 @@ def select_lanes(mode, pattern, suites):
     if pattern:
         return [swift("filter", pattern=pattern)]
     # The simulator only computes. It belongs to no stage, and gets the CPU time that the other tests leave.
-    lanes = [swift("simulator", *WHEN_IDLE, width=None)]
+    lanes = [swift("simulator", *WHEN_IDLE, width=1)]
     for stage, tracks in enumerate(stages(mode)):
         for track, members in enumerate(tracks):
             for lane in members:

@@ -1,10 +1,13 @@
 """Runs the lanes of `Scripts/test`, and prints the summary."""
 
+import bisect
 import collections
+import contextlib
 import os
 import shutil
 import subprocess
 import sys
+import threading
 import time
 
 import suites
@@ -42,6 +45,23 @@ def tally(results):
     return ", ".join(f"{counts[outcome]} {outcome}" for outcome in ("passed", "failed", "skipped"))
 
 
+class CPUClock:
+    """Samples the CPU time of a process until its end."""
+
+    def __init__(self, pid):
+        self.samples = [(time.monotonic(), 0)]
+        threading.Thread(target=self.sample, args=[pid], daemon=True).start()
+
+    def sample(self, pid):
+        with contextlib.suppress(OSError), open(f"/proc/{pid}/stat", "rb", buffering=0) as file:
+            while ticks := os.pread(file.fileno(), 4096, 0).rpartition(b")")[2].split()[11:13]:
+                self.samples.append((time.monotonic(), sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")))
+                time.sleep(0.5)
+
+    def seconds_until(self, moment):
+        return self.samples[max(0, bisect.bisect(self.samples, (moment,)) - 1)][1]
+
+
 class Process:
     """A running lane."""
 
@@ -49,18 +69,23 @@ class Process:
         self.lane, self.start, self.log = lane, time.monotonic(), suites.LOGS / f"{lane.name}.log"
         with open(self.log, "w") as log:
             self.child = subprocess.Popen(["env", *lane.command], stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+        # The simulator mostly waits for idle CPUs, so only its CPU time has a meaning.
+        self.cpu_clock = CPUClock(self.child.pid) if lane.name == "simulator" else None
 
     def read_results(self, status):
         """A lane also fails if it ran no test, or if its exit code contradicts its report."""
         lane, report = self.lane, suites.report_path(self.lane.name)
         results = lane.reader(report) if report.exists() else []
+        for result in results if self.cpu_clock else []:
+            until = self.cpu_clock.seconds_until
+            result.seconds = until(result.start + result.seconds) - until(result.start)
         if not lane.reader and status == 0:
             results = [Result(lane.suite, lane.name, "passed", seconds=time.monotonic() - self.start)]
         if (status != 0 or not results) and not any(result.outcome == "failed" for result in results):
             reason = f"exit code {status}" if results or not lane.reader else "no test ran"
             results.append(Result(lane.suite, lane.name, "failed", reason))
         if any(result.outcome == "failed" for result in results):
-            lines = [line for line in self.log.read_text(errors="replace").splitlines() if not line.startswith(("◇", "✔"))]
+            lines = [line for line in self.log.read_text(errors="replace").splitlines() if not line.startswith(("◇", "✔", "elapsed: "))]
             print(f"--- {self.log}", *lines[-200:], "---", sep="\n")
         return results
 
@@ -87,7 +112,7 @@ def run_lanes(lanes):
 
 
 def print_expensive_tests(results):
-    print("\nThe most expensive tests:")
+    print("\nThe most expensive tests (elapsed time, or CPU time for the simulator):")
     for result in sorted(results, key=lambda result: -result.seconds)[:EXPENSIVE_TESTS_SHOWN]:
         print(f"{minutes(result.seconds):>5}  {result.group}, {result.name!r}")
 

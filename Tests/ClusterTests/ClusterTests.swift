@@ -7,7 +7,7 @@ import Testing
   ///
   /// The simulator and the chaos tests run beside them, so they must pass on a busy machine. Tests that
   /// fill the machine themselves belong directly to `ClusterTests`.
-  @Suite("Parallel") struct ParallelTests {}
+  @Suite("Parallel", ElapsedTimeTrait()) struct ParallelTests {}
 }
 
 /// Only `Scripts/test` limits the number of parallel tests, and only for `ParallelTests`.
