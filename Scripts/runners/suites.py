@@ -138,7 +138,7 @@ def stages(mode):
         ],
         [
             [swift("cluster")],
-            [*chaos, pytest("etcd-cluster", jobs=1), pytest("steps", jobs=2)],
+            [*chaos, pytest("etcd-cluster", jobs=1), pytest("steps", jobs=2), pytest("hostile", "-rA", jobs=1)],
             [
                 swift("manual", width=2),
                 pytest("api", jobs=2),

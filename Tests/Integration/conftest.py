@@ -26,7 +26,7 @@ from frameworks.racks import ADAPTER_TOOLS, FRAMEWORK_TOOLS, Racks
 from storage import weed
 
 SUITES = "api bubblewrap pools scripts docker podman apptainer charliecloud kubernetes slurm s3 aws go machine quality".split()
-SUITES += ["browser", "screens", "etcd", "libraries", "frameworks", "genomics", "network", "steps", "mpi"]
+SUITES += ["browser", "screens", "etcd", "libraries", "frameworks", "genomics", "network", "steps", "mpi", "hostile"]
 # This includes the fixtures of a test. A failing wait ends earlier, with a better message.
 TEST_SECONDS_MAX = 600
 
