@@ -118,7 +118,7 @@ SUPERVISOR = {
     ],
     "spawn_processes": [
         b"2 (a) b) S 1 2 2 0 -1 0 0 0 0 0 5 6 7 8 20 0 1 0 100 4096 3 0\n",
-        b"6,1,2,-;oom-kill:,task_memcg=/reeve-1-2/17/own,task=a,pid=1,pid=47,uid=0: Killed process 47 (a) oom_score_adj:997\n",
+        b"6,1,2,-;oom-kill:,task_memcg=/reeve-1-2/user-0/17/own,task=a,pid=1,pid=47,uid=0: Killed process 47 (a) oom_score_adj:997\n",
     ],
 }
 

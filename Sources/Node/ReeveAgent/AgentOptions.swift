@@ -43,19 +43,6 @@ package struct AgentMembership: Sendable {
 
 extension AgentMembership {
   var credentials: Credentials { Credentials(certificate) }
-
-  /// Adds the attribute `unlimited` if the node can't enforce some limits. Users see it, and constraints can
-  /// exclude the node.
-  func attributes(lacking missingLimits: [String]) -> [TaskTemplate.Variable] {
-    guard !missingLimits.isEmpty, !attributes.contains(where: { $0.name == "unlimited" }) else {
-      return attributes
-    }
-    let unlimitedAttribute = TaskTemplate.Variable(
-      name: "unlimited",
-      value: missingLimits.joined(separator: "-")
-    )
-    return (attributes + [unlimitedAttribute]).sorted { $0.name < $1.name }
-  }
 }
 
 /// The addresses of this process.
@@ -84,6 +71,8 @@ package struct AgentOptions: Sendable {
   package var supervisor: String
   package var health: HealthOptions
   package var limits: TaskLimits
+  /// The maximum number of processes and threads in all tasks of one account.
+  package var userProcesses = defaultUserProcesses()
   package var rights: TaskRights
   package var drivers: DriverOptions
   /// The number of bytes to keep of each output stream of a task. 0: all.

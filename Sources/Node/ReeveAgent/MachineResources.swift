@@ -11,6 +11,15 @@ package func discoverMachine(data: String) throws -> Resources {
   )
 }
 
+/// The default for the processes of one user on a node: a quarter of those that the kernel allows.
+///
+/// If several nodes share the machine, a user gets at most half on all of them together.
+package func defaultUserProcesses(nodes: Int = 1) -> Int {
+  // Ordinary programs with many threads fail with fewer.
+  let least = 1_024
+  return max(least, Machine.processesMax() / max(4, 2 * nodes))
+}
+
 /// The bytes that are free now on the disk of a data directory.
 package func freeDisk(data: String) throws -> Int64 {
   Int64(clamping: try NodeDirectory(data).room().available)

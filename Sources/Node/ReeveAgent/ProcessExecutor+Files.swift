@@ -90,7 +90,8 @@ extension ProcessExecutor {
     guard limits.cpuMillis > 0 else { return try body(archive) }
     var limits = limits
     if limits.memory > 0 { limits.memory = max(limits.memory, Self.archiveMemoryMin) }
-    return try supervisor.withGroup(limits) { groups in
+    limits.userProcesses = UInt64(options.userProcesses)
+    return try supervisor.withGroup(of: account, limits) { groups in
       archive.groups = groups
       return try body(archive)
     }

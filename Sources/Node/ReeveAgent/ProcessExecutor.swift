@@ -295,6 +295,7 @@ final class ProcessExecutor: Executor {
       timeLimit: template.timeLimit.map { Self.supervisorLimit($0, checkpoint: template.checkpoint) }
     )
     request.grace = .microseconds(template.grace.microseconds)
+    request.limits.userProcesses = UInt64(options.userProcesses)
     request.limits.processors = tag.processors
     request.rights = ProcessRights(account: account, hasOwnTmp: options.rights.hasOwnTmp)
     // The task must see the paths that it was given.

@@ -91,6 +91,7 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
 private struct OpenedNode {
   let life: (incarnation: UInt64, start: UInt32)
   let recovered: Recovered
+  let attributes: [TaskTemplate.Variable]
   let fence: FencingRecord
   let sandboxes: Sandboxes
   let shared: SharedData
@@ -111,11 +112,8 @@ private struct OpenedNode {
   ) throws {
     let accounts = options.rights.accounts(in: options.data)
     let archive = try AttemptArchive(directory: options.data) { WallTime(Date()) }
-    recovered = Recovered(
-      supervisorState,
-      archive,
-      missingLimits: options.missingLimits(supervisorState, log)
-    )
+    recovered = Recovered(supervisorState, archive)
+    attributes = try options.attributes(with: supervisorState.controls, log: log)
     let store = try DataStore(directory: options.data)
     shared = try SharedData(options.shares, store: store)
     fence = try FencingRecord(directory: options.data)
@@ -227,21 +225,6 @@ extension AgentOptions {
     NodeSessionClient(runtime: runtime, log: log, followsRoute: reach.followsRoute, onWelcome: onReady)
   }
 
-  /// The resources that the node can't limit. If there are any, it logs a warning.
-  fileprivate func missingLimits(_ supervisorState: SupervisorState, _ log: Logger) -> [String] {
-    let missingLimits = limits == .none ? [] : supervisorState.controls.missingLimits
-    if !missingLimits.isEmpty {
-      log.warning(
-        "task limits not enforced",
-        metadata: [
-          "limits": "\(missingLimits.joined(separator: ", "))",
-          "reason": "\(SupervisorLog.limitsProblem(in: data) ?? "see spawn.log")",
-        ]
-      )
-    }
-    return missingLimits
-  }
-
   /// Creates the agent's core with the state that an earlier agent has left.
   fileprivate func makeCore(at ownAddress: Address, of node: OpenedNode, _ now: Now) -> AgentCore {
     var settings = AgentSettings(
@@ -259,7 +242,7 @@ extension AgentOptions {
       incarnation: node.life.incarnation,
       start: node.life.start,
       total: membership.resources,
-      attributes: membership.attributes(lacking: node.recovered.missingLimits),
+      attributes: node.attributes,
       units: membership.units,
       obeyed: node.fence.obeyed,
       running: node.recovered.running,
@@ -302,11 +285,8 @@ private struct Recovered {
   var running: [RecoveredAttempt] = []
   var slots: [AttemptID: Slot] = [:]
   var tags: [AttemptID: AttemptMetadata] = [:]
-  /// The resources that this node can't limit.
-  let missingLimits: [String]
 
-  init(_ state: SupervisorState, _ archive: AttemptArchive, missingLimits: [String]) {
-    self.missingLimits = missingLimits
+  init(_ state: SupervisorState, _ archive: AttemptArchive) {
     for process in state.running {
       let attempt = AttemptID(process.attempt)
       guard var tag = AttemptMetadata(bytes: process.tag) else { continue }

@@ -63,6 +63,9 @@ extension TaskEnd {
       case .slot: "The sandbox couldn't be created: \(failure.message)."
       case .directory: failure.explainDirectory(tag.directory)
       case .program: "The program couldn't be started: \(failure.message)."
+      case .fork where failure.errno == EUSERS:
+        "The task's user has too many processes on the node. Stop other tasks, or ask an operator to raise "
+          + "--user-processes of the agent."
       case .fork: "The node couldn't create a process: \(failure.message)."
       case .output:
         "The output couldn't be written to \(tag.outputFiles.description): \(failure.message)."

@@ -38,11 +38,3 @@ package enum TaskLimits: String, Sendable, CaseIterable {
     )
   }
 }
-
-extension HostControls {
-  /// The names of the resources that this host can't limit.
-  var missingLimits: [String] {
-    [(HostControls.memory, "memory"), (.cpu, "cores"), (.processes, "processes")].filter { !contains($0.0) }
-      .map(\.1)
-  }
-}

@@ -82,11 +82,12 @@ static struct membership parse_membership(char *line) {
   };
 }
 
-/// The supervisor names the group of an attempt `reeve-DEVICE-INODE/NUMBER`.
+/// The supervisor names the group of an attempt `reeve-DEVICE-INODE/user-UID/NUMBER`.
 static bool is_attempt_group(const char *directory) {
   struct words parts = words_split(directory, "/");
   const char *name = parts.items[parts.count - 1];
-  return has_prefix(parts.items[parts.count - 2], "reeve-") && strspn(name, "0123456789") == strlen(name);
+  return has_prefix(parts.items[parts.count - 3], "reeve-") && has_prefix(parts.items[parts.count - 2], "user-")
+         && strspn(name, "0123456789") == strlen(name);
 }
 
 static void copy_processors(pid_t pid) {

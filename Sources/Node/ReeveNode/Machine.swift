@@ -43,6 +43,15 @@ package struct Machine: Equatable, Sendable {
     return UInt64(fileSystemStatus.f_blocks) * UInt64(fileSystemStatus.f_frsize)
   }
 
+  /// The number of processes and threads that the kernel allows.
+  package static func processesMax(root: String = "") -> Int {
+    let limits = ["pid_max", "threads-max"].compactMap {
+      Int(trimmed(Files.text("\(root)/proc/sys/kernel/\($0)") ?? ""))
+    }
+    // The kernel's own default.
+    return limits.min() ?? 32_768
+  }
+
   /// Counts the CPUs that this process may use.
   private static func allowedCPUs(_ root: String) -> Int {
     let usable = processors(of: "self", root: root)

@@ -168,13 +168,16 @@ package final class Supervisor: Sendable {
   ///
   /// The list is empty if the node has no control groups, or if the supervisor has exited. Never call this on
   /// the thread that receives the events.
-  package func withGroup<Value>(_ limits: ProcessLimits, _ body: ([String]) throws -> Value) rethrows -> Value
-  {
+  package func withGroup<Value>(
+    of account: Account?,
+    _ limits: ProcessLimits,
+    _ body: ([String]) throws -> Value
+  ) rethrows -> Value {
     let (ticket, directories) = connection.loans.borrow { ticket in
       var writer = SupervisorFrameWriter()
       writer.frame(.borrow) { frame in
         frame.put(ticket)
-        frame.put(limits.keyed)
+        frame.put(limits.keyed + [(.user, UInt64(account?.user ?? 0))])
       }
       connection.send(writer.bytes)
     }
@@ -249,7 +252,7 @@ extension ProcessLimits {
   fileprivate var keyed: [(key: LimitKey, value: UInt64)] {
     [
       (.memory, memory), (.cpu, cpuMillis), (.cpuLimit, cpuLimitMillis), (.processes, processes),
-      (.output, output),
+      (.userProcesses, userProcesses), (.output, output),
     ] + processors.map { (.pin, UInt64($0) + 1) }
   }
 }

@@ -16,6 +16,7 @@ enum LimitKey: UInt8 {
   case ownSharedMemory
   case pin = 40
   case umask
+  case userProcesses = 50
 }
 
 let supervisorProtocolVersion: UInt32 = 2

@@ -66,6 +66,8 @@ package struct ProcessLimits: Equatable, Sendable {
   package var cpuLimitMillis: UInt64
   /// Maximum number of processes and threads.
   package var processes: UInt64
+  /// The same maximum for all programs of the user together.
+  package var userProcesses: UInt64 = 0
   /// Bytes to keep of each output stream, half of them from its end.
   package var output: UInt64
   /// The numbers of the processors on which it may run. Empty: all, or no change.

@@ -74,6 +74,7 @@ static void add_group(struct account *account, uint64_t value) {
 
 /// Reads the list of limits. Unknown keys are skipped, because they come from another version.
 static void take_limits(struct reader *r, struct command *command) {
+  command->limits.user = geteuid();
   for (uint32_t count = take_u32(r); count > 0 && !r->bad; count--) {
     uint8_t key = take_u8(r);
     uint64_t value = take_u64(r);
@@ -82,8 +83,9 @@ static void take_limits(struct reader *r, struct command *command) {
       case LIMIT_CPU: command->limits.cpu = value; break;
       case LIMIT_CPU_MOST: command->limits.cpu_most = value; break;
       case LIMIT_PROCESSES: command->limits.processes = value; break;
+      case LIMIT_USER_PROCESSES: command->limits.user_processes = value; break;
       case LIMIT_OUTPUT: command->output = value; break;
-      case LIMIT_USER: command->account.user = (uint32_t)value; break;
+      case LIMIT_USER: command->account.user = command->limits.user = (uint32_t)value; break;
       case LIMIT_GROUP: add_group(&command->account, value); break;
       case LIMIT_KEEP_RIGHTS: command->account.is_for_files = value != 0; break;
       case LIMIT_OWN_TMP: command->own_tmp = value != 0; break;

@@ -10,22 +10,21 @@
 #include <unistd.h>
 
 #include "buffer.h"
-#include "hierarchies.h"
+#include "group_limits.h"
 #include "members.h"
 #include "oom_alarms.h"
+#include "user_groups.h"
 
-// The lowest memory limit. The child joins its group while it still shares the supervisor's memory.
-// The kernel charges the program's arguments to that group. Without room for them, it could kill the supervisor too.
-#define MEMORY_MIN (8u << 20)
-// The lowest CPU share, in thousandths of a core, so that a task that requests no core still makes progress.
-#define CPU_MIN 100
 #define SPARE_MAX 128
 // The most file cache that a reused group may keep, because the next task's limit would have to evict it first.
 #define LEFT_MAX (16u << 20)
 
 struct group {
   struct group *next;  // next in `spare`, `busy` (not removable yet) or `adopted`
-  char name[24];
+  struct user_group *parent;
+  uint64_t number;
+  char name[GROUP_NAME_MAX];
+  uint64_t counted_cpu;  // its part of the parent's weight. 0: it has no task
   struct limits limits;
   bool is_closed;      // no new process may start in it
   bool is_adopted;     // an earlier supervisor created it, and may have closed it
@@ -43,57 +42,14 @@ static int spare_count;
 const char *group_name(const struct group *group) { return group->name; }
 struct group_files *group_files_of(struct group *group) { return &group->files; }
 bool group_limits_memory(const struct group *group) { return group->limits.memory > 0; }
+bool group_has_room(const struct group *group) { return !user_group_is_full(group->parent); }
 
 // MARK: Limits
 
-static bool set_memory(const struct hierarchy *of, const char *group, uint64_t limit) {
-  if (limit > 0 && limit < MEMORY_MIN) limit = MEMORY_MIN;
-  char text[24];
-  snprintf(text, sizeof text, "%llu", (unsigned long long)limit);
-  if (of->is_unified) {
-    // Forbid swap where the kernel accounts for it, so that a task can't bypass the limit.
-    hierarchy_write(of, group, "memory.swap.max", limit > 0 ? "0" : "max");
-    return hierarchy_write(of, group, "memory.max", limit > 0 ? text : "max");
-  }
-  const char *value = limit > 0 ? text : "-1";
-  // The limit that includes swap must never be the lower one. So it is written first for a raise, and last for a cut.
-  hierarchy_write(of, group, "memory.memsw.limit_in_bytes", value);
-  bool done = hierarchy_write(of, group, "memory.limit_in_bytes", value);
-  int error = errno;
-  hierarchy_write(of, group, "memory.memsw.limit_in_bytes", value);
-  errno = error;
-  return done;
-}
-
-static bool set_cpu(const struct hierarchy *of, const char *group, uint64_t millis) {
-  if (millis < CPU_MIN) millis = CPU_MIN;
-  if (!of->is_unified) return hierarchy_write_number(of, group, "cpu.shares", millis * 1024 / 1000);
-  uint64_t weight = millis / 10 < 10000 ? millis / 10 : 10000;
-  // Disks get the same weight, if the kernel supports that.
-  hierarchy_write_number(of, group, "io.weight", weight);
-  return hierarchy_write_number(of, group, "cpu.weight", weight);
-}
-
-/// Sets the hard CPU cap as a quota per period of 100 ms.
-static bool set_cpu_most(const struct hierarchy *of, const char *group, uint64_t millis) {
-  if (of->is_unified && millis == 0) return hierarchy_write(of, group, "cpu.max", "max");
-  if (millis == 0) return hierarchy_write(of, group, "cpu.cfs_quota_us", "-1");
-  uint64_t quota = (millis > 10 ? millis : 10) * 100;
-  return hierarchy_write_number(of, group, of->is_unified ? "cpu.max" : "cpu.cfs_quota_us", quota);
-}
-
-static bool set_processes(const struct hierarchy *of, const char *group, uint64_t most) {
-  return most == 0 ? hierarchy_write(of, group, "pids.max", "max") : hierarchy_write_number(of, group, "pids.max", most);
-}
-
-/// Writes one limit, and records it in `*known` only if the kernel has accepted it.
-static bool set_limit(
-    const struct group *group, enum control control, bool set(const struct hierarchy *, const char *, uint64_t),
-    uint64_t *known, uint64_t wanted) {
-  const struct hierarchy *hierarchy = hierarchy_of(control);
-  if (hierarchy != NULL && wanted != *known && !set(hierarchy, group->name, wanted)) return false;
-  *known = wanted;
-  return true;
+/// Sets the group's part of its user's weight.
+static void count_cpu(struct group *group, uint64_t millis) {
+  user_group_change_cpu(group->parent, group->counted_cpu, millis);
+  group->counted_cpu = millis;
 }
 
 /// Writes the limits that have changed.
@@ -102,10 +58,11 @@ static bool set_limits(struct group *group, const struct limits *new) {
   // A closed group has a process limit of 0, which `struct limits` can't express. Force the write.
   if (group->is_closed) known->processes = UINT64_MAX;
   group->is_closed = false;
-  bool done = set_limit(group, CONTROL_MEMORY, set_memory, &known->memory, new->memory);
-  done &= set_limit(group, CONTROL_CPU, set_cpu, &known->cpu, new->cpu);
-  done &= set_limit(group, CONTROL_CPU, set_cpu_most, &known->cpu_most, new->cpu_most);
-  done &= set_limit(group, CONTROL_PROCESSES, set_processes, &known->processes, new->processes);
+  count_cpu(group, new->cpu);
+  bool done = limit_memory(group->name, &known->memory, new->memory);
+  done &= limit_cpu_weight(group->name, &known->cpu, new->cpu);
+  done &= limit_cpu_time(group->name, &known->cpu_most, new->cpu_most);
+  done &= limit_processes(group->name, &known->processes, new->processes);
   return done;
 }
 
@@ -200,28 +157,33 @@ static void remove_busy(void) {
     *link = group->next;
     group_files_close(&group->files);
     oom_alarm_close(&group->alarm);
+    user_group_release(group->parent);
     free(group);
   }
 }
 
 void group_discard(struct group *group) {
   int error = errno;
+  count_cpu(group, 0);
   group->next = busy;
   busy = group;
   remove_busy();
   errno = error;
 }
 
-static struct group *new_group(uint64_t number) {
+static struct group *new_group(uint32_t user, uint64_t number) {
+  struct user_group *parent = user_group_retain(user);
+  if (parent == NULL) return NULL;
   struct group *group = must_allocate(sizeof *group);
-  group->alarm.file = -1;
-  snprintf(group->name, sizeof group->name, "%llu", (unsigned long long)number);
+  *group = (struct group){.parent = parent, .number = number, .limits.user = user, .alarm.file = -1};
+  snprintf(group->name, sizeof group->name, "%s/%llu", user_group_name(parent), (unsigned long long)number);
   group_files_prepare(&group->files, group->name);
   return group;
 }
 
-static struct group *make_next(void) {
-  struct group *group = new_group(++made);
+static struct group *make_next(uint32_t user) {
+  struct group *group = new_group(user, ++made);
+  if (group == NULL) return NULL;
   for (int i = 0; i < hierarchy_count; i++) {
     if (mkdirat(hierarchies[i].place, group->name, 0755) == 0) continue;
     group_discard(group);
@@ -230,33 +192,48 @@ static struct group *make_next(void) {
   return group;
 }
 
-static struct group *make(void) {
+static struct group *make(uint32_t user) {
   struct group *group;
   // Skip existing names, because an earlier supervisor may have left a group that could not be removed.
-  do group = make_next();
+  do group = make_next(user);
   while (group == NULL && errno == EEXIST);
   return group;
 }
 
-static struct group *take_spare(void) {
-  struct group *group = spare;
-  if (group == NULL) return NULL;
-  spare = group->next;
+static struct group *unlink_spare(struct group **link) {
+  struct group *group = *link;
+  *link = group->next;
   spare_count--;
   return group;
 }
 
+static struct group *take_spare(uint32_t user) {
+  struct group **link = &spare;
+  while (*link != NULL && (*link)->limits.user != user) link = &(*link)->next;
+  return *link == NULL ? NULL : unlink_spare(link);
+}
+
+static void discard_oldest_spare(void) {
+  struct group **link = &spare;
+  while ((*link)->next != NULL) link = &(*link)->next;
+  group_discard(unlink_spare(link));
+}
+
+static bool prepare(struct group *group, const struct limits *limits) {
+  return set_limits(group, limits) && user_group_limit_processes(group->parent, limits->user_processes);
+}
+
 struct group *group_take(const struct limits *limits) {
   // A spare group may refuse the limits if its file cache can't be evicted.
-  struct group *group = take_spare();
-  if (group != NULL && !set_limits(group, limits)) {
+  struct group *group = take_spare(limits->user);
+  if (group != NULL && !prepare(group, limits)) {
     group_discard(group);
     group = NULL;
   }
   if (group == NULL) {
-    group = make();
+    group = make(limits->user);
     if (group == NULL) return NULL;
-    if (!set_limits(group, limits)) {
+    if (!prepare(group, limits)) {
       group_discard(group);
       return NULL;
     }
@@ -293,10 +270,12 @@ static bool is_clean(struct group *group) {
 }
 
 void group_give_back(struct group *group) {
-  if (group->is_adopted || spare_count >= SPARE_MAX || !is_clean(group)) {
+  if (group->is_adopted || !is_clean(group)) {
     group_discard(group);
     return;
   }
+  count_cpu(group, 0);
+  if (spare_count == SPARE_MAX) discard_oldest_spare();
   group->next = spare;
   spare = group;
   spare_count++;
@@ -305,8 +284,9 @@ void group_give_back(struct group *group) {
 // MARK: Handover to the next supervisor
 
 void group_put(struct buffer *out, const struct group *group) {
-  put_u64(out, group == NULL ? 0 : strtoull(group->name, NULL, 10));
+  put_u64(out, group == NULL ? 0 : group->number);
   if (group == NULL) return;
+  put_u32(out, group->limits.user);
   const uint64_t words[] = {
       group->limits.memory,    group->limits.cpu,  group->limits.cpu_most, group->limits.processes,
       group->least_memory, group->cpu_before, group->kills_before,     group->full_before,
@@ -317,16 +297,20 @@ void group_put(struct buffer *out, const struct group *group) {
 struct group *group_adopt(struct reader *from) {
   uint64_t number = take_u64(from);
   if (number == 0 || from->bad) return NULL;
+  uint32_t user = take_u32(from);
   uint64_t words[8];
   for (int i = 0; i < 8; i++) words[i] = take_u64(from);
   if (from->bad || hierarchy_count == 0) return NULL;
-  struct group *group = new_group(number);
+  struct group *group = new_group(user, number);
+  if (group == NULL) return NULL;
   struct stat found;
   if (fstatat(hierarchies[0].place, group->name, &found, 0) != 0) {
+    user_group_release(group->parent);
     free(group);
     return NULL;
   }
-  group->limits = (struct limits){words[0], words[1], words[2], words[3]};
+  group->limits = (struct limits){.user = user, .memory = words[0], .cpu = words[1], .cpu_most = words[2], .processes = words[3]};
+  count_cpu(group, group->limits.cpu);
   group->least_memory = words[4];
   group->cpu_before = words[5];
   group->kills_before = words[6];
@@ -341,7 +325,7 @@ struct group *group_adopt(struct reader *from) {
 
 static bool is_adopted(const char *name) {
   for (const struct group *group = adopted; group != NULL; group = group->next) {
-    if (strcmp(group->name, name) == 0) return true;
+    if (strcmp(group->name, name) == 0 || strcmp(user_group_name(group->parent), name) == 0) return true;
   }
   return false;
 }

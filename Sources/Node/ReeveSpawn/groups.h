@@ -1,5 +1,6 @@
 // Control groups of tasks. A task has one group, which exists in every hierarchy.
 // Groups are reused, because creating one costs more than starting a process.
+// A group lies within that of its user, so it never passes to another user. See user_groups.h.
 #pragma once
 
 #include <stdbool.h>
@@ -14,6 +15,8 @@ struct limits {
   uint64_t cpu;          // thousandths of a core: the task's share under contention
   uint64_t cpu_most;     // thousandths of a core: a hard cap, even without contention
   uint64_t processes;    // including their threads
+  uint32_t user;
+  uint64_t user_processes;  // the same for all tasks of `user` together
 };
 
 struct group;
@@ -27,12 +30,15 @@ struct group *group_take(const struct limits *limits);
 /// Sets the limits that are not 0. False, with errno: at least one could not be set.
 bool group_change(struct group *group, const struct limits *limits);
 
-/// The group's directory name, which is the same in every hierarchy.
+/// The group's path, `user-UID/NUMBER`, which is the same in every base directory.
 const char *group_name(const struct group *group);
 
 struct group_files *group_files_of(struct group *group);
 
 bool group_limits_memory(const struct group *group);
+
+/// Whether the group's user may have another process.
+bool group_has_room(const struct group *group);
 
 /// Checks for an OOM kill since `group_take`. Call it once, when the group is empty.
 enum killing group_killing(struct group *group);

@@ -193,6 +193,17 @@ static uint8_t controls_in(int at, const char *path) {
   return controls;
 }
 
+bool hierarchy_make_parent(const struct hierarchy *hierarchy, const char *group) {
+  if (mkdirat(hierarchy->place, group, 0755) != 0 && errno != EEXIST) return false;
+  for (size_t i = 0; hierarchy->is_unified && i < CONTROLLER_COUNT; i++) {
+    char wanted[32];
+    snprintf(wanted, sizeof wanted, "+%s", controllers[i].name_of_version_2);
+    // ENOENT: the base directory lacks the controller. EINVAL: so does the kernel.
+    if (!hierarchy_write(hierarchy, group, "cgroup.subtree_control", wanted) && errno != ENOENT && errno != EINVAL) return false;
+  }
+  return true;
+}
+
 /// Creates the base directory in `group`, and enables the controllers for it. False: this user may not change the group.
 static bool add_unified(const struct mount *mount, const char *group) {
   char wanted[32];
@@ -248,15 +259,18 @@ static void find_places(void) {
 
 // MARK: Removing groups
 
-/// Removes the groups in a base directory and kills their processes, except those that `stays` selects (NULL: none).
-/// Returns whether all the other groups are gone.
-static bool remove_all(const struct hierarchy *hierarchy, bool (*stays)(const char *group)) {
+/// Removes groups and kills their processes, except those that `stays` selects (NULL: none).
+/// `user` is the group that contains them. NULL: the base directory. Returns whether all the other groups are gone.
+static bool remove_all(const struct hierarchy *hierarchy, const char *user, bool (*stays)(const char *group)) {
   bool done = true;
-  int file = openat(hierarchy->place, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+  int file = openat(hierarchy->place, user == NULL ? "." : user, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   DIR *groups = file < 0 ? NULL : fdopendir(file);
   for (struct dirent *entry = groups == NULL ? NULL : readdir(groups); entry != NULL; entry = readdir(groups)) {
     if (entry->d_type != DT_DIR || entry->d_name[0] == '.') continue;
-    if (stays == NULL || !stays(entry->d_name)) done &= members_remove(hierarchy, entry->d_name);
+    char group[PLACE_MAX];
+    snprintf(group, sizeof group, "%s%s%s", user == NULL ? "" : user, user == NULL ? "" : "/", entry->d_name);
+    if (stays == NULL || !stays(group)) done &= members_remove(hierarchy, group);
+    else if (user == NULL) done &= remove_all(hierarchy, entry->d_name, stays);
   }
   if (groups != NULL) closedir(groups);
   return done;
@@ -264,7 +278,7 @@ static bool remove_all(const struct hierarchy *hierarchy, bool (*stays)(const ch
 
 /// Repeats `remove_all`, because a killed process needs a moment to exit.
 static void clear(const struct hierarchy *hierarchy, bool (*stays)(const char *group)) {
-  for (int tries = 0; !remove_all(hierarchy, stays) && tries < LEFT_TRIES; tries++) {
+  for (int tries = 0; !remove_all(hierarchy, NULL, stays) && tries < LEFT_TRIES; tries++) {
     nanosleep(&(struct timespec){.tv_nsec = 10000000}, NULL);
   }
 }

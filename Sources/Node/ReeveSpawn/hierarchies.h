@@ -9,6 +9,8 @@
 
 #define HIERARCHIES_MAX 4
 #define PLACE_MAX 4096
+// Room for `user-UID/NUMBER`.
+#define GROUP_NAME_MAX 40
 // Room for the path of a group within a base directory, plus the name of one of its files.
 #define GROUP_FILE_MAX (PLACE_MAX + 64)
 
@@ -29,7 +31,7 @@ extern int hierarchy_count;
 /// If this supervisor replaces a killed one, the removal is left to `hierarchies_clear`.
 void hierarchies_prepare(void);
 
-/// Removes all groups and kills their processes, except for the groups that `stays` selects.
+/// Removes the groups of all users and tasks and kills their processes, except for the groups that `stays` selects.
 void hierarchies_clear(bool (*stays)(const char *group));
 
 /// Removes the base directories with all their groups. Call it when no task is left.
@@ -42,6 +44,9 @@ const struct hierarchy *hierarchy_of(enum control control);
 
 /// The file of a group to which a process writes "0" to join it.
 const char *hierarchy_door(const struct hierarchy *hierarchy);
+
+/// Creates a group whose subgroups have all controllers. It may exist already. Returns false with errno on failure.
+bool hierarchy_make_parent(const struct hierarchy *hierarchy, const char *group);
 
 /// Writes to a file of a group. Returns false with errno on failure.
 bool hierarchy_write(const struct hierarchy *hierarchy, const char *group, const char *file, const char *text);

@@ -25,7 +25,7 @@ void loans_lend(uint64_t ticket, const struct limits *limits, struct buffer *out
   put_u64(out, ticket);
   put_u32(out, (uint32_t)count);
   for (int i = 0; i < count; i++) {
-    char path[sizeof hierarchies[i].path + 32];
+    char path[sizeof hierarchies[i].path + GROUP_NAME_MAX + 1];
     snprintf(path, sizeof path, "%.*s/%s", (int)sizeof hierarchies[i].path, hierarchies[i].path, group_name(group));
     put_string(out, path, strlen(path));
   }

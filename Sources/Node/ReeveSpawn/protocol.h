@@ -108,6 +108,7 @@ enum limit {
   LIMIT_OWN_SHM = 14,     // 1: the task gets a private, empty /dev/shm if the supervisor can provide one
   LIMIT_PIN = 40,         // number of a processor plus 1; once for each allowed processor. None: all are allowed
   LIMIT_UMASK = 41,       // the task's umask plus 1. None: that of the supervisor
+  LIMIT_USER_PROCESSES = 50,  // LIMIT_PROCESSES for all tasks of the user together. At this limit, SPAWN fails with EUSERS
 };
 
 enum enter_failure { ENTER_REFUSED = 0, ENTER_TOO_EARLY = -1 };

@@ -60,9 +60,11 @@ static struct launch_result start_limited(struct task *task, const struct comman
   if (is_limited) task->group = group_take(limits);
   around.has_group = task->group != NULL && group_files_open_doors(group_files_of(task->group), around.doors);
   struct launch_result result = {.error = errno, .step = STEP_FORK};
-  // Without its memory limit, a task could harm others. Without the other limits, it only competes with them.
-  bool may_run = task->group != NULL ? around.has_group : !is_limited || limits->memory == 0;
-  if (may_run) {
+  // Without its group, a task could harm other users, and with too much memory also the tasks of its own user.
+  bool may_run = task->group != NULL ? around.has_group : !is_limited || (limits->memory == 0 && command->account.group_count == 0);
+  if (around.has_group && !group_has_room(task->group)) {
+    result.error = EUSERS;
+  } else if (may_run) {
     // This comes before the record, so that a recorded attempt without a pid in the guard's memory has no process.
     around.birth = guard_expect(task->attempt);
     ledger_begin(task);

@@ -16,7 +16,7 @@
 
 static int kernel_log = -1;
 static struct victim {
-  char group[24], name[96];
+  char group[GROUP_NAME_MAX], name[96];
   int pid;
   bool is_guest;
 } victims[KEPT];
@@ -27,12 +27,13 @@ void victims_follow(void) {
   if (kernel_log >= 0) lseek(kernel_log, 0, SEEK_END);
 }
 
-/// Copies `from` up to the first character that is in `ends`.
-static void copy_until(char *to, size_t size, const char *from, const char *ends) {
-  snprintf(to, size, "%.*s", (int)strcspn(from, ends), from);
+/// The length of `user-UID/NUMBER` at the start of a path. A task may have made groups below its own.
+static int group_name_length(const char *path) {
+  size_t user = strcspn(path, "/,");
+  return (int)(path[user] == '/' ? user + 1 + strcspn(path + user + 1, "/,") : user);
 }
 
-/// Example: `6,421,29643854,-;oom-kill:…,task_memcg=/a/reeve-1-2/17,task=python3,pid=4711,uid=0`.
+/// Example: `6,421,29643854,-;oom-kill:…,task_memcg=/a/reeve-1-2/user-0/17,task=python3,pid=4711,uid=0`.
 static void take(const char *record, const char *place) {
   const char *killed = strstr(record, ";oom-kill:");
   const char *path = killed == NULL ? NULL : strstr(killed, ",task_memcg=");
@@ -41,8 +42,8 @@ static void take(const char *record, const char *place) {
   if (name == NULL || group[strlen(place)] != '/') return;
   struct victim *victim = &victims[next++ % KEPT];
   *victim = (struct victim){0};
-  // A task may have made groups below its own.
-  copy_until(victim->group, sizeof victim->group, group + strlen(place) + 1, "/,");
+  group += strlen(place) + 1;
+  snprintf(victim->group, sizeof victim->group, "%.*s", group_name_length(group), group);
   name += strlen(",task=");
   // The name may hold commas.
   const char *pid = NULL;

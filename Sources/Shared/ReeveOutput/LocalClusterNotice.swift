@@ -53,9 +53,10 @@ package enum LocalClusterNotice {
   /// Says which limits of tasks the nodes can't enforce, and the reason in their words. Empty: none.
   package static func missingLimits(of nodes: [Reeve_Api_V1_Node], reason: String?, isRoot: Bool) -> [String]
   {
-    let missing = nodes.lazy.compactMap { $0.attributes["unlimited"] }.first
-    guard let missing else { return [] }
-    let names = missing.split(separator: "-").map { $0 == "cores" ? "CPUs" : String($0) }
+    let values = nodes.compactMap { $0.attributes[Enforcement.attribute] }
+    let missing = Set(values.flatMap(Enforcement.missing))
+    let names = Enforcement.limits.filter(missing.contains).map { $0 == .cpus ? "CPUs" : $0.rawValue }
+    guard !names.isEmpty else { return [] }
     let first = names.dropLast().joined(separator: ", ")
     let list = (first.isEmpty ? "" : "\(first) and ") + (names.last ?? "")
     let reasonSuffix = reason.map { ": \($0)" } ?? ""

@@ -32,6 +32,7 @@ export default async function show(page, name) {
 
 function drawNode(holder, node, renew) {
   const { total, free, data } = node;
+  const { enforces, ...attributes } = node.attributes;
   const usage = !isAbsent(node) && node.usage;
   const pressure = usage ? { CPU: usage.cpuPressure, memory: usage.memoryPressure, disk: usage.ioPressure } : {};
   const waits = Object.entries(pressure).map(([name, value]) => `${name} ${percent(value, 1)} of the time`).join(', ');
@@ -65,7 +66,8 @@ function drawNode(holder, node, renew) {
       node.plannedFor && fact('Planned for', named(node.plannedFor)),
       usage && fact('Load', decimal(usage.load)),
       waits && fact('Tasks wait for', waits),
-      Object.keys(node.attributes).length > 0 && fact('Attributes', pairs(node.attributes)),
+      enforces && fact('Enforces', named(enforces.replaceAll(',', ', '))),
+      Object.keys(attributes).length > 0 && fact('Attributes', pairs(attributes)),
       fact('Address', named(node.address || '–')),
       data.fileCount > 0 && fact('Data', `${count(data.fileCount, 'file')}, ${size(data.storedBytes)}`),
     ),

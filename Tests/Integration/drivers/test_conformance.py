@@ -124,7 +124,7 @@ class TaskTest:
         mounts = sorted(mount_points() - earlier_mounts)
         found += [path for path in mounts if re.search(r"[0-9a-f]{64}|^/run/tests/(data|work)|^/run/reeve", path)]
         # The supervisor keeps the groups of tasks for later ones. Groups below them belong to containers.
-        found += [path for group in groups for path, _, _ in os.walk(group) if Path(path).parent.parent == group]
+        found += [path for group in groups for path, _, _ in os.walk(group) if Path(path).parents[2] == group]
         found += BASE.glob("data/agent/*/drivers/caches/*/apptainer/attempts/*")
         found += BASE.glob("data/agent/*/slots/*/tmp/*")
         return found + (daemon.containers() if daemon else [])

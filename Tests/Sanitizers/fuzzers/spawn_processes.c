@@ -17,7 +17,7 @@ void fuzz(const uint8_t *, size_t) {
   process_describe(2, &(struct tree_process){0});
   process_look(2);
   victims_follow();
-  use_text(victim_in("17"));
+  use_text(victim_in("user-0/17"));
 }
 
 /// The supervisor would skip the records that the log already has.

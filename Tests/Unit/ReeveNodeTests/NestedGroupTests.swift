@@ -12,7 +12,7 @@ import Testing
   private func request(_ script: String, _ node: TestNode, attempt: UInt64 = 1) -> SpawnRequest {
     let functions = """
       groups() {
-        own=$(sed -n 's|.*/reeve-[^/]*/\\([0-9]*\\)$|\\1|p' /proc/$$/cgroup | head -n 1)
+        own=$(sed -n 's|.*/reeve-[^/]*/\\(user-[0-9]*/[0-9]*\\)$|\\1|p' /proc/$$/cgroup | head -n 1)
         sed "s|$|/$own/engine/.container|" \(node.directory)/groups
       }
       below() (
@@ -39,7 +39,7 @@ import Testing
       #expect(!isRunning(pid))
       // Only a group without processes can be removed.
       for group in node.text("groups").split(separator: "\n") {
-        #expect(!FileManager.default.fileExists(atPath: "\(group)/1"))
+        #expect(!FileManager.default.fileExists(atPath: "\(group)/user-\(geteuid())/1"))
       }
     }
   }

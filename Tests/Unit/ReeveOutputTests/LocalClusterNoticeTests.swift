@@ -8,8 +8,8 @@ import Testing
 @Suite("Messages of reeve up") struct LocalClusterNoticeTests {
   private static let share = Resources(cpuMillis: 1_000, memory: 2 << 30, disk: 5 << 30)
 
-  private func node(_ name: String, unlimited: String? = nil, problem: String = "") -> Reeve_Api_V1_Node {
-    let attributes = unlimited.map { [TaskTemplate.Variable(name: "unlimited", value: $0)] } ?? []
+  private func node(_ name: String, enforces: String? = nil, problem: String = "") -> Reeve_Api_V1_Node {
+    let attributes = enforces.map { [TaskTemplate.Variable(name: "enforces", value: $0)] } ?? []
     return .init(
       NodeView(
         status: NodeStatus(
@@ -46,12 +46,12 @@ import Testing
   }
 
   @Test func `limits that nodes can't enforce are named with the reason`() {
-    func lines(_ unlimited: String?, _ reason: String? = nil, isRoot: Bool = true) -> [String] {
-      LocalClusterNotice.missingLimits(of: [node("a", unlimited: unlimited)], reason: reason, isRoot: isRoot)
+    func lines(_ enforces: String?, _ reason: String? = nil, isRoot: Bool = true) -> [String] {
+      LocalClusterNotice.missingLimits(of: [node("a", enforces: enforces)], reason: reason, isRoot: isRoot)
     }
-    #expect(lines(nil, "x") == [])
-    #expect(lines("cores") == ["reeve: can't limit the CPUs of tasks"])
-    let all = lines("memory-cores-processes", "no control groups in /a: Permission denied", isRoot: false)
+    #expect(lines(nil, "x") == [] && lines("cpus,memory,processes") == [])
+    #expect(lines("memory,processes") == ["reeve: can't limit the CPUs of tasks"])
+    let all = lines("nothing", "no control groups in /a: Permission denied", isRoot: false)
     #expect(
       all == [
         "reeve: can't limit the memory, CPUs and processes of tasks: no control groups in /a: Permission denied",

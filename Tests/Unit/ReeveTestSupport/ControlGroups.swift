@@ -8,13 +8,17 @@ package func removeControlGroups(below directory: String) {
   // A supervisor lists its groups in this file.
   if let groups = try? String(contentsOfFile: "\(directory)/groups", encoding: .utf8) {
     for group in groups.split(separator: "\n") where group.contains("/reeve-") {
-      // The kernel removes the files in a group.
-      for child in subdirectories(of: String(group)) { rmdir(child) }
-      rmdir(String(group))
+      removeGroup(String(group))
     }
   } else {
     for child in subdirectories(of: directory) { removeControlGroups(below: child) }
   }
+}
+
+private func removeGroup(_ group: String) {
+  for child in subdirectories(of: group) { removeGroup(child) }
+  // The kernel removes the files in a group.
+  rmdir(group)
 }
 
 /// The paths of the directories in a directory, without links.

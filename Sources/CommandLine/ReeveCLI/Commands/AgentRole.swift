@@ -175,6 +175,7 @@ struct AgentRole: Command {
       drivers: try drivers.options(),
       keptOutput: limits.keepOutput ?? LimitOptions.usualOutput
     )
+    if let count = limits.userProcesses { options.userProcesses = count }
     options.storage = storage.url
     options.allowedInputs = buckets.allowInput
     options.interruptions = spot.options

@@ -174,7 +174,8 @@ struct Up: Command {
       share: try share(of: directory),
       attributes: attributesOfNodes,
       agent: try health.arguments + limits.arguments + drivers.arguments() + buckets.arguments
-        + storage.arguments,
+        + storage.arguments + limits.processArguments(nodes: nodeCount),
+      limitsTasks: limits.limitsTasks,
       units: unitsOfNodes,
       masters: masters,
       addresses: addresses,

@@ -20,6 +20,15 @@ struct LimitOptions: ParsableArguments {
 
   @Option(
     help: ArgumentHelp(
+      "Processes and threads that each user may have on a node",
+      discussion: "The default is a quarter of those that the kernel allows.",
+      valueName: "n"
+    )
+  )
+  var userProcesses: Int?
+
+  @Option(
+    help: ArgumentHelp(
       "Output to keep of each stream of a task (default: 1GiB)",
       discussion: "The beginning and the end are kept. 0B keeps everything.",
       valueName: "size"
@@ -41,8 +50,16 @@ struct LimitOptions: ParsableArguments {
 
   static let usualOutput: Int64 = 1 << 30
   private static let leastOutput: Int64 = 64 << 10
+  /// Reeve's own programs in a task need some processes. Linux rejects higher limits.
+  private static let userProcessesRange = 16...4_194_304
 
   func validate() throws {
+    if let userProcesses, !Self.userProcessesRange.contains(userProcesses) {
+      throw UsageError.outOfRange("--user-processes", "\(userProcesses)", use: "16 to 4194304")
+    }
+    if userProcesses != nil, !limitsTasks {
+      throw UsageError("--user-processes can't be combined with --limits none", hint: "remove one of them")
+    }
     if let keepOutput, keepOutput != 0, keepOutput < Self.leastOutput {
       throw UsageError.outOfRange(
         "--keep-output",
@@ -52,13 +69,15 @@ struct LimitOptions: ParsableArguments {
     }
   }
 
+  var limitsTasks: Bool { limits != TaskLimits.none }
+
   var rights: TaskRights { TaskRights(runAs: runAs, hasOwnTmp: privateTmp) }
 
   /// The names of the given options.
   var names: [String] {
     [
       ("--limits", limits != nil), ("--keep-output", keepOutput != nil), ("--run-as", runAs != nil),
-      ("--private-tmp", privateTmp),
+      ("--private-tmp", privateTmp), ("--user-processes", userProcesses != nil),
     ].filter(\.1).map(\.0)
   }
 
@@ -66,5 +85,10 @@ struct LimitOptions: ParsableArguments {
   var arguments: [String] {
     (limits.map { ["--limits", $0.rawValue] } ?? []) + (keepOutput.map { ["--keep-output", "\($0)B"] } ?? [])
       + (runAs.map { ["--run-as", $0] } ?? []) + (privateTmp ? ["--private-tmp"] : [])
+  }
+
+  /// The limit of processes for each of several agents on this machine.
+  func processArguments(nodes: Int) -> [String] {
+    limitsTasks ? ["--user-processes", "\(userProcesses ?? defaultUserProcesses(nodes: nodes))"] : []
   }
 }

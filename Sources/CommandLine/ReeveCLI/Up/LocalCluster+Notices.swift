@@ -60,7 +60,7 @@ extension LocalCluster {
         stop: isDetached ? directory.downCommand : "Ctrl-C"
       )
       + LocalClusterNotice.missingLimits(
-        of: nodesUp,
+        of: limitsTasks ? nodesUp : [],
         reason: localNodes.first?.limitsProblem,
         isRoot: geteuid() == 0
       ) + LocalClusterNotice.unhealthy(nodesUp)

@@ -17,6 +17,8 @@ struct LocalCluster: Sendable {
   let attributes: [[TaskTemplate.Variable]]
   /// Further options for the agent of each node.
   let agent: [String]
+  /// Whether the agents should limit their tasks.
+  let limitsTasks: Bool
   /// The options for the custom resources of each node. Virtual nodes use the first element.
   let units: [[String]]
   let masters: Int

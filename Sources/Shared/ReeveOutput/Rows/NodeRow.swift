@@ -87,11 +87,16 @@ package struct NodeRow: Row {
     ]
   }
 
-  package static var optionalColumns: [String] { ["GPUS FREE", "PLANNED FOR"] }
-  package var optionalCells: [String] { [freeOfTotal(CustomResourceAmount.gpuName), node.plannedFor] }
+  package static var optionalColumns: [String] { ["ENFORCES", "GPUS FREE", "PLANNED FOR"] }
+  package var optionalCells: [String] {
+    [
+      node.attributes[Enforcement.attribute] ?? "", freeOfTotal(CustomResourceAmount.gpuName),
+      node.plannedFor,
+    ]
+  }
 
   private var attributePairs: [String] {
-    node.attributes.sortedByKey.flatMap { name, values in
+    node.attributes.filter { $0.key != Enforcement.attribute }.sortedByKey.flatMap { name, values in
       values.split(separator: ",", omittingEmptySubsequences: false).map { "\(name)=\($0)" }
     }
   }
