@@ -49,6 +49,8 @@
 // Shorter tasks skip the check for signal handlers, because a tenth of their run time is too short to protect them.
 // Reading /proc would also slow them down.
 #define HANDLER_LOOK_MIN_MS 20
+// Further orphans are reaped in the next turn, because a fork bomb never runs out of them.
+#define ORPHANS_A_TURN 256
 
 static uint32_t draining, adopted;
 static uint32_t awaiting;  // results that are delayed until the supervisor has read its signals
@@ -333,11 +335,14 @@ static void take_reaped(const struct reaped *reaped) {
 }
 
 void tasks_reap(struct buffer *out) {
-  for (;;) {
+  int orphans = 0;
+  while (orphans < ORPHANS_A_TURN) {
     siginfo_t info = {0};
     if (waitid(P_ALL, 0, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_pid == 0) break;
+    orphans += table_find_pid(info.si_pid) == NULL;
     reap(&info);
   }
+  if (orphans == ORPHANS_A_TURN) kill(getpid(), SIGCHLD);
   drain(out);
 }
 

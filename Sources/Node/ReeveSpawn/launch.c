@@ -161,11 +161,23 @@ static void child_fail(struct launch *l, long result, uint8_t step) {
   for (;;) bare_call(SYS_exit_group, 127, 0, 0, 0, 0);
 }
 
-/// Joins the control group in every hierarchy.
+/// Closes the supervisor's descriptors, and joins the control group in every hierarchy.
+/// The CPU weight comes last. With a low one, the child may wait for seconds, and would keep other tasks' pipes open.
 static void child_join(struct launch *l) {
-  for (int i = 0; i < hierarchy_count; i++) {
-    child_fail(l, bare_call(SYS_write, l->around.doors[i], (long)"0", 1, 0, 0), STEP_FORK);
+  const int last_door = 3;
+  bool has_weight = false;
+  for (int i = 0; l->around.has_group && i < hierarchy_count; i++) {
+    if (hierarchies[i].controls & CONTROL_CPU) {
+      child_fail(l, bare_call(SYS_dup3, l->around.doors[i], last_door, O_CLOEXEC, 0, 0), STEP_FORK);
+      has_weight = true;
+    } else {
+      child_fail(l, bare_call(SYS_write, l->around.doors[i], (long)"0", 1, 0, 0), STEP_FORK);
+    }
   }
+  bare_call(SYS_close_range, has_weight ? last_door + 1 : last_door, ~0u, 0, 0, 0);
+  if (!has_weight) return;
+  child_fail(l, bare_call(SYS_write, last_door, (long)"0", 1, 0, 0), STEP_FORK);
+  bare_call(SYS_close, last_door, 0, 0, 0, 0);
 }
 
 /// Enters the slot's `work`. In another namespace, its descriptor would lead to a mount that the task can't reach.
@@ -262,14 +274,13 @@ static long child_search(struct launch *l) {
 static int child_run(void *pointer) {
   struct launch *l = pointer;
   unsigned long no_signals = 0, term = 1ul << (SIGTERM - 1);
-  if (l->around.has_group) child_join(l);
   child_fail(l, bare_call(SYS_setsid, 0, 0, 0, 0, 0), STEP_FORK);
   child_fail(l, bare_call(SYS_dup3, l->around.input < 0 ? null_file : l->around.input, 0, 0, 0, 0), STEP_EXEC);
   child_fail(l, bare_call(SYS_dup3, l->around.output, 1, 0, 0, 0), STEP_EXEC);
   child_fail(l, bare_call(SYS_dup3, l->around.error, 2, 0, 0, 0), STEP_EXEC);
   child_enter_slot(l);
   // The next steps may wait for a file system. The child must not keep other tasks' pipes open, or ignore a kill command.
-  bare_call(SYS_close_range, 3, ~0u, 0, 0, 0);
+  child_join(l);
   bare_call(SYS_rt_sigprocmask, SIG_UNBLOCK, (long)&term, 0, sizeof term, 0);
   const struct pins *pins = &l->around.pins;
   // Errors are ignored. If these processors are gone, the task runs unpinned, which is slower but correct.
