@@ -48,6 +48,7 @@ static const char *obstacle(const struct task *task, const struct command *comma
   // A program that keeps the supervisor's rights must not run in a namespace that the task can choose.
   if (command->own_tmp && command->account.is_for_files) return "the task's driver can't use a private /tmp";
   if (task->guest_count >= GUESTS_MAX) return "too many commands run in the task";
+  if (task->group != NULL && !group_has_room(task->group)) return "the task's user has too many processes on the node";
   return descriptors_restore_reserve() ? NULL : "the node has too few file descriptors";
 }
 
