@@ -11,6 +11,8 @@ PACKAGES = support.BUILD / "packages"
 pytestmark = [pytest.mark.machine, pytest.mark.seconds_max(3600), pytest.mark.needs(QEMU, "ssh", f"{IMAGE}/recipe")]
 
 UNITS = "reeve-server reeve-agent"
+# A second user of the cluster. Bob has his own.
+AS_DAEMON = "setpriv --reuid daemon --regid daemon --clear-groups env -i -C / HOME=/nonexistent PATH=/usr/bin:/bin"
 MIB = 1 << 20
 # Keeps 90 MiB in memory, and then creates a file. It ends when a second file exists.
 HOLD_MEMORY = "dd if=/dev/zero bs=90M count=1 | {{ head -c 1 >{0}; until [ -e {0}.end ]; do sleep 1; done; }}"
@@ -57,7 +59,7 @@ def test_a_command_right_after_the_start_of_the_units_runs(guest):
 
 def test_tasks_run_inside_a_delegated_unit(guest):
     group = guest.output("alice reeve run -n -- cat /proc/self/cgroup")
-    unit = re.fullmatch(r"0::/system\.slice/(reeve-tasks-\w+\.scope)/reeve-[^/]+/\d+", group)
+    unit = re.fullmatch(r"0::/system\.slice/(reeve-tasks-\w+\.scope)/reeve-[^/]+/user-\d+/\d+", group)
     assert unit, group
     assert guest.output(f"systemctl show --value -p Delegate {unit[1]}") == "yes"
 
@@ -81,6 +83,49 @@ def test_the_kernel_limits_a_task(guest):
     assert limits.split() == [str(32 * MIB), "0", "50", "16384"]
     guest.submit("greedy", "dd if=/dev/zero of=/dev/null bs=90M count=1; true", "--memory 32MiB")
     assert guest.result("greedy")["reason"] == "out-of-memory"
+
+
+def group_of(user):
+    """Shell words for the control group with all tasks of a user."""
+    return f"$(cat /var/lib/reeve-agent/agent/guest/groups)/user-$(id -u {user})"
+
+
+def test_the_node_says_that_it_enforces_everything(guest):
+    assert "accounts,cpus,ipc,memory,processes" in guest.output("reeve nodes")
+
+
+def test_many_tiny_requests_weigh_as_much_as_their_sum(guest):
+    def microseconds():
+        lines = guest.output(f"grep -h ^usage_usec {group_of('alice')}/cpu.stat {group_of('daemon')}/cpu.stat").splitlines()
+        return [int(line.split()[1]) for line in lines]
+
+    spin = "kill -STOP $$; while :; do :; done"
+    try:
+        guest.output(f"alice reeve submit -q --id tiny --array 1-20 --cpus 0.001 --memory 8MiB -- sh -c '{spin}'")
+        guest.output(f"{AS_DAEMON} reeve submit -q --id honest --sandbox --cpus 0.5 --memory 8MiB -- sh -c '{spin}'")
+        guest.wait_until("[ $(pgrep -c -r T -u alice,daemon) = 21 ]")
+        assert guest.output(f"cat {group_of('alice')}/cpu.weight {group_of('daemon')}/cpu.weight").split() == ["2", "50"]
+        before = microseconds()
+        guest.output("pkill -CONT -u daemon; pkill -CONT -u alice")
+        guest.wait_for("a second of CPU time", lambda: microseconds()[1] > before[1] + 1e6)
+        tiny, honest = (now - first for now, first in zip(microseconds(), before))
+        assert tiny < honest / 4
+    finally:
+        guest.run("for job in honest tiny; do reeve cancel $job || true; done; reeve wait -q honest tiny")
+
+
+def test_the_tasks_of_a_user_share_a_limit_of_processes(guest):
+    forks = """exec perl -e 'for (1..99) { defined($pid = fork) or last; $pid or sleep } open FILE, ">forks"; sleep'"""
+    restart_agent(guest, "--user-processes 20")
+    try:
+        guest.start("idle", ": >idle; exec sleep 9999")
+        guest.start("forks", forks)
+        assert guest.output(f"cat {group_of('alice')}/pids.current") == "20"
+        assert "too many processes" in guest.run("alice reeve run -n --cpus 0.1 -- true").stderr
+        assert guest.output(f"{AS_DAEMON} reeve run -n --sandbox --cpus 0.1 -- sh -c 'id -un | cat'") == "daemon"
+    finally:
+        guest.run("for job in idle forks; do reeve cancel $job || true; done; reeve wait -q idle forks")
+        restart_agent(guest, "")
 
 
 def test_usage_includes_the_children_of_a_task(guest):
