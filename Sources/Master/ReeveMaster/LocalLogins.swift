@@ -30,14 +30,23 @@ struct LocalLogins: Sendable {
   }
 
   private func login(of user: uid_t) throws(Refusal) -> ClusterLogin {
-    guard let access = user == 0 || user == geteuid() ? .operator : access else {
+    let isOwner = user == 0 || user == geteuid()
+    guard let access = isOwner ? .operator : access else {
       throw Refusal(
         .denied,
         "this cluster is only for the user \(userName(of: geteuid()))",
         hint: "to share it with the users of this machine, start it with --local-access user"
       )
     }
-    let token = UserToken(caller: Caller(user: userName(of: user), access: access), for: Self.lifetime)
+    // With subordinate IDs, one person has thousands of user IDs. Each would get its own limits.
+    guard let name = isOwner ? userName(of: user) : accountName(of: user) else {
+      throw Refusal(
+        .denied,
+        "the user ID \(user) has no account on this machine",
+        hint: "use your own account, or ask an operator for a login from `reeve token create`"
+      )
+    }
+    let token = UserToken(caller: Caller(user: name, access: access), for: Self.lifetime)
     return issuer.login(token, at: try publishedAddresses(in: data))
   }
 }

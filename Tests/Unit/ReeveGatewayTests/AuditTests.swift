@@ -28,6 +28,16 @@ import Testing
     #expect(records.count == AuditBuffer.kindsMax + 1 && records.reduce(0) { $0 + $1.count } == 10_000)
   }
 
+  @Test func `each actor has its own quota, which returns after a period`() {
+    var quota = AuditQuota()
+    let (start, full) = (BootClock().now().boot, AuditQuota.bytesPerPeriod)
+    let lines = [
+      ("eve", full, start), ("eve", 1, start), ("bob", 1, start), ("eve", 1, start + AuditQuota.period),
+    ]
+    let admitted = lines.map { quota.admitLine(bytes: $0.1, of: $0.0, at: $0.2) }
+    #expect(admitted == [true, false, true, true])
+  }
+
   @Test func `the file is private, has lines of JSON, and is rotated`() throws {
     let directory = "\(FileManager.default.temporaryDirectory.path)/reeve-audit-\(UUID())"
     defer { try? FileManager.default.removeItem(atPath: directory) }

@@ -82,6 +82,8 @@ package enum AccessRequest: Hashable, Sendable {
   case readSecrets(TaskNumber, AttemptID, node: String)
   /// Checks that a task may get a login of its owner.
   case admitLogin(TaskNumber)
+  /// Checks that the caller may send commands or input into running tasks.
+  case admitInput
   /// Counts an upload towards the caller's limits.
   case admitUpload(UploadedArchive, AccessLevel)
   /// Counts the new resources of an attempt towards its owner's limits.

@@ -4,6 +4,8 @@ import ReeveModel
 import Synchronization
 
 /// Writes the audit file in batches, so that no request waits for the disk.
+///
+/// Lines beyond the quota of their actor go to a second file, which is rotated by itself.
 package final class AuditLog: Sendable {
   /// A file is rotated at this size.
   package static let defaultFileBytes = 32 << 20
@@ -17,10 +19,8 @@ package final class AuditLog: Sendable {
   private let log: Logger
   private let clock = BootClock()
   private let buffer = Mutex(AuditBuffer())
-  /// Whether the last write failed. Its lock keeps batches in order.
-  private let hasFailed = Mutex(false)
-
-  private var path: String { directory + "/audit.jsonl" }
+  /// Its lock keeps batches in order.
+  private let writer = Mutex((quota: AuditQuota(), hasLastWriteFailed: false))
 
   package init(directory: String, fileBytes: Int = defaultFileBytes, log: Logger) {
     (self.directory, self.fileBytes, self.log) = (directory, fileBytes, log)
@@ -47,24 +47,30 @@ package final class AuditLog: Sendable {
 
   /// Writes the waiting records. With `isLast`, also the counts of repeated rejections.
   package func flush(isLast: Bool = false) {
-    hasFailed.withLock { hasFailed in
+    writer.withLock { writer in
       let now = clock.now()
-      var bytes: [UInt8] = []
+      var batches: [String: [UInt8]] = [:]
       for record in buffer.withLock({ $0.takeDueRecords(at: now, isLast: isLast) }) {
-        record.write(into: &bytes)
+        var line: [UInt8] = []
+        record.write(into: &line)
+        let fits =
+          record.isOfOperator || writer.quota.admitLine(bytes: line.count, of: record.actor, at: now.boot)
+        batches[fits ? "audit.jsonl" : "audit-overflow.jsonl", default: []] += line
       }
-      guard !bytes.isEmpty else { return }
-      let problem = append(bytes)
-      if let problem, !hasFailed {
-        log.error("audit file not written", metadata: ["path": "\(path)", "reason": "\(problem)"])
+      for (name, bytes) in batches {
+        let path = "\(directory)/\(name)"
+        let problem = append(bytes, to: path)
+        if let problem, !writer.hasLastWriteFailed {
+          log.error("audit file not written", metadata: ["path": "\(path)", "reason": "\(problem)"])
+        }
+        writer.hasLastWriteFailed = problem != nil
       }
-      hasFailed = problem != nil
     }
   }
 
   /// Opens the file for each batch, so that operators can move it at any time.
   /// - Returns: The reason of a failure.
-  private func append(_ bytes: [UInt8]) -> String? {
+  private func append(_ bytes: [UInt8], to path: String) -> String? {
     mkdir(directory, 0o700)
     var status = stat()
     if lstat(path, &status) == 0, Int(status.st_size) >= fileBytes {

@@ -14,6 +14,8 @@ package struct AuditRecord: Hashable, Sendable {
   package var result: String
   /// The number of rejections that this line stands for.
   package var count = 1
+  /// The lines of operators have no quota.
+  var isOfOperator = false
 
   package static let success = "ok"
   package static let unauthenticated = "unauthenticated"

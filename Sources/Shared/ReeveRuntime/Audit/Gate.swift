@@ -78,7 +78,9 @@ package struct Permit: Sendable {
   package func record(_ verb: String, object: String, refusal: Refusal? = nil) {
     let result = refusal?.code.rawValue ?? AuditRecord.success
     if refusal != nil, verb == "submit" { Metric.rejected.counter(reason: result).increment() }
-    audit.record(AuditRecord(actor: caller.user, peer: address, action: verb, object: object, result: result))
+    var record = AuditRecord(actor: caller.user, peer: address, action: verb, object: object, result: result)
+    record.isOfOperator = caller.access == .operator
+    audit.record(record)
   }
 
   /// Makes a change, and records its result.

@@ -109,12 +109,15 @@ package struct TokenVerifier: Sendable {
 }
 
 /// The name of a user of this machine. If the user has none, its number.
-package func userName(of user: UInt32) -> String {
+package func userName(of user: UInt32) -> String { accountName(of: user) ?? "\(user)" }
+
+/// The name of the account with this user ID. `nil`: the ID has no account.
+package func accountName(of user: UInt32) -> String? {
   var (entry, entryPointer) = (passwd(), UnsafeMutablePointer<passwd>?.none)
   return withUnsafeTemporaryAllocation(of: CChar.self, capacity: 16_384) { buffer in
     guard let start = buffer.baseAddress, getpwuid_r(user, &entry, start, buffer.count, &entryPointer) == 0,
       entryPointer != nil
-    else { return "\(user)" }
+    else { return nil }
     return String(cString: entry.pw_name)
   }
 }

@@ -18,6 +18,8 @@ private struct ExecTarget: Sendable {
 extension UserCall {
   /// The audit file gets only the beginning of a program's name. Arguments may contain secrets.
   private static let auditedCharactersMax = 100
+  /// An open shell of a disabled user takes input for at most this time. Asking the core for each key would delay it.
+  private static let admissionLifetime = Duration.seconds(1)
 
   /// Connects the client to a relay in a running task.
   @concurrent func exec(
@@ -42,7 +44,12 @@ extension UserCall {
         try await Reeve_V1_NodeExec.Client(wrapping: channel).enter(options: callOptions) { input in
           try await input.write(first)
           do {
+            var admitted = ContinuousClock.now
             while let request = try await requests.next(isolation: nil) {
+              if admitted.duration(to: .now) > Self.admissionLifetime {
+                try await admitInput(to: target.name)
+                admitted = .now
+              }
               try await input.write(.with { $0.data = try RelayFrames.frame(of: request) })
             }
           } catch {
@@ -95,6 +102,7 @@ extension UserCall {
     let selector = try await authorized(.enterJob, jobID: start.jobID, taskID: start.taskID)
     var task = try await task(selector, details: start.attach || start.nodeRank != 0)
     let (name, rank) = (task.fullName, Int(start.nodeRank))
+    try await admitInput(to: name)
     guard (0..<task.nodes).contains(rank) else {
       let hint =
         task.nodes == 1 ? "leave it out, because the task has one node" : "use 0 to \(task.nodes - 1)"
@@ -138,6 +146,14 @@ extension UserCall {
       object: "\(name) user=\(task.user) attempt=\(target.attempt) node=\(target.node) \(program ?? "attach")"
     )
     return target
+  }
+
+  /// Rejects the commands and the input of a disabled user. A rejection is recorded.
+  func admitInput(to task: String) async throws(Refusal) {
+    do throws(Refusal) { _ = try await runtime.access(.admitInput, by: caller.user) } catch {
+      permit.record(AccessAction.enterJob.rawValue, object: task, refusal: error)
+      throw error
+    }
   }
 
   private static func conflict(_ message: String, hint: String) -> RPCError {

@@ -20,6 +20,7 @@ extension UserCall {
     let offset = try Refusal.check(request.offset, in: Limits.amounts, field: "offset")
     try Refusal.check(count: request.data.count, of: "bytes", atMost: Self.stdinPartBytesMax, field: "data")
     let selector = try await authorized(.manageJob, jobID: request.jobID, taskID: request.taskID)
+    if !request.data.isEmpty { try await admitInput(to: selector.description) }
     let hasEnded = try await task(selector, details: false).state.isTerminal
     guard !hasEnded, let running = try await runtime.runningAttempt(of: selector) else {
       return .with { $0.closed = hasEnded }

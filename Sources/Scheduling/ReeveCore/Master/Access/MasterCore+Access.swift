@@ -39,11 +39,14 @@ extension MasterCore {
       let record = CredentialRecord(id: id, .node(name: node, keyDigest: keyDigest))
       return [try join(node, as: record, with: invitation, at: wall, into: &effects)]
     case .renew(let id): return cluster.state.credentials.records[id].map { [$0] } ?? []
-    case .setSecret(let secret, let id): return [try setSecret(secret, id: id, into: &effects)]
+    case .setSecret(let secret, let id):
+      try admit(AddedWork(), of: user)
+      return [try setSecret(secret, id: id, into: &effects)]
     case .listSecrets: return cluster.state.credentials.secrets(of: user)
     case .removeSecret(let name): return [try removeSecret(name, of: user, into: &effects)]
     case .readSecrets(let task, let attempt, let node): return try secrets(of: task, attempt, on: node)
     case .admitLogin(let task): try admitLogin(of: task)
+    case .admitInput: try admit(AddedWork(), of: user)
     case .admitUpload(let archive, let level):
       noteLevel(of: Caller(user: user, access: level), at: now, into: &effects)
       try admit(archive, of: user, at: wall)
