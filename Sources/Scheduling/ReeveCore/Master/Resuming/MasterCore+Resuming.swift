@@ -42,7 +42,7 @@ extension MasterCore {
     let inputs = spec.templates.flatMap(\.inputs)
     guard !inputs.isEmpty else { return }
     if let refusal = foreignInput(among: inputs, of: spec.id, spec.user, readsAllJobs: true) { throw refusal }
-    let (id, user, fileID) = (spec.id, spec.user, cluster.state.jobs.fileID(ofNew: spec))
+    let (id, user, fileID) = (spec.id, spec.user, cluster.state.fileID(ofNew: spec))
     for i in spec.templates.indices {
       spec.templates[i].inputs = spec.templates[i].inputs.map { input in
         guard let fileID, input.hasPrefix("\(id):") else { return withFileID(input, of: user) }
@@ -111,17 +111,18 @@ extension Job {
   }
 }
 
-extension JobTable {
+extension ClusterState {
   /// The name for the files of a submission. `nil`: its ID.
   ///
-  /// The ID serves only while the cluster has one user and all of its jobs. Otherwise nodes could have files of an
-  /// earlier job with this ID, or an input of another user could name it.
+  /// The ID serves only while the cluster has one user, an operator, and all of its jobs. Otherwise nodes could have
+  /// files of an earlier job with this ID, or another user could mean a shared directory by it.
   func fileID(ofNew spec: JobSpec) -> JobID? {
     if spec.hasFiles { return spec.files.id }
-    guard !spec.id.isNumber, hasGaps || ids.hasUsers(besides: spec.user) else { return nil }
-    if let head = self[spec.id, of: spec.user] { return self[head].spec.files.id }
+    guard !spec.id.isNumber else { return nil }
+    if let head = jobs[spec.id, of: spec.user] { return jobs[head].spec.files.id }
+    guard jobs.hasGaps || jobs.ids.hasUsers(besides: spec.user) || limits[spec.user].isOrdinary else { return nil }
     // The sum grows with each job, and a restore raises it past the lost jobs.
-    return spec.id.fileID(serial: UInt64(next.rawValue) + ids.last)
+    return spec.id.fileID(serial: UInt64(jobs.next.rawValue) + jobs.ids.last)
   }
 
   func namingFiles(of job: SubmittedJob) -> SubmittedJob {
@@ -130,7 +131,9 @@ extension JobTable {
     job.spec.files.id = id
     return job
   }
+}
 
+extension JobTable {
   /// The latest end of a job and of those that reuse its results. `.none`: one of them hasn't ended.
   func lastUse(of job: JobNumber) -> WallTime {
     reusers(of: job).map(ended).reduce(ended(job)) {

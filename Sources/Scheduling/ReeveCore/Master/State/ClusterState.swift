@@ -167,7 +167,7 @@ package struct ClusterState: Equatable, Sendable {
       job.firstTask == jobs.nextTask && job.firstTemplate == nextTemplate,
       "numbers of \(job.spec.id)"
     )
-    let (number, job) = (job.number, jobs.shareEnvironment(of: jobs.namingFiles(of: job)))
+    let (number, job) = (job.number, jobs.shareEnvironment(of: namingFiles(of: job)))
     guard let head = job.spec.addition.isEmpty ? number : jobs[job.spec.id, of: job.spec.user] else {
       preconditionFailure("\(job.spec.id) is not there to be added to")
     }
