@@ -1097,6 +1097,17 @@ public nonisolated struct Reeve_Api_V1_UserLimits: Sendable {
   /// Up to 100 roles that the user's frameworks may have. "*": all that an operator has set. Default: "default".
   public var roles: [String] = []
 
+  /// The memory request and limit of tasks that have no limit, from 1 MiB to 2^60. -1: they stay unlimited, or get
+  /// 64 MiB if `resources` limits memory.
+  public var defaultMemoryBytes: Int64 {
+    get {_defaultMemoryBytes ?? 0}
+    set {_defaultMemoryBytes = newValue}
+  }
+  /// Returns true if `defaultMemoryBytes` has been explicitly set.
+  public var hasDefaultMemoryBytes: Bool {self._defaultMemoryBytes != nil}
+  /// Clears the value of `defaultMemoryBytes`. Subsequent reads from it will return its default value.
+  public mutating func clearDefaultMemoryBytes() {self._defaultMemoryBytes = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1107,6 +1118,7 @@ public nonisolated struct Reeve_Api_V1_UserLimits: Sendable {
   fileprivate var _defaultTimeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _maxTimeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _maxPriority: Int32? = nil
+  fileprivate var _defaultMemoryBytes: Int64? = nil
 }
 
 /// An external scheduler, or the built-in queue. To write one, see `FrameworkService`.
@@ -2430,7 +2442,7 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".UserLimits"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}resources\0\u{3}max_pending_tasks\0\u{3}max_stored_bytes\0\u{3}default_time_limit\0\u{3}max_time_limit\0\u{3}max_priority\0\u{1}roles\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}resources\0\u{3}max_pending_tasks\0\u{3}max_stored_bytes\0\u{3}default_time_limit\0\u{3}max_time_limit\0\u{3}max_priority\0\u{1}roles\0\u{3}default_memory_bytes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2445,6 +2457,7 @@ nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProto
       case 5: try { try decoder.decodeSingularMessageField(value: &self._maxTimeLimit) }()
       case 6: try { try decoder.decodeSingularInt32Field(value: &self._maxPriority) }()
       case 7: try { try decoder.decodeRepeatedStringField(value: &self.roles) }()
+      case 8: try { try decoder.decodeSingularInt64Field(value: &self._defaultMemoryBytes) }()
       default: break
       }
     }
@@ -2476,6 +2489,9 @@ nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProto
     if !self.roles.isEmpty {
       try visitor.visitRepeatedStringField(value: self.roles, fieldNumber: 7)
     }
+    try { if let v = self._defaultMemoryBytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2487,6 +2503,7 @@ nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProto
     if lhs._maxTimeLimit != rhs._maxTimeLimit {return false}
     if lhs._maxPriority != rhs._maxPriority {return false}
     if lhs.roles != rhs.roles {return false}
+    if lhs._defaultMemoryBytes != rhs._defaultMemoryBytes {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -108,6 +108,8 @@ struct SetUser: Command {
   var defaultTime: String?
   @Option(help: ArgumentHelp("Longest time limit of a task", valueName: "duration"))
   var maxTime: String?
+  @Option(help: ArgumentHelp("Memory of new tasks without --memory", valueName: "size"))
+  var defaultMemory: String?
   @Option(
     parsing: .unconditional,
     help: ArgumentHelp("Highest priority that counts against other users (default: 0)", valueName: "number")
@@ -152,6 +154,10 @@ struct SetUser: Command {
     }
     if let defaultTime { limits.defaultTimeLimit = try Self.duration(defaultTime, "--default-time") }
     if let maxTime { limits.maxTimeLimit = try Self.duration(maxTime, "--max-time") }
+    if let defaultMemory {
+      limits.defaultMemoryBytes =
+        defaultMemory == "none" ? -1 : try Quantity.bytes(defaultMemory, field: "--default-memory")
+    }
     if let maxPriority {
       limits.maxPriority =
         try Self.number(maxPriority, in: Limits.priority, "--max-priority") ?? Limits.priority.upperBound

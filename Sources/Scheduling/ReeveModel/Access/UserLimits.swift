@@ -7,6 +7,8 @@ package struct UserLimits: Hashable, Sendable {
   package var storedBytes: Int64?
   /// The time limit of tasks that have none, in microseconds.
   package var defaultMicros: Int64?
+  /// The memory of tasks that have no limit for it, in bytes.
+  package var defaultMemory: Int64?
   /// The longest time limit, in microseconds.
   package var longestMicros: Int64?
   /// The highest priority that counts against other users.
@@ -26,6 +28,15 @@ package struct UserLimits: Hashable, Sendable {
     return limits
   }()
 
+  package var limitsMemory: Bool { resources?.standard.memory ?? .max != .max }
+
+  /// The memory that tasks without a limit get. `nil`: they stay unlimited.
+  package var effectiveDefaultMemory: Int64? {
+    let chosen: Int64? = defaultMemory == Int64.max ? nil : defaultMemory
+    guard limitsMemory, let total = resources?.standard.memory else { return chosen }
+    return max(Limits.leastMemory, min(chosen ?? TaskTemplate.defaultResources.memory, total))
+  }
+
   /// Takes the missing limits from `defaults`.
   package func completed(by defaults: UserLimits) -> UserLimits {
     var limits = self
@@ -33,6 +44,7 @@ package struct UserLimits: Hashable, Sendable {
     limits.pendingTasks = pendingTasks ?? defaults.pendingTasks
     limits.storedBytes = storedBytes ?? defaults.storedBytes
     limits.defaultMicros = defaultMicros ?? defaults.defaultMicros
+    limits.defaultMemory = defaultMemory ?? defaults.defaultMemory
     limits.longestMicros = longestMicros ?? defaults.longestMicros
     limits.priority = priority ?? defaults.priority
     limits.roles = roles ?? defaults.roles

@@ -29,6 +29,7 @@ package struct UserRow: Row {
       Field("maxStored", limits.hasMaxStoredBytes ? .integer(limits.maxStoredBytes) : .null),
       Field("defaultTime", Self.seconds(limits.defaultTimeLimit.span)),
       Field("maxTime", Self.seconds(limits.maxTimeLimit.span)),
+      Field("defaultMemory", limits.hasDefaultMemoryBytes ? .integer(limits.defaultMemoryBytes) : .null),
       Field("maxPriority", limits.hasMaxPriority ? .integer(limits.maxPriority) : .null),
       Field("roles", .strings(roles)),
     ]
@@ -59,6 +60,7 @@ package struct UserRow: Row {
       limits.hasMaxStoredBytes ? Amounts.size(limits.maxStoredBytes) : "none",
       limits.hasDefaultTimeLimit ? Quantity.text(limits.defaultTimeLimit.span) : "none",
       limits.hasMaxTimeLimit ? Quantity.text(limits.maxTimeLimit.span) : "none",
+      limits.hasDefaultMemoryBytes ? Amounts.size(limits.defaultMemoryBytes) : "none",
       limits.hasMaxPriority ? "\(limits.maxPriority)" : "none",
       roles.joined(separator: ","),
     ]
@@ -76,7 +78,7 @@ package struct UserRow: Row {
   }
 
   private static let limitNames = [
-    "limit", "max pending", "max stored", "default time", "max time", "max priority", "roles",
+    "limit", "max pending", "max stored", "default time", "max time", "task memory", "max priority", "roles",
   ]
   private var limits: Reeve_Api_V1_UserLimits { user.limits }
   private var roles: [String] { limits.roles.isEmpty ? [UserLimits.anyRole] : limits.roles }

@@ -13,6 +13,7 @@ extension Reeve_V1_LimitChange {
       if let count = record.limits.pendingTasks { user.pendingTasks = count }
       if let bytes = record.limits.storedBytes { user.storedBytes = bytes }
       if let micros = record.limits.defaultMicros { user.defaultMicros = micros }
+      if let bytes = record.limits.defaultMemory { user.defaultMemory = bytes }
       if let micros = record.limits.longestMicros { user.longestMicros = micros }
       if let priority = record.limits.priority { user.priority = priority }
     }
@@ -32,6 +33,7 @@ extension LimitChange {
       if user.hasPendingTasks { record.limits.pendingTasks = user.pendingTasks }
       if user.hasStoredBytes { record.limits.storedBytes = user.storedBytes }
       if user.hasDefaultMicros { record.limits.defaultMicros = user.defaultMicros }
+      if user.hasDefaultMemory { record.limits.defaultMemory = user.defaultMemory }
       if user.hasLongestMicros { record.limits.longestMicros = user.longestMicros }
       if user.hasPriority { record.limits.priority = user.priority }
       if !user.roles.isEmpty { record.limits.roles = user.roles }

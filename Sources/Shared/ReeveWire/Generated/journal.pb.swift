@@ -783,6 +783,15 @@ package nonisolated struct Reeve_V1_UserRecord: Sendable {
 
   package var roles: [String] = []
 
+  package var defaultMemory: Int64 {
+    get {_defaultMemory ?? 0}
+    set {_defaultMemory = newValue}
+  }
+  /// Returns true if `defaultMemory` has been explicitly set.
+  package var hasDefaultMemory: Bool {self._defaultMemory != nil}
+  /// Clears the value of `defaultMemory`. Subsequent reads from it will return its default value.
+  package mutating func clearDefaultMemory() {self._defaultMemory = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -793,6 +802,7 @@ package nonisolated struct Reeve_V1_UserRecord: Sendable {
   fileprivate var _defaultMicros: Int64? = nil
   fileprivate var _longestMicros: Int64? = nil
   fileprivate var _priority: Int32? = nil
+  fileprivate var _defaultMemory: Int64? = nil
 }
 
 package nonisolated struct Reeve_V1_TermBegan: Sendable {
@@ -2719,7 +2729,7 @@ nonisolated extension Reeve_V1_LimitChange: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".UserRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}disabled\0\u{1}ordinary\0\u{3}revoked_micros\0\u{1}resources\0\u{3}pending_tasks\0\u{3}stored_bytes\0\u{3}default_micros\0\u{3}longest_micros\0\u{1}priority\0\u{1}roles\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}disabled\0\u{1}ordinary\0\u{3}revoked_micros\0\u{1}resources\0\u{3}pending_tasks\0\u{3}stored_bytes\0\u{3}default_micros\0\u{3}longest_micros\0\u{1}priority\0\u{1}roles\0\u{3}default_memory\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2738,6 +2748,7 @@ nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf.
       case 9: try { try decoder.decodeSingularInt64Field(value: &self._longestMicros) }()
       case 10: try { try decoder.decodeSingularSInt32Field(value: &self._priority) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.roles) }()
+      case 12: try { try decoder.decodeSingularInt64Field(value: &self._defaultMemory) }()
       default: break
       }
     }
@@ -2781,6 +2792,9 @@ nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf.
     if !self.roles.isEmpty {
       try visitor.visitRepeatedStringField(value: self.roles, fieldNumber: 11)
     }
+    try { if let v = self._defaultMemory {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 12)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2796,6 +2810,7 @@ nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs._longestMicros != rhs._longestMicros {return false}
     if lhs._priority != rhs._priority {return false}
     if lhs.roles != rhs.roles {return false}
+    if lhs._defaultMemory != rhs._defaultMemory {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

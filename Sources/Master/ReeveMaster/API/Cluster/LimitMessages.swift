@@ -11,6 +11,7 @@ extension Reeve_Api_V1_UserLimits {
     let longest = limits.longestMicros ?? .max
     let usual = min(limits.defaultMicros ?? .max, longest)
     if usual != .max { defaultTimeLimit = Google_Protobuf_Duration(TimeSpan(microseconds: usual)) }
+    if let bytes = limits.effectiveDefaultMemory { defaultMemoryBytes = bytes }
     if longest != .max { maxTimeLimit = Google_Protobuf_Duration(TimeSpan(microseconds: longest)) }
     if let priority = limits.priority, priority < Limits.priority.upperBound { maxPriority = priority }
     roles = limits.roles ?? []
@@ -70,6 +71,11 @@ extension UserLimits {
     if message.hasMaxStoredBytes { storedBytes = try amount(message.maxStoredBytes, "max_stored_bytes") }
     if message.hasDefaultTimeLimit {
       defaultMicros = try micros(message.defaultTimeLimit, "default_time_limit")
+    }
+    if message.hasDefaultMemoryBytes {
+      let (bytes, range) = (message.defaultMemoryBytes, Limits.leastMemory...Limits.bytes)
+      defaultMemory =
+        bytes == -1 ? Int64.max : try Refusal.check(bytes, in: range, field: "default_memory_bytes")
     }
     if message.hasMaxTimeLimit { longestMicros = try micros(message.maxTimeLimit, "max_time_limit") }
     if message.hasMaxPriority {

@@ -79,9 +79,10 @@ extension AgentCore {
         hint: "request less, or try again when other tasks have ended"
       )
     }
-    if newResources.memory < row.resources.memory, newResources.memory > 0,
-      newResources.memory < request.memoryUsed
-    {
+    if newResources.memory == 0, row.resources.memory > 0 {
+      throw Refusal(.conflict, field: "memory", "a running task can't give up its memory request", hint: "request more than 0")
+    }
+    if newResources.memory < row.resources.memory, newResources.memory < request.memoryUsed {
       throw Refusal(
         .conflict,
         field: "memory",

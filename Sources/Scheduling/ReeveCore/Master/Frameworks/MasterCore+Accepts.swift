@@ -21,7 +21,7 @@ extension MasterCore {
     spec.id = jobID(of: framework)
     spec.user = cluster.state.frameworks[framework].info.user
     try resolveInputSets(of: &spec)
-    applyDefaultTime(to: &spec)
+    applyDefaults(to: &spec)
     if try isRepetition(spec, defaults, by: framework) {
       for id in ids where allocator.offers[id]?.framework == framework { takeBack(id) }
       return []

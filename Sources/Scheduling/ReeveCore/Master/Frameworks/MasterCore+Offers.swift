@@ -8,6 +8,7 @@ extension MasterCore {
     at now: Instant,
     into effects: inout [MasterEffect]
   ) throws(Refusal) {
+    let shapes = applyingDefaults(to: shapes, of: framework)
     try check(shapes)
     try checkLimit(of: framework, for: shapes)
     frameworks[framework].demand(shapes.map { ($0, cluster.shapes.number(of: $0.shape)) }, at: now)
@@ -22,6 +23,7 @@ extension MasterCore {
       (template.resources, template.placement.units, template.timeLimit) = (
         demand.resources, demand.units, TimeSpan.zero
       )
+      template.memoryLimit = demand.resources.memory
       template.takeNodes(of: demand.shape)
       return template
     }

@@ -44,6 +44,11 @@ struct LimitTable: Equatable, Sendable {
     return micros == .max ? nil : TimeSpan(microseconds: micros)
   }
 
+  /// The memory for a user's tasks that have no limit. `nil`: they stay unlimited.
+  func defaultMemory(of user: String) -> Int64? {
+    records.isEmpty ? nil : limits(of: self[user]).effectiveDefaultMemory
+  }
+
   /// Whether exclusive nodes and growth count towards a user's share and limit.
   func hasSurcharges(_ user: String) -> Bool { self[user].isOrdinary || quota(of: user) != nil }
 

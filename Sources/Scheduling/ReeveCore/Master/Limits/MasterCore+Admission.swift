@@ -102,6 +102,15 @@ extension MasterCore {
       )
     }
     guard let quota = limits.resources else { return }
+    if limits.limitsMemory, !template.isMemoryLimited {
+      throw Refusal(
+        limit: "limit",
+        of: user,
+        field: "memory",
+        "is limited to \(quota.words), but a task requests unlimited memory",
+        advice: "set --memory above 0"
+      )
+    }
     var amounts = template.shape.amounts
     amounts.standard.memory = template.memoryMax ?? amounts.standard.memory
     if template.placement.isExclusive {
@@ -165,6 +174,9 @@ extension MasterCore {
         if !reopened.isEmpty, template.timeLimit == nil {
           template.timeLimit = cluster.state.limits.defaultTime(of: jobs[job].spec.user)
         }
+        if change.memory == nil, !reopened.isEmpty {
+          template.limitMemory(to: cluster.state.limits.defaultMemory(of: jobs[job].spec.user))
+        }
         requests[jobs[job].spec.user, default: AddedWork()].templates.append(template)
       }
     }
@@ -217,37 +229,6 @@ extension MasterCore {
 
   func owner(of run: TaskRange) -> String {
     cluster.state.jobs[cluster.state.jobs.job(of: run.first)].spec.user
-  }
-
-  /// Gives the default time limit of their user to tasks without one.
-  func applyDefaultTime(to spec: inout JobSpec) {
-    guard !cluster.state.limits.records.isEmpty, let time = cluster.state.limits.defaultTime(of: spec.user)
-    else { return }
-    // A repeated submission must equal the first one, which may have had another default.
-    var earlier: [TaskTemplate] = []
-    if !spec.hasFiles, let head = cluster.state.jobs[spec.id, of: spec.user] {
-      let part: JobNumber? =
-        spec.addition.isEmpty ? head : cluster.state.jobs.open(head)?.part(named: spec.addition)
-      if let part { earlier = cluster.state.jobs[part].spec.templates }
-    }
-    for i in spec.templates.indices where spec.templates[i].timeLimit == nil {
-      spec.templates[i].timeLimit = i < earlier.count ? earlier[i].timeLimit : time
-    }
-  }
-
-  mutating func applyDefaultTime(toRetried tasks: [TaskRange], into effects: inout [MasterEffect]) {
-    guard !cluster.state.limits.records.isEmpty else { return }
-    var tasksByTime: [Int64: [TaskRange]] = [:]
-    for (job, taskIndices, number) in cluster.state.pieces(of: tasks.distinct)
-    where cluster.state.templates[number.index].timeLimit == nil {
-      guard let time = cluster.state.limits.defaultTime(of: cluster.state.jobs[job].spec.user) else {
-        continue
-      }
-      tasksByTime[time.microseconds, default: []].append(cluster.state.jobs[job].run(taskIndices))
-    }
-    for (micros, ranges) in tasksByTime.sorted(by: { $0.key < $1.key }) {
-      resize(ranges, by: ResourceChange(time: .to(micros)), into: &effects)
-    }
   }
 
   func storedBytes(of user: String, at now: WallTime) -> Int {

@@ -16,6 +16,16 @@ extension MasterCore {
         hint: "lower the default time, or raise the longest time"
       )
     }
+    if let memory = change.limits.defaultMemory, memory != .max,
+      let total = cluster.state.limits.limits(of: record).resources?.standard.memory, memory > total
+    {
+      throw Refusal(
+        .invalid,
+        field: "limits.default_memory_bytes",
+        "the default memory of \(Quantity.text(bytes: memory)) is above the limit of \(Quantity.text(bytes: total))",
+        hint: "lower the default memory, or raise the limit"
+      )
+    }
     update(record, at: now, into: &effects)
     return 0
   }
@@ -31,6 +41,7 @@ extension MasterCore {
       dropReservations { $0.framework == number }
     }
     guard isDefault || hasUnfinishedTasks(record.name) else { return }
+    limitUnfinishedTasks(into: &effects)
     rebuildQueue(at: now)
     recallAll()
     let attempts = cluster.state.active.filter {

@@ -33,7 +33,7 @@ extension MasterCore {
     try admit(resized, by: change, reopening: reopened, at: now.wall)
     withdrawOutputs(of: runs(wanted) { state, _ in state == .succeeded })
     resize(resized, by: change, into: &effects)
-    applyDefaultTime(toRetried: reopened, into: &effects)
+    applyDefaultTime(to: reopened, into: &effects)
     beginRound(of: reopened, at: now.wall, into: &effects)
     return runs(affected) { state, _ in !state.isTerminal }.taskCount
   }
@@ -49,6 +49,7 @@ extension MasterCore {
     let queued = jobs.flatMap { job in
       cluster.state.jobs[job].runs(in: 0..<cluster.state.jobs[job].count) { state, _ in state == .queued }
     }
+    applyDefaultMemory(to: reopened, into: &effects)
     commit(.roundBegan(reopened), into: &effects)
     let blocked = runs(queued) { state, _ in state == .blocked }
     if !blocked.isEmpty {

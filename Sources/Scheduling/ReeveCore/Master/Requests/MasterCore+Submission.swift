@@ -10,7 +10,7 @@ extension MasterCore {
   ) {
     do throws(Refusal) {
       var spec = try withID(spec)
-      applyDefaultTime(to: &spec)
+      applyDefaults(to: &spec)
       try resolveInputSets(of: &spec)
       try checkOwner(of: spec)
       if let head = cluster.state.jobs[spec.id, of: spec.user], cluster.state.jobs[head].framework != .batch {
