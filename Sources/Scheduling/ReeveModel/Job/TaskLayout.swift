@@ -54,6 +54,17 @@
     return index..<index + 1
   }
 
+  /// Calls `body` with each entry that has tasks in a range, and with these tasks.
+  @inlinable package func forEachEntry(in range: Range<Int>, _ body: (_ entry: Int, Range<Int>) -> Void) {
+    var start = range.lowerBound
+    while start < range.upperBound {
+      let entry = entry(at: start)
+      let end = min(indices(ofEntry: entry).upperBound, range.upperBound)
+      body(entry, start..<end)
+      start = end
+    }
+  }
+
   /// The last array that satisfies `predicate`. All earlier ones must satisfy it, too. -1: none.
   @inlinable func lastArray(where predicate: (ArrayRange) -> Bool) -> Int {
     arrays.partitioningIndex { !predicate($0) } - 1

@@ -5,7 +5,7 @@ import ReeveModel
 /// Older files survive on absent nodes and in the object storage. Each reader's launch therefore excludes them.
 struct OutputVersions: Equatable, Sendable {
   /// The tasks that haven't completed again yet, each with the first attempt ID of its round.
-  fileprivate var rounds: [TaskNumber: AttemptID] = [:]
+  fileprivate(set) var rounds: [TaskNumber: AttemptID] = [:]
   /// The producer and the oldest valid attempt, by data set and path.
   fileprivate var files: [String: [String: NumberedTask<AttemptID>]] = [:]
 

@@ -58,7 +58,7 @@ struct Subscriptions: Sendable {
 
   mutating func changed(_ run: TaskRange, of job: JobNumber) {
     changed(job)
-    for task in taskFollowers.keys where task >= run.first && task < run.end { changedTasks.append(task) }
+    changedTasks += taskFollowers.tasks(in: run)
   }
 
   mutating func takeChangedTasks() -> [(TaskNumber, [RequestNumber])] {

@@ -33,14 +33,18 @@ struct FailureOrigins {
       }
     }
     let origin = failedMember.map { Self.describe($0, for: job, state) }
-    let hasEach = state.targets(of: taskIndex, in: job).contains { $0.isEach }
+    let hasEach = !state.jobs[job].eachDependencies(ofEntry: entry).isEmpty
     if !hasEach { (self.job, self.entry, sharedFailedDependency) = (job, entry, origin) }
     return origin
   }
 
   /// The first failed or cancelled task that a task depends on. `nil`: none, or the search takes too long.
   private mutating func failure(before member: Member, _ state: ClusterState) -> Member? {
-    for dependency in state.targets(of: member.taskIndex, in: member.job) {
+    guard scanBudget > 0 else { return nil }
+    let dependencies = state.targets(of: member.taskIndex, in: member.job)
+    // Listing an edge costs far less than examining it.
+    defer { scanBudget -= dependencies.count / 64 }
+    for dependency in dependencies {
       scanBudget -= 1
       guard scanBudget > 0 else { return nil }
       guard state.verdict(dependency.condition, by: dependency.target) == .dependencyFailed else { continue }
@@ -95,11 +99,8 @@ extension ClusterState {
         condition: spec.dependencyKind(edge).condition, isEach: false
       )
     }
-    let innerEach = jobs[job].eachTargets(of: taskIndex, entry).map {
-      (
-        target: ExternalTarget($0.taskIndex..<$0.taskIndex + 1, of: job), condition: $0.condition,
-        isEach: true
-      )
+    let elements = jobs[job].eachDependencies(ofEntry: entry).map {
+      (target: $0.target(of: taskIndex), condition: $0.condition, isEach: true)
     }
     let outer = spec.outerRange(entry).filter { !spec.externalDependencies[$0].kind.isEach }.map {
       (
@@ -107,10 +108,7 @@ extension ClusterState {
         isEach: false
       )
     }
-    let outerEach = externalEachTargets(of: taskIndex, in: job).map {
-      (target: $0.target, condition: $0.condition, isEach: true)
-    }
-    let external: [TaskDependency] = outer + outerEach
-    return inner + innerEach + external.filter { jobs.has($0.target.job) }
+    let others: [TaskDependency] = elements + outer
+    return inner + others.filter { jobs.has($0.target.job) }
   }
 }

@@ -190,9 +190,9 @@ extension MasterCore {
       if kind.isEach || cluster.state.jobs[number].isMet(kind.condition, byEntry: target) { continue }
       unmet.add(ancestor(in: cluster.state.jobs[number].layout.indices(ofEntry: target), of: number))
     }
-    for target in cluster.state.jobs[number].eachTargets(of: taskIndex, entry)
-    where !cluster.state.jobs[number].isMet(target.condition, by: target.taskIndex..<target.taskIndex + 1) {
-      unmet.add(ancestor(in: target.taskIndex..<target.taskIndex + 1, of: number))
+    for dependency in cluster.state.jobs[number].eachDependencies(ofEntry: entry) {
+      let target = dependency.target(of: taskIndex)
+      if !cluster.state.isMet(dependency.condition, by: target) { unmet.add(ancestor(in: target)) }
     }
     for i in cluster.state.jobs[number].spec.outerRange(entry) {
       let (kind, target) = (
@@ -202,8 +202,6 @@ extension MasterCore {
       if kind.isEach || cluster.state.isMet(kind.condition, by: target) { continue }
       unmet.add(ancestor(in: target))
     }
-    for target in cluster.state.externalEachTargets(of: taskIndex, in: number)
-    where !cluster.state.isMet(target.condition, by: target.target) { unmet.add(ancestor(in: target.target)) }
     return unmet
   }
 

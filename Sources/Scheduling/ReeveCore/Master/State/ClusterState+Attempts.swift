@@ -172,7 +172,7 @@ extension ClusterState {
     jobs.noteLastEnd(LastEnd(reason: end.reason, status: end.status), of: job)
     jobs.addLocality(of: end, to: job)
     noteEnd(of: job, at: end.ended)
-    release(after: taskIndex, of: job, queued: &queued)
+    release(after: taskIndex..<taskIndex + 1, of: job, queued: &queued)
     releaseOutside(after: taskIndex..<taskIndex + 1, of: job, queued: &queued)
     return attempt
   }
@@ -180,7 +180,7 @@ extension ClusterState {
   /// Deletes unacknowledged results of tasks that run again.
   mutating func forgetEnds(of runs: [TaskRange]) {
     for run in runs {
-      for number in run.first.rawValue..<run.end.rawValue { frameworks.acknowledge(TaskNumber(number)) }
+      for task in frameworks.unacknowledged.tasks(in: run) { frameworks.acknowledge(task) }
     }
   }
 
@@ -192,17 +192,19 @@ extension ClusterState {
   ) {
     jobs.noteUnstartedEnds(ranges, end, of: job)
     jobs[job].lastEnd = LastEnd(reason: end.reason)
+    let layout = jobs[job].layout
     for taskIndices in ranges {
-      for taskIndex in taskIndices {
-        jobs[job].move(taskIndex, to: end.reason.outcome)
-        if jobs[job].hasRetriedEndedTasks { outdateOutputs(of: jobs[job].task(taskIndex)) }
-        if !retryStates.isEmpty { retryStates[jobs[job].task(taskIndex)] = nil }
-        if jobs[job].framework != .batch {
-          let unacknowledged = UnacknowledgedEnd(reason: end.reason)
-          frameworks.noteEnd(jobs[job].task(taskIndex), unacknowledged, of: jobs[job].framework)
+      let run = jobs[job].run(taskIndices)
+      for task in versions.rounds.tasks(in: run) { outdateOutputs(of: task) }
+      for task in retryStates.tasks(in: run) { retryStates[task] = nil }
+      if jobs[job].framework != .batch {
+        for task in [run].tasks {
+          frameworks.noteEnd(task, UnacknowledgedEnd(reason: end.reason), of: jobs[job].framework)
         }
-        // Tasks end one by one. Otherwise an edge to the array would be met before its last task ends.
-        release(after: taskIndex, of: job, queued: &queued)
+      }
+      layout.forEachEntry(in: taskIndices) { _, entryIndices in
+        jobs[job].move(entryIndices, to: end.reason.outcome)
+        release(after: entryIndices, of: job, queued: &queued)
       }
       jobs[job].setHeld(false, taskIndices)
       noteEnd(of: job, at: end.at)

@@ -4,24 +4,28 @@ import ReeveModel
 extension ClusterState {
   /// Whether all dependencies of a task are met.
   func isReady(_ taskIndex: Int, of job: JobNumber) -> Bool {
-    guard jobs[job].isReady(taskIndex) else { return false }
-    return jobs[job].externalTargets.isEmpty
-      || externalEachTargets(of: taskIndex, in: job).allSatisfy { isMet($0.condition, by: $0.target) }
+    let entry = jobs[job].layout.entry(at: taskIndex)
+    return jobs[job].isReady(entry: entry)
+      && jobs[job].eachDependencies(ofEntry: entry).allSatisfy { isMet($0.condition, by: $0.target(of: taskIndex)) }
   }
 
-  /// External targets of one array task's `each` dependencies.
-  func externalEachTargets(of taskIndex: Int, in job: JobNumber) -> [(
-    target: ExternalTarget, condition: DependencyKind.Condition
-  )] {
-    let entry = jobs[job].layout.entry(at: taskIndex)
-    let element = taskIndex - jobs[job].layout.indices(ofEntry: entry).lowerBound
-    return jobs[job].spec.outerRange(entry).compactMap { i in
-      let (kind, target) = (jobs[job].spec.externalDependencies[i].kind, jobs[job].externalTargets[i])
-      guard kind.isEach else { return nil }
-      return (
-        ExternalTarget(job: target.job, first: target.first + UInt32(element), count: 1), kind.condition
-      )
+  /// The tasks among some of one entry that have a state, and whose dependencies are all met.
+  private func readyTasks(in taskIndices: Range<Int>, of job: JobNumber, _ wanted: TaskState) -> [Range<Int>] {
+    let entry = jobs[job].layout.entry(at: taskIndices.lowerBound)
+    guard jobs[job].isReady(entry: entry) else { return [] }
+    var ready: [Range<Int>] = []
+    jobs[job].forEachRun(in: taskIndices) { state, _, run in if state == wanted { ready.append(run) } }
+    for dependency in jobs[job].eachDependencies(ofEntry: entry) where jobs.has(dependency.job) {
+      var met: [Range<Int>] = []
+      for range in ready {
+        jobs[dependency.job].forEachRun(in: range.shifted(by: dependency.offset)) { state, _, run in
+          guard state.isTerminal, DependencyOutcome(state).satisfies(dependency.condition) else { return }
+          met.append(run.shifted(by: -dependency.offset))
+        }
+      }
+      ready = met
     }
+    return ready
   }
 
   /// Whether a target as a whole meets the condition of a dependency. Only finished jobs have missing targets.
@@ -38,18 +42,15 @@ extension ClusterState {
     return outcomes(ofJob: target.job).verdict(condition, isOver: jobs.isOver(target.job))
   }
 
-  /// Queues tasks of the same job that waited for an ended task. All their other dependencies must be met,
-  /// too.
-  mutating func release(after taskIndex: Int, of job: JobNumber, queued: inout [TaskRange]) {
+  /// Queues tasks of the same job that waited for ended tasks of one entry. All their other dependencies must be
+  /// met, too.
+  mutating func release(after taskIndices: Range<Int>, of job: JobNumber, queued: inout [TaskRange]) {
     guard jobs[job].hasDependents else { return }
-    let entry = jobs[job].layout.entry(at: taskIndex)
+    let entry = jobs[job].layout.entry(at: taskIndices.lowerBound)
     let waiting = jobs[job].dependents(ofEntry: entry)
-    if !waiting.eachEdges.isEmpty {
-      let element = taskIndex - jobs[job].layout.indices(ofEntry: entry).lowerBound
-      for edge in waiting.eachEdges {
-        let start = jobs[job].layout.indices(ofEntry: Int(edge.entry)).lowerBound
-        queueIfReady(start + element, of: job, queued: &queued)
-      }
+    for edge in waiting.eachEdges {
+      let target = ExternalTarget(jobs[job].layout.indices(ofEntry: entry), of: job)
+      queueIfReady(jobs.dependents(of: taskIndices, along: ExternalEdge(of: edge, to: target)), of: job, queued: &queued)
     }
     guard !waiting.wholeEdges.isEmpty, jobs[job].isOver(entry: entry) else { return }
     for edge in waiting.wholeEdges
@@ -63,18 +64,15 @@ extension ClusterState {
     guard !externalDependents.isEmpty else { return }
     if let waiting = externalDependents[job] {
       var metEdges: [ExternalEdge] = []
-      var ready: [(JobNumber, Int)] = []
+      var ready: [(JobNumber, Range<Int>)] = []
       waiting.forEachTask(in: taskIndices) { metEdges += $0 }
       waiting.forEachArray(of: taskIndices, jobs[job].layout) { entry, waiting in
         if !waiting.wholeEdges.isEmpty, jobs[job].isOver(entry: entry) { metEdges += waiting.wholeEdges }
         let entryIndices = taskIndices.clamped(to: jobs[job].layout.indices(ofEntry: entry))
-        for edge in waiting.eachEdges {
-          let start = jobs[edge.job].layout.indices(ofEntry: edge.entry).lowerBound
-          ready += entryIndices.map { (edge.job, start + $0 - edge.target.indices.lowerBound) }
-        }
+        for edge in waiting.eachEdges { ready.append((edge.job, jobs.dependents(of: entryIndices, along: edge))) }
       }
       markMet(metEdges, queued: &queued)
-      for (job, taskIndex) in ready { queueIfReady(taskIndex, of: job, queued: &queued) }
+      for (job, dependents) in ready { queueIfReady(dependents, of: job, queued: &queued) }
     }
     releaseWaitingForAll(of: jobs[job].head, queued: &queued)
   }
@@ -96,15 +94,17 @@ extension ClusterState {
   }
 
   private mutating func queueReady(_ entry: Int, of job: JobNumber, queued: inout [TaskRange]) {
-    for taskIndex in jobs[job].layout.indices(ofEntry: entry) {
-      queueIfReady(taskIndex, of: job, queued: &queued)
-    }
+    queueIfReady(jobs[job].layout.indices(ofEntry: entry), of: job, queued: &queued)
   }
 
-  private mutating func queueIfReady(_ taskIndex: Int, of job: JobNumber, queued: inout [TaskRange]) {
-    guard jobs[job].states[taskIndex] == .blocked, isReady(taskIndex, of: job) else { return }
-    jobs[job].move(taskIndex, to: .queued)
-    queued.append(jobs[job].task(taskIndex))
+  mutating func queueIfReady(_ taskIndices: Range<Int>, of job: JobNumber, queued: inout [TaskRange]) {
+    let layout = jobs[job].layout
+    layout.forEachEntry(in: taskIndices) { _, entryIndices in
+      for ready in readyTasks(in: entryIndices, of: job, .blocked) {
+        jobs[job].move(ready, to: .queued)
+        queued.append(jobs[job].run(ready), joining: true)
+      }
+    }
   }
 
   mutating func noteExternalDependencies(of job: Job) {
@@ -143,7 +143,7 @@ extension ClusterState {
       ranges.flatMap { jobs[job].runs(in: $0) { state, _ in state == .succeeded } }
     }
     if !marked.isEmpty { outputs = outputs.filter { !marked.hasTask($0.key) } }
-    if !lostOutputs.isEmpty { for task in runs.tasks { lostOutputs[task] = nil } }
+    if !lostOutputs.isEmpty { for task in runs.flatMap(lostOutputs.tasks) { lostOutputs[task] = nil } }
     noteRepeats(of: completed)
     writes.reopen(runs, in: jobs)
     for (job, indexRanges) in reopened { jobs.reopen(job, indexRanges) }
@@ -153,7 +153,7 @@ extension ClusterState {
     blockDependents(of: marked + completed)
     for (job, indexRanges) in reopened {
       for taskIndices in indexRanges {
-        for taskIndex in taskIndices { queueIfReady(taskIndex, of: job, queued: &queued) }
+        queueIfReady(taskIndices, of: job, queued: &queued)
       }
     }
   }
@@ -161,9 +161,15 @@ extension ClusterState {
   /// Blocks the queued dependents of tasks whose results no longer count.
   private mutating func blockDependents(of repeated: [TaskRange]) {
     for job in jobsWaiting(for: jobs.taskIndices(of: repeated).map(\.job)) {
-      let queued = jobs[job].runs(in: 0..<jobs[job].count) { state, _ in state == .queued }
-      for taskIndex in queued.map(jobs[job].taskIndices).joined() where !isReady(taskIndex, of: job) {
-        jobs[job].move(taskIndex, to: .blocked)
+      let layout = jobs[job].layout
+      for run in jobs[job].runs(in: 0..<layout.count, where: { state, _ in state == .queued }) {
+        layout.forEachEntry(in: jobs[job].taskIndices(run)) { _, entryIndices in
+          let ready = readyTasks(in: entryIndices, of: job, .queued).map { jobs[job].run($0) }
+          for unready in [jobs[job].run(entryIndices)].subtracting(ready) {
+            let taskIndices = jobs[job].taskIndices(unready)
+            jobs[job].move(taskIndices, to: .blocked)
+          }
+        }
       }
     }
   }

@@ -183,10 +183,8 @@ package struct ClusterState: Equatable, Sendable {
     if jobs[number].counts.unfinished == 0 { jobs[number].ended = job.submitted }
     let allIndices = 0..<jobs[number].count
     if jobs[number].counts[.blocked] > 0 {
-      for taskIndex in allIndices
-      where jobs[number].states[taskIndex] == .blocked && isReady(taskIndex, of: number) {
-        jobs[number].move(taskIndex, to: .queued)
-      }
+      var ready: [TaskRange] = []
+      queueIfReady(allIndices, of: number, queued: &ready)
     }
     if job.spec.isHeld {
       jobs[number].setHeld(true, allIndices)

@@ -49,6 +49,8 @@ package struct Job: Equatable, Sendable {
   /// All ended attempts. The first part of an open job counts for all parts.
   package var usage = UsageSum()
   private let graph: Dependents
+  /// The `each` dependencies of arrays, by entry.
+  private let eachDependencies: [Int: [EachDependency]]
   /// References of entries to the outputs of other tasks.
   let references: OutputReferences
 
@@ -67,6 +69,7 @@ package struct Job: Equatable, Sendable {
     externalTargets = job.externalTargets
     (constraints, needsTimeLeft) = (job.constraints, job.needsTimeLeft)
     graph = Dependents(of: job.spec)
+    eachDependencies = EachDependency.all(of: job, layout)
     // Invalid references were rejected at submission.
     references =
       job.spec.hasDependencies
@@ -135,6 +138,22 @@ extension Job {
     outcomes[array].count(state, -1)
     outcomes[array].count(next, 1)
     return state
+  }
+
+  /// Changes the states of some tasks of one entry.
+  mutating func move(_ taskIndices: Range<Int>, to next: TaskState) {
+    let array = layout.array(at: taskIndices.lowerBound)
+    var start = taskIndices.lowerBound
+    while start < taskIndices.upperBound {
+      let (state, _, run) = states.run(in: start..<taskIndices.upperBound)
+      precondition(state.canBecome(next), "tasks \(run) of \(spec.id) cannot go from \(state) to \(next)")
+      counts[state] -= run.count
+      if let array { outcomes[array].count(state, -run.count) }
+      start = run.upperBound
+    }
+    states.fill(taskIndices, next, keepingHeld: true)
+    counts[next] += taskIndices.count
+    if let array { outcomes[array].count(next, taskIndices.count) }
   }
 
   mutating func setHeld(_ isHeld: Bool, _ taskIndices: Range<Int>) { states.setHeld(isHeld, at: taskIndices) }
@@ -244,8 +263,9 @@ extension Job {
 
   /// Blocks ended tasks again, so that they can run in a new round.
   mutating func reopen(_ indexRanges: [Range<Int>]) {
+    let layout = layout
     for taskIndices in indexRanges {
-      for taskIndex in taskIndices { move(taskIndex, to: .blocked) }
+      layout.forEachEntry(in: taskIndices) { move($1, to: .blocked) }
     }
     unstartedEnds.set(indexRanges, to: nil)
     countDependencyFailures()
@@ -311,26 +331,11 @@ extension Job {
     return DependencyOutcome(state).verdict(condition, isOver: state.isTerminal)
   }
 
-  /// Whether all dependencies of a task are met, except external `each` dependencies.
-  func isReady(_ taskIndex: Int) -> Bool {
-    guard !unmet.isEmpty else { return true }
-    let entry = layout.entry(at: taskIndex)
-    return unmet[entry] == 0
-      && eachTargets(of: taskIndex, entry).allSatisfy {
-        isMet($0.condition, by: $0.taskIndex..<$0.taskIndex + 1)
-      }
-  }
+  /// Whether all dependencies of an entry are met, except `each` dependencies.
+  func isReady(entry: Int) -> Bool { unmet.isEmpty || unmet[entry] == 0 }
 
-  /// Tasks of the same job that an array task waits for through `each` dependencies.
-  func eachTargets(of taskIndex: Int, _ entry: Int) -> [(taskIndex: Int, condition: DependencyKind.Condition)]
-  {
-    guard !spec.dependencyKinds.isEmpty else { return [] }
-    let element = taskIndex - layout.indices(ofEntry: entry).lowerBound
-    return spec.dependencyRange(entry).compactMap { edge in
-      let kind = spec.dependencyKind(edge)
-      guard kind.isEach else { return nil }
-      return (layout.indices(ofEntry: Int(spec.dependencies[edge])).lowerBound + element, kind.condition)
-    }
+  func eachDependencies(ofEntry entry: Int) -> [EachDependency] {
+    eachDependencies.isEmpty ? [] : eachDependencies[entry] ?? []
   }
 
   /// Notes that an edge of an entry is met.

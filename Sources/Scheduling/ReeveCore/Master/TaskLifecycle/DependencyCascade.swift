@@ -5,7 +5,8 @@ import ReeveModel
 /// The search starts from ended tasks and follows the whole dependency graph, visiting each edge once. If an
 /// edge depends on the end of a whole array, the next cascade finds its tasks.
 struct DependencyCascade {
-  private var doomed: [TaskNumber: FailureReason] = [:]
+  private var doomed: [FailureReason: [TaskRange]] = [:]
+  private var visited = VisitedTasks()
   /// Tasks whose dependents haven't been visited yet.
   private var unvisitedTasks: [Lost] = []
   /// Arrays and jobs whose edges to all their tasks were visited.
@@ -26,12 +27,8 @@ struct DependencyCascade {
   /// Adds tasks with a dependency on ended tasks that can't be met.
   mutating func add(dependentsOf taskIndices: Range<Int>, of job: JobNumber, in state: ClusterState) {
     guard state.jobs[job].hasDependents || !state.externalDependents.isEmpty else { return }
-    var taskIndex = taskIndices.lowerBound
-    while taskIndex < taskIndices.upperBound {
-      let entry = state.jobs[job].layout.entry(at: taskIndex)
-      let entryIndices = state.jobs[job].layout.indices(ofEntry: entry).clamped(to: taskIndices)
+    state.jobs[job].layout.forEachEntry(in: taskIndices) { _, entryIndices in
       visitDependents(from: Lost(job: job, taskIndices: entryIndices, reason: .none), in: state)
-      taskIndex = entryIndices.upperBound
     }
     visitDependents(in: state)
   }
@@ -50,17 +47,22 @@ struct DependencyCascade {
     visitDependents(in: state)
   }
 
-  /// Adds a task whose dependencies can't be met, and its dependents.
-  mutating func add(_ taskIndex: Int, of job: JobNumber, _ reason: FailureReason, in state: ClusterState) {
-    markUnmeetable(taskIndex, of: job, reason, in: state)
+  /// Adds the tasks in a part of an array for which an `each` dependency can't be met, and their dependents.
+  mutating func add(_ taskIndices: Range<Int>, of job: JobNumber, _ dependency: EachDependency, in state: ClusterState) {
+    guard state.jobs.has(dependency.job) else { return }
+    state.jobs[dependency.job].forEachRun(in: taskIndices.shifted(by: dependency.offset)) { _, _, run in
+      let reason = state.jobs[dependency.job].verdict(dependency.condition, by: run.prefix(1))
+      if reason != .none { markUnmeetable(run.shifted(by: -dependency.offset), of: job, reason, in: state) }
+    }
     visitDependents(in: state)
   }
 
   /// Tasks found, by reason and number. Each range belongs to one job.
   func runs(in state: ClusterState) -> [(reason: FailureReason, runs: [TaskRange])] {
+    guard !doomed.isEmpty else { return [] }
     var rangesByReason: [(reason: FailureReason, runs: [TaskRange])] = []
     for reason in [FailureReason.dependencyFailed, .notNeeded] {
-      let runs = state.jobs.ranges(ofSorted: doomed.filter { $0.value == reason }.keys.sorted())
+      let runs = state.jobs.joined(doomed[reason] ?? [])
       if !runs.isEmpty { rangesByReason.append((reason, runs)) }
     }
     return rangesByReason
@@ -73,21 +75,22 @@ struct DependencyCascade {
     in state: ClusterState
   ) {
     guard state.jobs[job].counts[.blocked] > 0 else { return }
-    for taskIndex in state.jobs[job].layout.indices(ofEntry: entry) {
-      markUnmeetable(taskIndex, of: job, reason, in: state)
-    }
+    markUnmeetable(state.jobs[job].layout.indices(ofEntry: entry), of: job, reason, in: state)
   }
 
   private mutating func markUnmeetable(
-    _ taskIndex: Int,
+    _ taskIndices: Range<Int>,
     of job: JobNumber,
     _ reason: FailureReason,
     in state: ClusterState
   ) {
-    let task = state.jobs[job].task(taskIndex)
-    guard state.jobs[job].states[taskIndex] == .blocked, doomed[task] == nil else { return }
-    doomed[task] = reason
-    unvisitedTasks.append(Lost(job: job, taskIndices: taskIndex..<taskIndex + 1, reason: reason))
+    for added in visited.insert(taskIndices, of: job, in: state.jobs) {
+      state.jobs[job].forEachRun(in: added) { taskState, _, run in
+        guard taskState == .blocked else { return }
+        doomed[reason, default: []].append(state.jobs[job].run(run))
+        unvisitedTasks.append(Lost(job: job, taskIndices: run, reason: reason))
+      }
+    }
   }
 
   /// Visits the dependents of all tasks in `unvisitedTasks`.
@@ -164,16 +167,10 @@ struct DependencyCascade {
     _ lostTasks: Lost,
     in state: ClusterState
   ) {
-    let start = state.jobs[edge.job].layout.indices(ofEntry: edge.entry).lowerBound
-    for taskIndex in lostTasks.taskIndices {
-      let reason = verdict(
-        edge.kind.condition,
-        ExternalTarget(taskIndex..<taskIndex + 1, of: lostTasks.job),
-        lostTasks,
-        in: state
-      )
-      guard reason != .none else { continue }
-      markUnmeetable(start + taskIndex - edge.target.indices.lowerBound, of: edge.job, reason, in: state)
+    state.jobs[lostTasks.job].forEachRun(in: lostTasks.taskIndices) { _, _, run in
+      let reason = verdict(edge.kind.condition, ExternalTarget(run.prefix(1), of: lostTasks.job), lostTasks, in: state)
+      guard reason != .none else { return }
+      markUnmeetable(state.jobs.dependents(of: run, along: edge), of: edge.job, reason, in: state)
     }
   }
 }
@@ -188,11 +185,16 @@ extension ExternalEdge {
 extension JobTable {
   /// Joins neighbouring tasks of the same job to ranges.
   func ranges(ofSorted tasks: [TaskNumber]) -> [TaskRange] {
+    joined(tasks.map { TaskRange(first: $0, count: 1) })
+  }
+
+  /// Sorts ranges without overlaps, and joins neighbours of the same job.
+  func joined(_ runs: [TaskRange]) -> [TaskRange] {
     var ranges: [TaskRange] = []
     var last = JobNumber(0)
-    for task in tasks {
-      let owningJob = job(of: task, guess: last)
-      ranges.append(TaskRange(first: task, count: 1), joining: owningJob == last)
+    for run in runs.sorted(by: { $0.first < $1.first }) {
+      let owningJob = job(of: run.first, guess: last)
+      ranges.append(run, joining: owningJob == last)
       last = owningJob
     }
     return ranges

@@ -220,23 +220,16 @@ extension MasterCore {
     var cascade = DependencyCascade()
     guard cluster.state.jobs[number].counts[.blocked] > 0 else { return cascade }
     var last = -1
-    for taskIndex in ranges.joined() where cluster.state.jobs[number].states[taskIndex] == .blocked {
-      let entry = cluster.state.jobs[number].layout.entry(at: taskIndex)
-      if entry != last {
+    let job = cluster.state.jobs[number]
+    for run in ranges.flatMap({ job.runs(in: $0) { state, _ in state == .blocked } }) {
+      job.layout.forEachEntry(in: job.taskIndices(run)) { entry, taskIndices in
+        let reason = entry == last ? FailureReason.none : verdict(onEntry: entry, of: number)
         last = entry
-        let reason = verdict(onEntry: entry, of: number)
         if reason != .none { cascade.add(entry: entry, of: number, reason, in: cluster.state) }
+        for dependency in job.eachDependencies(ofEntry: entry) {
+          cascade.add(taskIndices, of: number, dependency, in: cluster.state)
+        }
       }
-      let inner = cluster.state.jobs[number].eachTargets(of: taskIndex, entry).lazy.map {
-        cluster.state.jobs[number].verdict($0.condition, by: $0.taskIndex..<$0.taskIndex + 1)
-      }
-      let external = cluster.state.externalEachTargets(of: taskIndex, in: number).lazy.map {
-        cluster.state.verdict($0.condition, by: $0.target)
-      }
-      guard let reason = inner.first(where: { $0 != .none }) ?? external.first(where: { $0 != .none }) else {
-        continue
-      }
-      cascade.add(taskIndex, of: number, reason, in: cluster.state)
     }
     return cascade
   }

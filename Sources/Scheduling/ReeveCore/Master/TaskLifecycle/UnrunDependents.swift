@@ -4,52 +4,52 @@ import ReeveModel
 ///
 /// Other jobs are left out, because they may belong to other users.
 struct UnrunDependents {
-  private var collectedTasks: Set<TaskNumber> = []
+  private var collectedTasks: [TaskRange] = []
+  private var visited = VisitedTasks()
   /// Tasks whose dependents haven't been visited yet.
-  private var unvisitedTasks: [(job: JobNumber, index: Int)] = []
+  private var unvisitedTasks: [(job: JobNumber, indices: Range<Int>)] = []
   /// The first tasks of entries whose edges to all their tasks were followed.
   private var followedEntries: Set<TaskNumber> = []
-  /// The first tasks of entries that were added as a whole.
-  private var addedEntries: Set<TaskNumber> = []
 
-  /// - Complexity: O(tasks + edges) of the visited part of the graph.
+  /// - Complexity: O(ranges + edges) of the visited part of the graph.
   init(of failed: [TaskRange], in state: ClusterState) {
     for (job, ranges) in state.jobs.taskIndices(of: failed)
     where state.jobs[job].hasDependents || state.externalDependents[job] != nil {
-      for index in ranges.joined() { visit(index, of: job, in: state) }
+      for range in ranges { state.jobs[job].layout.forEachEntry(in: range) { visit($1, of: job, in: state) } }
     }
-    while let next = unvisitedTasks.popLast() { visit(next.index, of: next.job, in: state) }
+    while let next = unvisitedTasks.popLast() { visit(next.indices, of: next.job, in: state) }
   }
 
   /// The tasks in ascending order. Each range belongs to one job.
-  func ranges(in state: ClusterState) -> [TaskRange] { state.jobs.ranges(ofSorted: collectedTasks.sorted()) }
+  func ranges(in state: ClusterState) -> [TaskRange] { state.jobs.joined(collectedTasks) }
 
-  private mutating func visit(_ index: Int, of job: JobNumber, in state: ClusterState) {
+  private mutating func visit(_ indices: Range<Int>, of job: JobNumber, in state: ClusterState) {
     let layout = state.jobs[job].layout
-    let entry = layout.entry(at: index)
+    let entry = layout.entry(at: indices.lowerBound)
     let entryTarget = ExternalTarget(layout.indices(ofEntry: entry), of: job)
     let isFirst = followedEntries.insert(state.jobs[job].task(entryTarget.indices.lowerBound)).inserted
     let row = state.jobs[job].dependents(ofEntry: entry)
     var edges = (isFirst ? row.eachEdges + row.wholeEdges : row.eachEdges).map {
       ExternalEdge(of: $0, to: entryTarget)
     }
-    state.externalDependents[job]?.forEachTask(in: index..<index + 1) { edges += $0 }
-    state.externalDependents[job]?.forEachArray(of: index..<index + 1, layout) {
+    state.externalDependents[job]?.forEachTask(in: indices) { edges += $0 }
+    state.externalDependents[job]?.forEachArray(of: indices, layout) {
       edges += isFirst ? $1.eachEdges + $1.wholeEdges : $1.eachEdges
     }
     for edge in edges where state.jobs[edge.job].head == state.jobs[job].head {
       let waiting = state.jobs[edge.job].layout.indices(ofEntry: edge.entry)
-      if edge.kind.isEach {
-        add(waiting.lowerBound + index - edge.target.indices.lowerBound, of: edge.job, in: state)
-      } else if addedEntries.insert(state.jobs[edge.job].task(waiting.lowerBound)).inserted {
-        for index in waiting { add(index, of: edge.job, in: state) }
-      }
+      add(edge.kind.isEach ? state.jobs.dependents(of: indices, along: edge) : waiting, of: edge.job, in: state)
     }
   }
 
-  private mutating func add(_ index: Int, of job: JobNumber, in state: ClusterState) {
-    let reason = state.jobs[job].unstartedEnds[index]?.reason
-    guard reason == .dependencyFailed || reason == .notNeeded || reason == .dataMissing else { return }
-    if collectedTasks.insert(state.jobs[job].task(index)).inserted { unvisitedTasks.append((job, index)) }
+  private mutating func add(_ indices: Range<Int>, of job: JobNumber, in state: ClusterState) {
+    for added in visited.insert(indices, of: job, in: state.jobs) {
+      let unrun = state.jobs[job].unstartedEnds.ranges(in: added) { end in
+        guard let reason = end?.reason else { return false }
+        return reason == .dependencyFailed || reason == .notNeeded || reason == .dataMissing
+      }
+      collectedTasks += unrun.map { state.jobs[job].run($0) }
+      unvisitedTasks += unrun.map { (job, $0) }
+    }
   }
 }

@@ -46,3 +46,11 @@ extension [TaskRange] {
     return remainingRanges
   }
 }
+
+extension Dictionary where Key == TaskNumber {
+  /// The keys within a range, sorted. Examines the range or the keys, whichever has fewer elements.
+  func tasks(in run: TaskRange) -> [TaskNumber] {
+    guard Int(run.count) < count else { return keys.filter { $0 >= run.first && $0 < run.end }.sorted() }
+    return (run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) }.filter { self[$0] != nil }
+  }
+}
