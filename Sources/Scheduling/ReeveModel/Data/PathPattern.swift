@@ -3,8 +3,21 @@
 /// Wildcards match neither a slash nor the dot at the start of a name.
 package struct PathPattern: Sendable {
   private let bytes: [UInt8]
+  /// The plain end of the pattern. It rules out most paths at once.
+  private let suffix: [UInt8]
 
-  package init(_ text: String) { bytes = Array(text.utf8) }
+  package init(_ text: String) {
+    bytes = Array(text.utf8)
+    suffix = Array(bytes.reversed().prefix { !Self.isSign($0) }.reversed())
+  }
+
+  /// Whether a byte can be part of a wildcard, an escape or a placeholder.
+  private static func isSign(_ byte: UInt8) -> Bool {
+    switch byte {
+    case UInt8(ascii: "]"), UInt8(ascii: "%"), UInt8(ascii: "}"), UInt8(ascii: "\\"): true
+    default: isWildcard(byte)
+    }
+  }
 
   package static func hasWildcard(_ text: String) -> Bool { text.utf8.contains(where: isWildcard) }
 
@@ -22,18 +35,25 @@ package struct PathPattern: Sendable {
   package static func text(ofInput input: String) -> String? { hasWildcard(input) ? ownPath(of: input) : nil }
 
   /// Whether two paths with wildcards and placeholders may name the same file, judged by their fixed ends.
-  static func mayOverlap(_ a: String, _ b: String) -> Bool {
+  static func mayOverlap(_ a: String, _ b: String, _ budget: inout WorkBudget) -> Bool {
     func agree(_ pairs: some Sequence<(UInt8, UInt8)>) -> Bool {
-      let signs = "*?[]%}\\".utf8
-      return pairs.prefix { !signs.contains($0.0) && !signs.contains($0.1) }.allSatisfy { $0.0 == $0.1 }
+      for (first, second) in pairs {
+        budget.spend(steps: 4)
+        if isSign(first) || isSign(second) { break }
+        if first != second { return false }
+      }
+      return true
     }
     return agree(zip(a.utf8, b.utf8)) && agree(zip(a.utf8.reversed(), b.utf8.reversed()))
   }
 
+  /// - Returns: also `false` if the budget runs out.
   /// - Complexity: O(bytes of the pattern × bytes of the path) at worst.
-  package func matches(_ path: String) -> Bool {
+  package func matches(_ path: String, _ budget: inout WorkBudget) -> Bool {
+    guard budget.spend(steps: 6 + suffix.count / 8) else { return false }
     var path = path
     return path.withUTF8 { path in
+      guard path.suffix(suffix.count).elementsEqual(suffix) else { return false }
       func isWild(_ i: Int) -> Bool {
         let startsName = i == 0 || path[i - 1] == UInt8(ascii: "/")
         return path[i] != UInt8(ascii: "/") && !(startsName && path[i] == UInt8(ascii: "."))
@@ -42,11 +62,12 @@ package struct PathPattern: Sendable {
       // After a mismatch, the last star takes one more byte.
       var star: (position: Int, i: Int)?
       while i < path.count {
+        guard budget.spend(steps: 1) else { return false }
         if position < bytes.count, bytes[position] == UInt8(ascii: "*") {
           guard isWild(i) || path[i] == UInt8(ascii: "/") else { return false }
           position += 1
           star = (position, i)
-        } else if let next = step(from: position, over: path[i], isWild: isWild(i)) {
+        } else if let next = step(from: position, over: path[i], isWild: isWild(i), &budget) {
           (position, i) = (next, i + 1)
         } else if let last = star, isWild(last.i) {
           (position, i) = (last.position, last.i + 1)
@@ -55,20 +76,23 @@ package struct PathPattern: Sendable {
           return false
         }
       }
-      return bytes[position...].allSatisfy { $0 == UInt8(ascii: "*") }
+      return bytes[position...].allSatisfy { $0 == UInt8(ascii: "*") && budget.spend(steps: 1) }
     }
   }
 
   /// The position after the element of the pattern that matches a byte. `nil`: it doesn't match.
-  private func step(from position: Int, over byte: UInt8, isWild: Bool) -> Int? {
+  private func step(from position: Int, over byte: UInt8, isWild: Bool, _ budget: inout WorkBudget) -> Int? {
     guard position < bytes.count else { return nil }
-    let rest = bytes[(position + 1)...]
     switch bytes[position] {
     case UInt8(ascii: "?"): return isWild ? position + 1 : nil
-    case UInt8(ascii: "\\"): return rest.first == byte ? position + 2 : nil
+    case UInt8(ascii: "\\"):
+      return position + 1 < bytes.count && bytes[position + 1] == byte ? position + 2 : nil
     case UInt8(ascii: "["):
+      let rest = bytes[(position + 1)...]
       let isNegated = rest.first == UInt8(ascii: "!") || rest.first == UInt8(ascii: "^")
-      guard let end = rest.dropFirst(isNegated ? 2 : 1).firstIndex(of: UInt8(ascii: "]")) else { break }
+      let end = rest.dropFirst(isNegated ? 2 : 1).firstIndex(of: UInt8(ascii: "]"))
+      budget.spend(steps: 4 + (end ?? bytes.count) - position)
+      guard let end else { break }
       var (i, isMember) = (position + (isNegated ? 2 : 1), false)
       while i < end {
         let last = i + 2 < end && bytes[i + 1] == UInt8(ascii: "-") ? i + 2 : i

@@ -9,7 +9,9 @@ extension JobSpec {
   /// Finds the producers of each entry that has patterns among its inputs.
   /// - Returns: also the producing entries whose paths are known only after their end.
   /// - Throws: a refusal if a pattern can't match any output of the entry's dependencies.
-  func inputProducers() throws(Refusal) -> (byEntry: [Int: [InputProducer]], reporting: Set<Int>) {
+  func inputProducers(_ budget: inout WorkBudget) throws(Refusal) -> (
+    byEntry: [Int: [InputProducer]], reporting: Set<Int>
+  ) {
     let patterns = templates.map { $0.inputs.compactMap(PathPattern.text(ofInput:)) }
     guard patterns.contains(where: { !$0.isEmpty }) else { return ([:], []) }
     let (layout, targets) = (TaskLayout(of: self), ownTargets())
@@ -21,15 +23,20 @@ extension JobSpec {
     for entry in 0..<entryCount where !patterns[Int(taskTemplates[entry])].isEmpty {
       let reader = Int(taskTemplates[entry])
       var unmatched = Set(patterns[reader])
+      budget.spend(on: patterns[reader])
       func add(_ indices: Range<Int>, _ kind: DependencyKind) {
+        guard budget.spend(items: 1) else { return }
         let target = layout.entry(at: indices.lowerBound)
         let writer = Int(taskTemplates[target])
         let matched =
           overlaps[[reader, writer]]
-          ?? patterns[reader].filter { text in outputs[writer].contains { PathPattern.mayOverlap(text, $0) } }
+          ?? patterns[reader].filter { text in
+            budget.spend(steps: 4)
+              && outputs[writer].contains { budget.isExhausted || PathPattern.mayOverlap(text, $0, &budget) }
+          }
         overlaps[[reader, writer]] = matched
         guard kind.condition != .failed, !matched.isEmpty else { return }
-        unmatched.subtract(matched)
+        if !unmatched.isEmpty, budget.spend(on: matched) { unmatched.subtract(matched) }
         if isReporting[writer] { reporting.insert(target) }
         let source: OutputReferences.Source =
           kind.isEach ? .sameElement(from: indices.lowerBound) : .tasks(indices)
@@ -49,6 +56,13 @@ extension JobSpec {
             InputProducer(source: .external(i), mayFail: kind.condition == .ended)
           )
         }
+      }
+      guard !budget.isExhausted else {
+        throw Refusal(
+          tooMany: "patterns and outputs",
+          field: "tasks[\(entry)].inputs",
+          hint: "use fewer patterns, or name each input"
+        )
       }
       guard let pattern = unmatched.min() else { continue }
       throw Refusal(

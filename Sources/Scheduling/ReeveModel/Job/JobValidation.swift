@@ -28,6 +28,7 @@ extension JobSpec {
     try validateOutputFiles()
     try validateDependencies()
     try validateOuterDependencies()
+    try validateWork()
     _ = try OutputReferences(of: self)
     try DependencyGraph(of: withOwnDependencies()).validate()
   }

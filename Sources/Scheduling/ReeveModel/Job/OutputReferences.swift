@@ -31,16 +31,20 @@ package struct OutputReferences: Hashable, Sendable {
   /// Creates an empty list.
   package init() { (all, referred) = ([], [:]) }
 
-  /// - Throws: a refusal if an entry refers to a task that it doesn't depend on.
-  /// - Complexity: O(bytes of the commands + references). Without references, one fast pass over the bytes.
-  package init(of spec: JobSpec) throws(Refusal) {
-    try self.init(toValuesIn: spec)
-    let (byEntry, reporting) = try spec.inputProducers()
+  /// - Parameters:
+  ///   - spec: the job.
+  ///   - isAccepted: whether the master has accepted the job, so that no budget applies.
+  /// - Throws: a refusal if an entry refers to a task that it doesn't depend on, or if the job's budget runs out.
+  /// - Complexity: without references, one fast pass over the bytes of the commands.
+  package init(of spec: JobSpec, isAccepted: Bool = false) throws(Refusal) {
+    var budget = isAccepted ? WorkBudget(steps: .max) : spec.workBudget
+    try self.init(toValuesIn: spec, &budget)
+    let (byEntry, reporting) = try spec.inputProducers(&budget)
     producers = byEntry
     for entry in reporting { referred[entry, default: []].insert(TaskOutputs.filesKey) }
   }
 
-  private init(toValuesIn spec: JobSpec) throws(Refusal) {
+  private init(toValuesIn spec: JobSpec, _ budget: inout WorkBudget) throws(Refusal) {
     var templateReferences = spec.templates.map { template in
       Self.dotted(
         in: template.command + template.environment.map(\.value) + template.inputs + template.outputs
@@ -58,24 +62,24 @@ package struct OutputReferences: Hashable, Sendable {
       templateReferences[i] = finder.meaningful(Set(templateReferences[i]))
     }
     var allReferences: [Reference] = []
-    var sharedCount = 0
     for entry in 0..<spec.entryCount {
       var names = templateReferences[Int(spec.taskTemplates[entry])]
-      sharedCount += names.count
-      guard sharedCount <= Limits.outputReferences else {
-        throw Refusal(
-          .tooLarge,
-          field: "tasks[\(entry)].command",
-          "the job has more than \(Limits.outputReferences) references to values of other tasks",
-          hint: "pass shared values in a file"
-        )
-      }
       if hasArgumentPlaceholder {
         spec.arguments.strings.bytes.withUnsafeBufferPointer { bytes in
           for word in spec.arguments.range(entry) {
             names += Self.dotted(in: .init(rebasing: bytes[spec.arguments.strings.range(word)]))
           }
         }
+      }
+      // Each reference searches the dependencies of its entry.
+      let searchSteps = spec.dependencyRange(entry).count / 4 + 16 * spec.outerRange(entry).count
+      guard budget.spend(items: 6 * names.count, steps: 4 * names.byteCount + names.count * searchSteps)
+      else {
+        throw Refusal(
+          tooMany: "references to values of other tasks",
+          field: "tasks[\(entry)].command",
+          hint: "use arrays, or pass shared values in a file"
+        )
       }
       var seenNames: Set<String> = []
       for name in names where seenNames.insert(name).inserted {
@@ -93,7 +97,7 @@ package struct OutputReferences: Hashable, Sendable {
 
   package subscript(entry: Int) -> ArraySlice<Reference> {
     let start = all.partitioningIndex { $0.entry >= entry }
-    return all[start...].prefix { $0.entry == entry }
+    return all[start..<all.partitioningIndex { $0.entry > entry }]
   }
 
   /// Keys of an entry's outputs that other tasks refer to.

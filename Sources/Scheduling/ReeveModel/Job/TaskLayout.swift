@@ -83,6 +83,12 @@ extension JobSpec {
     layout.array(at: index).map { arrays[$0].index(index - layout.arrays[$0].start) }
   }
 
+  /// The value of an array task. `nil`: it has none.
+  package func arrayValue(at index: Int, _ layout: TaskLayout) -> String? {
+    guard let array = layout.array(at: index), !arrays[array].values.isEmpty else { return nil }
+    return arrays[array].values[index - layout.arrays[array].start]
+  }
+
   /// Finds the task indices of an entry or of one array task.
   /// - Parameters:
   ///   - name: the name of an entry, or of an array with a dot and an index.

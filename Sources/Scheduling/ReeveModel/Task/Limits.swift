@@ -36,8 +36,8 @@ package enum Limits {
   package static let outputPathBytes = 64 << 10
   /// Total size of a task's output values with their keys.
   package static let outputBytes = 4_096
-  /// References to outputs of other tasks per job.
-  package static let outputReferences = 4_000_000
+  /// Jobs and tasks that one request can name, and ranges of array indices in them.
+  package static let selectors = 100_000
   /// Total size of the outputs that a task refers to.
   ///
   /// Linux accepts about as much for the arguments and environment of a program.

@@ -10,7 +10,9 @@ package struct Placeholders: Sendable {
   private let value: String?
   /// The name of the node. `nil`: `%{node}` stays as it is.
   package var node: String?
-  private let outputs: [ReferredOutput]
+  private var outputs: [String: String] = [:]
+  /// The paths that the patterns among the inputs select, one per line.
+  private var matchedFiles: String?
 
   /// - Parameters:
   ///   - job: the job's ID.
@@ -35,19 +37,25 @@ package struct Placeholders: Sendable {
     self.index = index
     self.value = value
     self.node = node
-    self.outputs = outputs
+    for output in outputs {
+      if output.name == TaskOutputs.filesKey {
+        matchedFiles = output.value
+      } else {
+        self.outputs[output.name] = output.value
+      }
+    }
   }
 
-  private var values: [(name: String, value: String)] {
-    var values = [("%{job}", job.text), ("%{task}", task)]
-    if attempt != .none { values.append(("%{attempt}", "\(attempt)")) }
-    if let index { values.append(("%{index}", "\(index)")) }
-    if let value { values.append(("%{value}", value)) }
-    if let node { values.append(("%{node}", node)) }
-    for output in outputs where output.name != TaskOutputs.filesKey {
-      values.append(("%{\(output.name)}", output.value))
+  private func replacement(for name: String) -> String? {
+    switch name {
+    case "index": index.map { String($0) }
+    case "value": value
+    case "job": job.text
+    case "task": task
+    case "attempt": attempt == .none ? nil : "\(attempt)"
+    case "node": node
+    default: outputs[name]
     }
-    return values
   }
 
   /// Replaces the placeholders in a word. Inserted values aren't expanded again.
@@ -57,20 +65,38 @@ package struct Placeholders: Sendable {
   package func expand(_ word: String) -> String {
     // Fast path, because few words have placeholders.
     guard word.utf8.contains(UInt8(ascii: "%")) else { return word }
-    let values = values
-    var (result, unparsed) = ("", word[...])
-    while result.utf8.count <= Limits.argumentBytes, let percent = unparsed.firstIndex(of: "%") {
-      result += unparsed[..<percent]
-      unparsed = unparsed[percent...]
-      if let placeholder = values.first(where: { unparsed.hasPrefix($0.name) }) {
-        result += placeholder.value
-        unparsed = unparsed.dropFirst(placeholder.name.count)
-      } else {
-        result.append("%")
-        unparsed = unparsed.dropFirst(Self.name(atStartOf: unparsed.utf8.dropFirst()) == nil ? 1 : 2)
+    var word = word
+    return word.withUTF8 { bytes in
+      var (result, unparsed) = ([UInt8](), bytes[...])
+      result.reserveCapacity(bytes.count + 16)
+      while result.count <= Limits.argumentBytes, let percent = unparsed.firstIndex(of: UInt8(ascii: "%")) {
+        result += unparsed[..<percent]
+        unparsed = unparsed[(percent + 1)...]
+        if let name = Self.braced(atStartOf: unparsed),
+          let text = replacement(for: String(decoding: name, as: UTF8.self))
+        {
+          result += text.utf8
+          unparsed = unparsed[(name.endIndex + 1)...]
+        } else {
+          result.append(UInt8(ascii: "%"))
+          if Self.name(atStartOf: unparsed) != nil { unparsed = unparsed.dropFirst() }
+        }
       }
+      result += unparsed
+      return String(decoding: result, as: UTF8.self)
     }
-    return result + unparsed
+  }
+
+  /// The bytes in a `{…}` at the start of a text. The search ends at the next `%{`, so that a word is read once.
+  private static func braced(atStartOf text: Slice<UnsafeBufferPointer<UInt8>>) -> Slice<
+    UnsafeBufferPointer<UInt8>
+  >? {
+    guard text.first == UInt8(ascii: "{") else { return nil }
+    for i in text.startIndex + 1..<text.endIndex {
+      if text[i] == UInt8(ascii: "}") { return text[text.startIndex + 1..<i] }
+      if text[i] == UInt8(ascii: "{"), text[i - 1] == UInt8(ascii: "%") { break }
+    }
+    return nil
   }
 
   /// The name in a `%{name}` at the start of a text. `nil`: the text starts otherwise.
@@ -93,10 +119,10 @@ package struct Placeholders: Sendable {
 
   /// Replaces the placeholders in the inputs of a task, and its patterns by the files that the master has found.
   package func expand(inputs: some Sequence<String>) -> [String] {
-    guard let list = outputs.last, list.name == TaskOutputs.filesKey else { return inputs.map { expand($0) } }
-    let named = inputs.filter { PathPattern.text(ofInput: $0) == nil }.map { expand($0) }
+    guard let matchedFiles else { return expand(all: Array(inputs)) }
+    let named = expand(all: inputs.filter { PathPattern.text(ofInput: $0) == nil })
     let paths = Set(named.compactMap(PathPattern.ownPath))
-    return named + list.value.pathLines.filter { !paths.contains($0) }.map { ":" + $0 }
+    return named + matchedFiles.pathLines.filter { !paths.contains($0) }.map { ":" + $0 }
   }
 
   /// Replaces the placeholders in the arguments or the variables of a task.

@@ -29,7 +29,10 @@ package struct TaskOutputs: Hashable, Sendable {
 
   package var isEmpty: Bool { values.isEmpty }
 
-  package subscript(key: String) -> String? { values.first { $0.name == key }?.value }
+  package subscript(key: String) -> String? {
+    let index = values.partitioningIndex { $0.name >= key }
+    return index < values.count && values[index].name == key ? values[index].value : nil
+  }
 
   /// The outputs with the given keys.
   package func only(_ keys: Set<String>) -> TaskOutputs {

@@ -1,8 +1,20 @@
 // Validates queries and commands before a core sees them. Cores can therefore repeat their texts in messages.
 
+extension Refusal {
+  package static let tooManySelectors = Refusal(
+    tooMany: "jobs and tasks",
+    field: "job",
+    hint: "name fewer at a time, and at most \(Limits.selectors)"
+  )
+}
+
 extension TaskSelector {
+  /// The number of ranges of array indices, at least 1.
+  fileprivate var rangeCount: Int { 1 + (job + (task ?? "")).utf8.count { $0 == UInt8(ascii: ",") } }
+
   /// Rejects names that no job, task, state, label or user can have.
   package func validate() throws(Refusal) {
+    guard rangeCount <= Limits.selectors else { throw Refusal.tooManySelectors }
     // Array indices may be separated by commas.
     if !job.isEmpty { try JobID(Self.indexed(job)?.name ?? job).validateReference(field: "job") }
     if let task {
@@ -141,6 +153,9 @@ extension OperatorCommand {
     }
     guard !selectors.isEmpty else {
       throw Refusal(.invalid, field: "what", "no job or task given", hint: "name a job or a task")
+    }
+    guard selectors.reduce(0, { $0 + $1.rangeCount }) <= Limits.selectors else {
+      throw Refusal.tooManySelectors
     }
     for selector in selectors { try selector.validateNamed() }
   }

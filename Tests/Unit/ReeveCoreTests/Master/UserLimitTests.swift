@@ -69,6 +69,12 @@ import Testing
     #expect(launched == [11, 12])
   }
 
+  @Test
+  mutating func `the files of the first user's job don't have its ID, which a shared directory may have`() {
+    submit(1, of: "eve")
+    #expect(master.core.state.jobs.jobs.map { $0.spec.fileID.isFileID } == [true])
+  }
+
   @Test mutating func `small tasks leave the limit to an urgent one`() {
     limitEve(cpus: 2)
     submit(1, of: "eve")

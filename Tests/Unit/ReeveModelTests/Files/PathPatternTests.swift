@@ -11,7 +11,9 @@ import Testing
     // After `*?`, glibc wrongly treats a dot as the start of a name.
     for text in texts(["a", ".", "/", "*", "?", "[a-b]", "[!a]", "[[]"]) where !text.contains("*?[") {
       let expected = paths.filter { fnmatch(text, $0, FNM_PATHNAME | FNM_PERIOD) == 0 }
-      #expect(paths.filter(PathPattern(text).matches) == expected, "\(text)")
+      var budget = WorkBudget()
+      let matches = paths.filter { PathPattern(text).matches($0, &budget) }
+      #expect(matches == expected, "\(text)")
     }
   }
 }

@@ -67,10 +67,15 @@ package struct InputStaging: Sendable {
   /// Removes a launch that won't start.
   package mutating func remove(_ attempt: AttemptID) -> AgentEffect.Spawn? {
     guard let removedSpawn = waitingSpawns.removeValue(forKey: attempt) else { return nil }
-    for name in removedSpawn.missing {
+    for name in removedSpawn.missing.sorted() {
       fetches[name]?.attempts.removeAll { $0 == attempt }
       // A fetch in progress continues, because the file may be needed again.
-      if let fetch = fetches[name], fetch.attempts.isEmpty, !fetch.isUnderWay { fetches[name] = nil }
+      guard let index = fetches.index(forKey: name), fetches.values[index].attempts.isEmpty,
+        !fetches.values[index].isUnderWay
+      else { continue }
+      // A removal in the middle would move all later fetches.
+      fetches.swapAt(index, fetches.count - 1)
+      fetches.removeLast()
     }
     return removedSpawn.spawn
   }

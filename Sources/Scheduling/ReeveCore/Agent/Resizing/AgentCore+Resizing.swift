@@ -80,7 +80,12 @@ extension AgentCore {
       )
     }
     if newResources.memory == 0, row.resources.memory > 0 {
-      throw Refusal(.conflict, field: "memory", "a running task can't give up its memory request", hint: "request more than 0")
+      throw Refusal(
+        .conflict,
+        field: "memory",
+        "a running task can't give up its memory request",
+        hint: "request more than 0"
+      )
     }
     if newResources.memory < row.resources.memory, newResources.memory < request.memoryUsed {
       throw Refusal(

@@ -13,6 +13,7 @@ struct Allocator: Sendable {
   var contenders: Set<FrameworkNumber> = []
   var plan = ReservationPlan()
   var gangs = GangPlanner()
+  var pacer = LaunchPacer()
   /// The first task of the queue that waits for its role's limit. Later tasks leave enough of that for it.
   var limitedShape: ShapeNumber?
   /// The first task of each user that waits for the user's limit.
@@ -53,6 +54,7 @@ extension Allocator {
     at now: Instant
   ) -> AllocationRound {
     (limitedShape, limitedTasks, nextRound) = (nil, [:], nil)
+    pacer.removePaidAccounts(at: now)
     let table = state.frameworks
     var shares = sorter ?? DRFSorter(of: .zero)
     if sorter == nil {
@@ -84,6 +86,13 @@ extension Allocator {
     } else if round.passedLaneCount > Self.shallowDepth {
       nextDeepRound = round.now + .microseconds(Self.pausePerLane.microseconds * Int64(round.passedLaneCount))
     }
+  }
+
+  /// Whether the owner of a job must pause. A round then follows the pause.
+  mutating func pauses(ownerOf job: JobNumber, in jobs: JobTable, at now: Instant) -> Bool {
+    guard let end = pacer.pauseEnd(for: job, in: jobs, at: now) else { return false }
+    scheduleRound(at: end)
+    return true
   }
 
   mutating func scheduleRound(at time: Instant) { nextRound = min(nextRound ?? time, time) }

@@ -65,6 +65,8 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) -> Bool {
+    let job = cluster.state.frameworks[framework].job
+    if allocator.pauses(ownerOf: job, in: cluster.state.jobs, at: now.boot) { return false }
     for shape in frameworks[framework].returned.shapes {
       let name = StarvationTable.Name(framework: framework, key: nil, shape: shape)
       if cluster.shapes.isGang(shape) {

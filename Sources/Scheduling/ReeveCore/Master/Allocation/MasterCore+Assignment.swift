@@ -15,7 +15,6 @@ extension MasterCore {
     var attempt = first
     var (job, start) = (JobNumber(0), 0)
     var (jobTemplate, template): (TemplateNumber?, TemplateNumber) = (nil, TemplateNumber(0))
-    var referredValues = ReferredValues()
     var sharedPriority: Int32?
     var needsVersions = false
     // Launches of adjacent tasks with the same template. Their common values are looked up once.
@@ -39,11 +38,11 @@ extension MasterCore {
       var launch = LaunchBatch.Launch(attempt: attempt, task: task, template: template)
       launch.priority = sharedPriority ?? rackPriority(of: task, at: taskIndex, in: job)
       run.append(launch)
-      if needsVersions || !cluster.state.jobs[job].references.isEmpty {
+      if needsVersions || cluster.state.jobs[job].isPaced {
         self.launch(run, from: start, of: job, on: rack, at: now, into: &effects)
         run.removeAll(keepingCapacity: true)
         start = taskIndex + 1
-        var values = referredValues.launchValues(of: taskIndex, in: job, cluster.state)
+        var values = allocator.pacer.values(of: taskIndex, in: job, cluster.state, at: now.boot)
         if needsVersions { values = cluster.state.addingVersions(to: values, of: taskIndex, in: job) }
         cluster.racks.attach(values, on: rack)
       }
@@ -64,11 +63,15 @@ extension MasterCore {
     let job = cluster.state.jobs.job(of: task)
     let taskIndex = cluster.state.jobs[job].taskIndex(task)
     let template = cluster.state.launchTemplate(of: task, at: taskIndex, in: job, queue.suspicion)
-    var (referredValues, values) = (ReferredValues(), [ReferredOutput]())
-    let needsVersions = cluster.state.mayReadOutdatedFiles(taskIndex, in: job)
-    if needsVersions || !cluster.state.jobs[job].references.isEmpty {
-      values = referredValues.launchValues(of: taskIndex, in: job, cluster.state)
-      if needsVersions { values = cluster.state.addingVersions(to: values, of: taskIndex, in: job) }
+    var values = allocator.pacer.values(
+      of: taskIndex,
+      in: job,
+      nodes: nodes.count,
+      cluster.state,
+      at: now.boot
+    )
+    if cluster.state.mayReadOutdatedFiles(taskIndex, in: job) {
+      values = cluster.state.addingVersions(to: values, of: taskIndex, in: job)
     }
     let addresses = nodes.map { cluster.racks[cluster.state.registry[$0].rack].nodes[$0]?.address ?? "" }
     let gang = GangLaunch(first: first, addresses: addresses)

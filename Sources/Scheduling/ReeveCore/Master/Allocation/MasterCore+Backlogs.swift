@@ -29,7 +29,8 @@ extension MasterCore {
     let tasks = queue.ready.accept(
       run,
       count: min(countMax, choice.room, sharingInputs ?? .max),
-      isReady: queue.readiness(as: run.shape, in: cluster).isReady
+      isReady: queue.readiness(as: run.shape, in: cluster).isReady,
+      isPaced: { [jobs = cluster.state.jobs] in jobs[$0].isPaced }
     )
     guard !tasks.isEmpty else { return true }
     if sharingInputs != nil { for task in tasks { data.windows[run.laneIndex]?.remove(task) } }

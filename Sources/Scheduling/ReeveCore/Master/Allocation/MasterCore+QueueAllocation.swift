@@ -26,7 +26,7 @@ extension MasterCore {
       if weighOwner(of: run, in: &round) { return true }
       let userCount = userAllowance(for: run)
       let allowance = userCount == 0 ? 0 : min(userCount, allowance(for: run, in: round))
-      if allowance > 0 {
+      if allowance > 0, !allocator.pauses(ownerOf: run.front.job, in: cluster.state.jobs, at: now.boot) {
         let request = AllocationRequest(
           name: StarvationTable.Name(framework: .batch, key: nil, shape: run.shape),
           run: run
@@ -54,7 +54,7 @@ extension MasterCore {
   ) -> Bool {
     if cluster.shapes.isGang(run.shape) { return placeGang(of: request, in: &round, at: now, into: &effects) }
     let wait = run.readsData ? cluster.localityWait : nil
-    if wait != nil { data.extendWindow(of: run, in: &queue.ready, &cluster, at: now.boot) }
+    if wait != nil { data.extendWindow(of: run, in: &queue.ready, &cluster, &allocator.pacer, at: now.boot) }
     if var search = searchNodes(for: request, in: &round) {
       if let wait {
         return placeNearInputs(
@@ -91,13 +91,14 @@ extension MasterCore {
       let isReady: (TaskNumber, ReadyTaskRange) -> Bool = { $0 != last && readiness.isReady($0, $1) }
       let takenTasks =
         if let run = request.run {
-          queue.ready.accept(run, count: count, isReady: isReady)
+          queue.ready.accept(run, count: count, isReady: isReady, isPaced: readiness.isPaced)
         } else {
           frameworks[request.name.framework].returned.takeTasks(count, of: request.shape, isReady: isReady)
         }
       guard !takenTasks.isEmpty else { break }
       tasks += takenTasks
       placements.append(charge(takenTasks.count, to: node, in: &search))
+      if let last = tasks.last, readiness.isPaced(cluster.state.jobs.job(of: last)) { break }
     }
     // The tasks are equal, so any of them can take any placement.
     return (tasks, placements.sorted { cluster.nodes.rows[$0.node].rack < cluster.nodes.rows[$1.node].rack })

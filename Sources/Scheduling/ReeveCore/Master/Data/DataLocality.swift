@@ -96,6 +96,7 @@ struct DataLocality: Sendable {
     of run: ReadyQueue.LaneRun,
     in ready: inout ReadyQueue,
     _ cluster: inout Cluster,
+    _ pacer: inout LaunchPacer,
     at now: Instant
   ) {
     let targetSize = min(
@@ -117,7 +118,7 @@ struct DataLocality: Sendable {
     while min(entryBudget.inRound, entryBudget.inMemory) > 0 || window.groupOf[run.front.first] == nil,
       let task = ready.extendWindow(at: run.laneIndex, to: targetSize)
     {
-      let (inputs, sizeBefore) = (names.inputs(of: task, in: cluster.state), window.size)
+      let (inputs, sizeBefore) = (names.inputs(of: task, in: cluster.state, &pacer, at: now), window.size)
       if window.add(task, reading: inputs, as: lastQuery + 1, at: now) {
         lastQuery += 1
         if !inputs.isEmpty { queries.append(InputQuery(id: lastQuery, names: inputs)) }
@@ -125,6 +126,8 @@ struct DataLocality: Sendable {
       entryBudget = (
         entryBudget.inRound - (window.size - sizeBefore), entryBudget.inMemory - (window.size - sizeBefore)
       )
+      let isPaused = pacer.pauseEnd(for: task.job, in: cluster.state.jobs, at: now) != nil
+      if isPaused, window.groupOf[run.front.first] != nil { break }
     }
     if entryBudget.inRound <= 0 { wake(at: now + .microseconds(1)) }
     guard !queries.isEmpty else { return }
@@ -164,12 +167,16 @@ private struct InputNames {
   let limit: Int
   /// The names of the last template without placeholders.
   private var cachedInputs: (template: TemplateNumber, names: [DataName])?
-  private var referredValues = ReferredValues()
 
   init(limit: Int) { self.limit = limit }
 
   /// Invalid names are left out. The node reports them.
-  mutating func inputs(of task: ReadyTaskRange, in state: ClusterState) -> [DataName] {
+  mutating func inputs(
+    of task: ReadyTaskRange,
+    in state: ClusterState,
+    _ pacer: inout LaunchPacer,
+    at now: Instant
+  ) -> [DataName] {
     let taskIndex = state.jobs[task.job].taskIndex(task.first)
     let number = state.jobs[task.job].template(at: taskIndex)
     if let cachedInputs, cachedInputs.template == number { return cachedInputs.names }
@@ -180,7 +187,7 @@ private struct InputNames {
       cachedInputs = (number, names)
       return names
     }
-    let values = referredValues.launchValues(of: taskIndex, in: task.job, state)
+    let values = pacer.values(of: taskIndex, in: task.job, state, at: now)
     return state.placeholders(of: taskIndex, in: task.job, values: values).expand(inputs: texts).prefix(limit)
       .compactMap { try? DataName(parsing: $0, of: job) }
   }

@@ -15,7 +15,7 @@ extension MasterCore {
   /// The state of one turn of a lane.
   private struct LaneMatching {
     let run: ReadyQueue.LaneRun
-    let tasksMax: Int
+    var tasksMax: Int
     var window: InputWindow
     /// The nodes of the search, as a set and in ascending order. Some may be full by now.
     var isFree = NodeBitset()
@@ -217,6 +217,7 @@ extension MasterCore {
     var placement = charge(1, to: node, in: &search)
     placement.cause = isNear ? .nearData : placement.cause ?? (search.rule == .pack ? .bestFit : .leastLoaded)
     matching.placed.append((task.first, placement))
+    if readiness.isPaced(task.job) { matching.tasksMax = matching.placed.count }
     matching.window.wasLastStartNear = isNear
     // The node fetches the inputs, so other tasks can read them there.
     if !isNear { matching.window.addHolder(node, bytes: matching.window.groups[id]?.mostBytes ?? 0, of: id) }

@@ -37,6 +37,9 @@ extension MasterCore {
     spec = try checkingSecrets(of: spec)
     try spec.validateContainers(within: constraints)
     let packing = try pack(spec, into: rows)
+    guard spec.count == 1 || LaunchCost.costlySteps(of: spec) <= WorkBudget.stepsMax else {
+      throw Refusal(tooMany: "files and arguments", field: "tasks", hint: "accept with fewer tasks at a time")
+    }
     let isPinned = rows.contains { !$0.reservations.isEmpty }
     guard !isPinned || LaunchBatch.holds(spec, with: constraints) else {
       // The rack releases the reservations with the message that uses them, so that one message must hold all

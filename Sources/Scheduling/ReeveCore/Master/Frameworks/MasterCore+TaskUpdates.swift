@@ -113,6 +113,7 @@ extension MasterCore {
     var unknownTasks: [TaskUpdate] = []
     var finder = EntryFinder()
     for name in names {
+      guard !finder.budget.isExhausted else { throw Refusal.tooManySelectors }
       if case .success(let runs) = select(TaskSelector(job: job, task: name), &finder), !runs.isEmpty {
         matchingRanges += runs
       } else {

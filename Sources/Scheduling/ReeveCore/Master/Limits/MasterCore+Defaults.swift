@@ -18,7 +18,9 @@ extension MasterCore {
       if time != nil, spec.templates[i].timeLimit == nil {
         spec.templates[i].timeLimit = i < earlier.count ? earlier[i].timeLimit : time
       }
-      if memory != nil { spec.templates[i].limitMemory(to: i < earlier.count ? earlier[i].memoryLimit : memory) }
+      if memory != nil {
+        spec.templates[i].limitMemory(to: i < earlier.count ? earlier[i].memoryLimit : memory)
+      }
     }
   }
 
@@ -49,7 +51,9 @@ extension MasterCore {
   mutating func limitUnfinishedTasks(into effects: inout [MasterEffect]) {
     let limits = cluster.state.limits
     let tasks = cluster.state.jobs.jobs.flatMap { job -> [TaskRange] in
-      guard job.counts.unfinished > 0, limits.limits(of: limits[job.spec.user]).limitsMemory else { return [] }
+      guard job.counts.unfinished > 0, limits.limits(of: limits[job.spec.user]).limitsMemory else {
+        return []
+      }
       return job.runs(in: 0..<job.count) { state, _ in !state.isTerminal }
     }
     applyDefaultMemory(to: tasks, into: &effects)
@@ -65,7 +69,8 @@ extension MasterCore {
     guard !cluster.state.limits.records.isEmpty else { return }
     var tasksByAmount: [Int64: [TaskRange]] = [:]
     for (job, taskIndices, number) in cluster.state.pieces(of: tasks.distinct) {
-      guard let value = amount(cluster.state.templates[number.index], cluster.state.jobs[job].spec.user) else { continue }
+      guard let value = amount(cluster.state.templates[number.index], cluster.state.jobs[job].spec.user)
+      else { continue }
       tasksByAmount[value, default: []].append(cluster.state.jobs[job].run(taskIndices))
     }
     for (value, ranges) in tasksByAmount.sorted(by: { $0.key < $1.key }) {

@@ -10,6 +10,9 @@ extension MasterCore {
 
   /// Begins a new round of the producers, and keeps their requeued readers from starting meanwhile.
   mutating func remakeOutputs(_ recovery: OutputRecovery, at now: Now, into effects: inout [MasterEffect]) {
+    for (user, finder) in recovery.finders {
+      allocator.pacer.charge(finder.budget.spent, to: user, at: now.boot)
+    }
     guard !recovery.readers.isEmpty else { return }
     // Other results of this turn may have stopped the job.
     let readers = recovery.readers.filter { cluster.state.state(of: $0.task) == .queued }

@@ -6,7 +6,8 @@ struct OutputRecovery {
   private(set) var readers: [(task: TaskNumber, producers: [TaskNumber])] = []
   /// The completed tasks to repeat.
   private(set) var losses: [TaskNumber: LostOutput] = [:]
-  private var finder = ProducerFinder()
+  /// Each user has a finder, so that none can use up the budget of another.
+  private(set) var finders: [UserNumber: ProducerFinder] = [:]
 
   /// Plans the recovery of all missing inputs of an attempt. If one can't return, the end becomes a plain failure.
   mutating func review(_ end: inout TaskEnd, in state: ClusterState) {
@@ -14,7 +15,11 @@ struct OutputRecovery {
     end.detail?.missingInputs = []
     guard end.reason == .dataMissing || end.reason == .dataUnavailable, let attempt = state.active[end.task],
       attempt.killReason == .none, state.jobs[attempt.job].framework == .batch,
-      let producers = finder.producers(of: paths, for: end.task, in: state)
+      let producers = finders[state.jobs.user(of: attempt.job), default: ProducerFinder()].producers(
+        of: paths,
+        for: end.task,
+        in: state
+      )
     else { return }
     let needed = producers.filter {
       state.state(of: $0.task)?.isTerminal == true

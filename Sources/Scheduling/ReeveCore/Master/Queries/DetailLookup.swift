@@ -4,6 +4,8 @@ import ReeveModel
 struct DetailLookup {
   private var referredValues = ReferredValues()
   private var failureOrigins = FailureOrigins()
+  /// The work for the last task.
+  private(set) var steps = 0
 
   /// Replaces placeholders, and finds out why the task never ran. All other values must be there.
   ///
@@ -16,9 +18,7 @@ struct DetailLookup {
   ) {
     guard var details = view.details else { return }
     let (spec, layout) = (state.jobs[number].spec, state.jobs[number].layout)
-    if let array = layout.array(at: taskIndex), !spec.arrays[array].values.isEmpty {
-      details.value = spec.arrays[array].values[taskIndex - layout.arrays[array].start]
-    }
+    details.value = spec.arrayValue(at: taskIndex, layout)
     let placeholders = Placeholders(
       job: spec.id,
       task: view.name,
@@ -28,6 +28,8 @@ struct DetailLookup {
       // Values that aren't set yet, or no longer kept, have a problem instead.
       outputs: referredValues.values(of: taskIndex, in: number, state).filter(\.problem.isEmpty)
     )
+    steps =
+      referredValues.takeSteps() + 4 * (details.command.byteCount + JobSpec.bytesMax(of: details.environment))
     details.command = placeholders.expand(all: details.command)
     details.environment = placeholders.expand(variables: details.environment)
     if view.isSkipped, view.state == .failed {

@@ -197,7 +197,7 @@ extension MasterCore {
         shownTasks.countCommon(of: view)
       }
       fill(&shownTasks.views[shownTasks.views.count - 1], taskIndex, of: job, &lookup)
-      shownTasks.countDetails()
+      shownTasks.countDetails(steps: lookup?.steps ?? 0)
     }
   }
 

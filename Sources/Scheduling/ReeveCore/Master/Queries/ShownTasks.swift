@@ -6,11 +6,12 @@ struct ShownTasks {
   var views: [TaskView] = []
   /// The size of all texts, except the names of tasks.
   private var textBytes = 0
+  private var budget = WorkBudget(steps: WorkBudget.stepsMax / 4)
   private static let bytesMax = 2 << 20
 
   init(_ count: Int) { views.reserveCapacity(count) }
 
-  var isFull: Bool { textBytes >= Self.bytesMax }
+  var isFull: Bool { textBytes >= Self.bytesMax || budget.isExhausted }
 
   /// Counts the values that a view shares with the following ones of its template. The message contains them
   /// once.
@@ -22,8 +23,9 @@ struct ShownTasks {
       + 4
   }
 
-  /// Counts the value and the details of the last view.
-  mutating func countDetails() {
+  /// Counts the value and the details of the last view, and the work of finding them.
+  mutating func countDetails(steps: Int) {
+    budget.spend(steps: steps)
     textBytes += views[views.count - 1].shortValue.utf8.count
     guard let details = views.last?.details else { return }
     textBytes +=

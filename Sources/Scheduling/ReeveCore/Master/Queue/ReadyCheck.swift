@@ -19,6 +19,8 @@ struct ReadyCheck {
     Self.isReady(task, run, as: shape, state, backoffs, throttle, factors, policy, suspicion)
   }
 
+  func isPaced(_ job: JobNumber) -> Bool { state.jobs[job].isPaced }
+
   /// The check of a single task. It borrows its values, because copying the state costs more than the check.
   @inline(__always) fileprivate static func isReady(
     _ task: TaskNumber,

@@ -306,19 +306,21 @@ package struct ReadyQueue: Sendable {
 
   /// Accepts an offer: takes up to `count` tasks of a run out of the queue.
   ///
-  /// Tasks that are no longer ready, or have moved in the queue, are dropped.
+  /// Tasks that are no longer ready, or have moved in the queue, are dropped. A task of a paced job is the last one.
   package mutating func accept(
     _ run: LaneRun,
     count: Int,
-    isReady: (TaskNumber, ReadyTaskRange) -> Bool
+    isReady: (TaskNumber, ReadyTaskRange) -> Bool,
+    isPaced: (JobNumber) -> Bool = { _ in false }
   ) -> [TaskNumber] {
     var tasks: [TaskNumber] = []
     let count = min(count, run.tasksMax)
     // A task that was released or changed its priority twice can be in two runs. Take it only once.
     while tasks.count < count,
+      let isLast = queues[run.laneIndex.queue].lanes[run.laneIndex.lane].ready.front.map({ isPaced($0.job) }),
       let poppedRange = queues[run.laneIndex.queue].pop(
         run.laneIndex.lane,
-        count - tasks.count,
+        isLast ? 1 : count - tasks.count,
         before: run.endPosition
       )
     {
@@ -328,6 +330,7 @@ package struct ReadyQueue: Sendable {
           tasks.append(TaskNumber(number))
         }
       }
+      if isLast, tasks.last == poppedRange.first { break }
     }
     noteServed(tasks.count, at: run.laneIndex)
     return tasks

@@ -7,9 +7,10 @@ extension MasterCore {
     guard !spec.externalDependencies.isEmpty else { return [] }
     var finder = TargetFinder(jobs: cluster.state.jobs, spec: spec)
     var targets: [ExternalTarget] = []
+    let layout = TaskLayout(of: spec)
     for (i, external) in spec.externalDependencies.enumerated() {
       let target = try finder.target(of: external, i)
-      if external.kind.isEach { try validateEach(external, target, of: spec) }
+      if external.kind.isEach { try validateEach(external, target, of: spec, layout) }
       targets.append(target)
     }
     if !spec.addition.isEmpty { try refuseCircle(of: spec, targets) }
@@ -36,11 +37,16 @@ extension MasterCore {
     }
   }
 
-  private func validateEach(_ external: ExternalDependency, _ target: ExternalTarget, of spec: JobSpec)
+  private func validateEach(
+    _ external: ExternalDependency,
+    _ target: ExternalTarget,
+    of spec: JobSpec,
+    _ ownLayout: TaskLayout
+  )
     throws(Refusal)
   {
     let layout =
-      target.job < cluster.state.jobs.next ? cluster.state.jobs[target.job].layout : TaskLayout(of: spec)
+      target.job < cluster.state.jobs.next ? cluster.state.jobs[target.job].layout : ownLayout
     let count =
       target.isWhole ? 0 : layout.array(at: target.indices.lowerBound).map { layout.arrays[$0].count }
     let arraySize = spec.array(ofEntry: Int(external.entry))?.count
@@ -139,7 +145,7 @@ private struct TargetFinder {
 
   /// Job and task that a dependency names. If no job is called `nightly.17`, this is a task of the only array
   /// in `nightly`.
-  private func job(of external: ExternalDependency) throws(Refusal) -> (JobNumber, String) {
+  private mutating func job(of external: ExternalDependency) throws(Refusal) -> (JobNumber, String) {
     let id = external.isOwn ? spec.id : external.job
     if let head = jobs[id, of: spec.user] {
       if id == spec.id || spec.addition.isEmpty || head != jobs[spec.id, of: spec.user] {
@@ -168,7 +174,8 @@ private struct TargetFinder {
     )
   }
 
-  private func onlyArray(of head: JobNumber, _ external: ExternalDependency) throws(Refusal) -> ExternalTarget
+  private mutating func onlyArray(of head: JobNumber, _ external: ExternalDependency) throws(Refusal)
+    -> ExternalTarget
   {
     let part = try arrayPart(of: head, external)
     let array = jobs[part].layout.arrays[0]
@@ -176,7 +183,16 @@ private struct TargetFinder {
   }
 
   /// Part of a job that contains its only array.
-  private func arrayPart(of head: JobNumber, _ external: ExternalDependency) throws(Refusal) -> JobNumber {
+  private mutating func arrayPart(of head: JobNumber, _ external: ExternalDependency) throws(Refusal)
+    -> JobNumber
+  {
+    guard names.budget.spend(items: jobs.parts(of: head).count) else {
+      throw Refusal(
+        tooMany: "dependencies",
+        field: "tasks[\(external.entry)].after",
+        hint: "name each array as JOB/ARRAY"
+      )
+    }
     let arrays = jobs.arrays(of: head)
     if arrays.count == 1 { return arrays[0].part }
     let id = jobs[head].spec.id
@@ -193,6 +209,8 @@ private struct TargetFinder {
 
 /// Finds entries of jobs by name. After several lookups in a job, its names are indexed.
 struct EntryFinder {
+  /// The work of all selectors or dependencies of a request.
+  var budget = WorkBudget()
   private var searchCounts: [JobNumber: Int] = [:]
   private var entries: [JobNumber: [String: OpenJob.Location]] = [:]
   private static let indexedFrom = 8

@@ -51,6 +51,7 @@ extension MasterCore {
     }
     applyDefaultMemory(to: reopened, into: &effects)
     commit(.roundBegan(reopened), into: &effects)
+    allocator.pacer.forgetValues()
     let blocked = runs(queued) { state, _ in state == .blocked }
     if !blocked.isEmpty {
       dequeue(blocked)
@@ -129,12 +130,13 @@ extension MasterCore {
   private mutating func withdrawOutputs(of tasks: [TaskRange]) {
     var names: [DataName] = []
     var finder = ProducerFinder()
+    let taskCount = tasks.taskCount
     for (job, taskIndices, template) in cluster.state.pieces(of: tasks)
     where !cluster.state.templates[template.index].outputs.isEmpty {
       let head = cluster.state.jobs[job].head
       // A pattern may also match outputs of tasks that keep their results.
-      let keepsOthers = cluster.state.jobs.counts(of: head)[.succeeded] > tasks.taskCount
-      for taskIndex in taskIndices {
+      let keepsOthers = cluster.state.jobs.counts(of: head)[.succeeded] > taskCount
+      for taskIndex in taskIndices where !finder.budget.isExhausted {
         let (paths, patterns) = finder.outputs(of: taskIndex, in: job, cluster.state)
         names += (keepsOthers ? paths : paths + patterns).compactMap {
           try? DataName(set: cluster.state.jobs[head].spec.fileID.text, path: $0)

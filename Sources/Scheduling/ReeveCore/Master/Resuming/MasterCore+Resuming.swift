@@ -120,7 +120,9 @@ extension ClusterState {
     if spec.hasFiles { return spec.files.id }
     guard !spec.id.isNumber else { return nil }
     if let head = jobs[spec.id, of: spec.user] { return jobs[head].spec.files.id }
-    guard jobs.hasGaps || jobs.ids.hasUsers(besides: spec.user) || limits[spec.user].isOrdinary else { return nil }
+    guard jobs.hasGaps || jobs.ids.hasUsers(besides: spec.user) || limits[spec.user].isOrdinary else {
+      return nil
+    }
     // The sum grows with each job, and a restore raises it past the lost jobs.
     return spec.id.fileID(serial: UInt64(jobs.next.rawValue) + jobs.ids.last)
   }

@@ -6,11 +6,14 @@ extension ClusterState {
   func isReady(_ taskIndex: Int, of job: JobNumber) -> Bool {
     let entry = jobs[job].layout.entry(at: taskIndex)
     return jobs[job].isReady(entry: entry)
-      && jobs[job].eachDependencies(ofEntry: entry).allSatisfy { isMet($0.condition, by: $0.target(of: taskIndex)) }
+      && jobs[job].eachDependencies(ofEntry: entry).allSatisfy {
+        isMet($0.condition, by: $0.target(of: taskIndex))
+      }
   }
 
   /// The tasks among some of one entry that have a state, and whose dependencies are all met.
-  private func readyTasks(in taskIndices: Range<Int>, of job: JobNumber, _ wanted: TaskState) -> [Range<Int>] {
+  private func readyTasks(in taskIndices: Range<Int>, of job: JobNumber, _ wanted: TaskState) -> [Range<Int>]
+  {
     let entry = jobs[job].layout.entry(at: taskIndices.lowerBound)
     guard jobs[job].isReady(entry: entry) else { return [] }
     var ready: [Range<Int>] = []
@@ -50,7 +53,11 @@ extension ClusterState {
     let waiting = jobs[job].dependents(ofEntry: entry)
     for edge in waiting.eachEdges {
       let target = ExternalTarget(jobs[job].layout.indices(ofEntry: entry), of: job)
-      queueIfReady(jobs.dependents(of: taskIndices, along: ExternalEdge(of: edge, to: target)), of: job, queued: &queued)
+      queueIfReady(
+        jobs.dependents(of: taskIndices, along: ExternalEdge(of: edge, to: target)),
+        of: job,
+        queued: &queued
+      )
     }
     guard !waiting.wholeEdges.isEmpty, jobs[job].isOver(entry: entry) else { return }
     for edge in waiting.wholeEdges
@@ -69,7 +76,9 @@ extension ClusterState {
       waiting.forEachArray(of: taskIndices, jobs[job].layout) { entry, waiting in
         if !waiting.wholeEdges.isEmpty, jobs[job].isOver(entry: entry) { metEdges += waiting.wholeEdges }
         let entryIndices = taskIndices.clamped(to: jobs[job].layout.indices(ofEntry: entry))
-        for edge in waiting.eachEdges { ready.append((edge.job, jobs.dependents(of: entryIndices, along: edge))) }
+        for edge in waiting.eachEdges {
+          ready.append((edge.job, jobs.dependents(of: entryIndices, along: edge)))
+        }
       }
       markMet(metEdges, queued: &queued)
       for (job, dependents) in ready { queueIfReady(dependents, of: job, queued: &queued) }

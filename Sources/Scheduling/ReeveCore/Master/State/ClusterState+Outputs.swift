@@ -27,14 +27,22 @@ extension ClusterState {
   /// - Returns: `nil` if all values exist, or are set again in the round.
   func sourceWithoutValues(for round: [TaskRange]) -> TaskNumber? {
     var seenTargets: Set<ExternalTarget> = []
+    // Beyond the budget, the launch of a task reports unknown paths.
+    var budget = WorkBudget()
     for (job, ranges) in jobs.taskIndices(of: round) where !jobs[job].references.isEmpty {
+      var (lastEntry, needs) = (-1, [(OutputReferences.Source, Bool)]())
       for taskIndex in ranges.joined() where jobs[job].states[taskIndex] == .succeeded {
         let entry = jobs[job].layout.entry(at: taskIndex)
         let element = taskIndex - jobs[job].layout.indices(ofEntry: entry).lowerBound
-        let references = jobs[job].references
-        let needs =
-          references[entry].map { ($0.source, false) }
-          + (references.producers[entry] ?? []).map { ($0.source, true) }
+        if entry == lastEntry {
+          // Only the targets of `each` dependencies differ within an array.
+          var sources: Set<OutputReferences.Source> = []
+          needs.removeAll { target(of: $0.0, in: job) != nil || !sources.insert($0.0).inserted }
+        } else {
+          needs = jobs[job].references[entry].map { ($0.source, false) }
+          needs += (jobs[job].references.producers[entry] ?? []).map { ($0.source, true) }
+        }
+        lastEntry = entry
         for (source, needsPaths) in needs {
           guard let target = target(of: source, in: job, element), seenTargets.insert(target).inserted else {
             continue
@@ -42,7 +50,9 @@ extension ClusterState {
           for index in target.indices where jobs[target.job].states[index] == .succeeded {
             let task = jobs[target.job].task(index)
             guard outputs[task] == nil, !round.hasTask(task) else { continue }
-            if !needsPaths || outputPaths(of: index, in: target.job) == nil { return task }
+            if !needsPaths || !budget.isExhausted && outputPaths(of: index, in: target.job, &budget) == nil {
+              return task
+            }
           }
         }
       }
@@ -82,6 +92,13 @@ struct ReferredValues {
   /// Value of each reference of `entry`. `nil`: each task of the array has its own.
   private var sharedOutputs: [ReferredOutput?] = []
   private var matchedInputs = MatchedInputs()
+  private var steps = 0
+
+  /// Returns the work since the last call.
+  mutating func takeSteps() -> Int {
+    defer { (steps, matchedInputs.steps) = (0, 0) }
+    return steps + matchedInputs.steps
+  }
 
   /// The values for a task's placeholders, followed by the files that its patterns select.
   mutating func launchValues(of taskIndex: Int, in job: JobNumber, _ state: ClusterState) -> [ReferredOutput]
@@ -96,16 +113,20 @@ struct ReferredValues {
     let entry = state.jobs[job].layout.entry(at: taskIndex)
     let references = state.jobs[job].references[entry]
     guard !references.isEmpty else { return [] }
+    var (shared, own) = (WorkBudget(), WorkBudget())
+    defer { steps += WorkBudget.itemSteps * references.count + shared.spent + own.spent }
     if job != self.job || entry != self.entry {
       (self.job, self.entry) = (job, entry)
       sharedOutputs = references.map { reference in
-        state.target(of: reference.source, in: job).map { state.value(of: reference, from: $0) }
+        state.target(of: reference.source, in: job).map { state.value(of: reference, from: $0, &shared) }
       }
     }
     let element = taskIndex - state.jobs[job].layout.indices(ofEntry: entry).lowerBound
     let values = zip(references, sharedOutputs).compactMap { reference, sharedOutput in
       sharedOutput
-        ?? state.target(of: reference.source, in: job, element).map { state.value(of: reference, from: $0) }
+        ?? state.target(of: reference.source, in: job, element).map {
+          state.value(of: reference, from: $0, &own)
+        }
     }
     return Self.bounded(values)
   }
@@ -143,7 +164,8 @@ extension ClusterState {
 
   fileprivate func value(
     of reference: OutputReferences.Reference,
-    from target: ExternalTarget
+    from target: ExternalTarget,
+    _ budget: inout WorkBudget
   ) -> ReferredOutput {
     var values: [String] = []
     var bytes = 0
@@ -154,6 +176,12 @@ extension ClusterState {
           name: reference.name,
           problem: "The task refers to %{\(reference.name)}, but task \(task) didn't set "
             + "\(reference.key.quoted)."
+        )
+      }
+      guard budget.spend(items: 1, steps: value.utf8.count) else {
+        return ReferredOutput(
+          name: reference.name,
+          problem: "The task refers to too many values. Pass them in files."
         )
       }
       values.append(value)

@@ -18,7 +18,9 @@ struct EachDependency: Equatable, Sendable {
     func add(_ kind: DependencyKind, from entry: Int, to target: ExternalTarget) {
       guard kind.isEach else { return }
       let offset = target.indices.lowerBound - layout.indices(ofEntry: entry).lowerBound
-      byEntry[entry, default: []].append(EachDependency(job: target.job, offset: offset, condition: kind.condition))
+      byEntry[entry, default: []].append(
+        EachDependency(job: target.job, offset: offset, condition: kind.condition)
+      )
     }
     for array in layout.arrays {
       for edge in job.spec.dependencyRange(array.entry) {

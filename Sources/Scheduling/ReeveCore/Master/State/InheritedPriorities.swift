@@ -48,8 +48,11 @@ struct InheritedPriorities: Sendable {
     -> TaskNumber
   {
     var (job, taskIndex) = (job, taskIndex)
-    for _ in 0..<Self.sourceStepsMax {
-      let next = waiting(forTaskAt: taskIndex, of: job, state).first { $0.value.priority >= value.priority }
+    var stepsLeft = Self.sourceStepsMax
+    while stepsLeft > 0 {
+      let next = waiting(forTaskAt: taskIndex, of: job, state, &stepsLeft).first {
+        $0.value.priority >= value.priority
+      }
       guard let next else { return value.source }
       if next.job != job.number { job = state.jobs[next.job] }
       taskIndex = next.taskIndices.lowerBound
@@ -179,8 +182,10 @@ extension InheritedPriorities {
     return blockedTasks
   }
 
-  /// Blocked tasks that wait for a task.
-  private func waiting(forTaskAt taskIndex: Int, of job: Job, _ state: ClusterState) -> [BlockedTasks] {
+  /// Blocked tasks that wait for a task. Each edge takes a step. Empty: also if the steps run out.
+  private func waiting(forTaskAt taskIndex: Int, of job: Job, _ state: ClusterState, _ stepsLeft: inout Int)
+    -> [BlockedTasks]
+  {
     let entry = job.layout.entry(at: taskIndex)
     let element = taskIndex - job.layout.indices(ofEntry: entry).lowerBound
     let row = job.dependents(ofEntry: entry)
@@ -194,6 +199,8 @@ extension InheritedPriorities {
       }
     }
     wholeDependents += (state.externalDependents[job.head]?.wholeEdges ?? []).map { ($0.job, $0.entry) }
+    stepsLeft -= wholeDependents.count + elementDependents.count
+    guard stepsLeft >= 0 else { return [] }
     let blockedTasks = wholeDependents.lazy.flatMap { waiting(entry: $1, of: state.jobs[$0]) }
     return blockedTasks
       + elementDependents.flatMap { number, entry in

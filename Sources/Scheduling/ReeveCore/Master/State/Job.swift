@@ -53,6 +53,8 @@ package struct Job: Equatable, Sendable {
   private let eachDependencies: [Int: [EachDependency]]
   /// References of entries to the outputs of other tasks.
   let references: OutputReferences
+  /// Whether a launch can take much work, so that the `LaunchPacer` must count each one.
+  let isPaced: Bool
 
   /// Creates a job whose tasks are queued, or blocked if it has dependencies.
   ///
@@ -73,7 +75,8 @@ package struct Job: Equatable, Sendable {
     // Invalid references were rejected at submission.
     references =
       job.spec.hasDependencies
-      ? (try? OutputReferences(of: job.spec)) ?? OutputReferences() : OutputReferences()
+      ? (try? OutputReferences(of: job.spec, isAccepted: true)) ?? OutputReferences() : OutputReferences()
+    isPaced = !references.isEmpty || LaunchCost.costlySteps(of: job.spec) > 0
     let priorities = job.spec.templates.lazy.map(\.priority)
     templatePriorities = (priorities.min() ?? 0)...(priorities.max() ?? 0)
     outcomes = Array(repeating: DependencyOutcome(), count: job.spec.arrays.count)

@@ -11,15 +11,22 @@ extension MasterCore {
   /// Finds the tasks for one of many selectors. `names` caches name lookups for all of them.
   func select(_ selector: TaskSelector, _ names: inout EntryFinder) -> Result<[TaskRange], Refusal> {
     do throws(Refusal) {
-      guard selector.job.isEmpty else {
-        let selectedIndices = try taskIndices(of: selector, &names)
-        return .success(selectedIndices.flatMap { narrow($0.taskIndices, of: $0.job, by: selector) })
+      guard !names.budget.isExhausted else { throw Refusal.tooManySelectors }
+      let parts: [(job: JobNumber, taskIndices: [Range<Int>])] =
+        selector.job.isEmpty
+        ? cluster.state.jobs.jobs.map { ($0.number, [0..<$0.count]) } : try taskIndices(of: selector, &names)
+      var runs: [TaskRange] = []
+      for (job, ranges) in parts {
+        names.budget.spend(items: ranges.count)
+        guard
+          selector.user == nil || selector.user == cluster.state.jobs[cluster.state.jobs[job].head].spec.user
+        else { continue }
+        if selector.label != nil { names.budget.spend(steps: 16 * cluster.state.jobs[job].spec.entryCount) }
+        if selector.state != nil { names.budget.spend(steps: ranges.reduce(0) { $0 + $1.count } / 4) }
+        runs += narrow(ranges, of: job, by: selector)
       }
-      return .success(
-        cluster.state.jobs.jobs.reduce(into: []) { runs, job in
-          runs += narrow([0..<job.count], of: job.number, by: selector)
-        }
-      )
+      names.budget.spend(items: runs.count)
+      return .success(runs)
     } catch { return .failure(error) }
   }
 
@@ -50,20 +57,17 @@ extension MasterCore {
         hint: "list all nodes with `reeve nodes`"
       )
     }
-    let selectedIndices = try selector.job.isEmpty ? nil : taskIndices(of: selector)
+    let selected: [TaskRange]? =
+      try selector.job.isEmpty
+      ? nil
+      : taskIndices(of: selector).flatMap { job, ranges in ranges.map { cluster.state.jobs[job].run($0) } }
     let attemptsOnNode = cluster.state.attemptsOnNodes.filter { [last = page.last] task, attempt in
       task.rawValue > last && attempt.node == number
     }
     for task in attemptsOnNode.map(\.task).sorted() {
       let (job, taskRange) = (cluster.state.jobs.job(of: task), TaskRange(first: task, count: 1))
       let taskIndices = cluster.state.jobs[job].taskIndices(taskRange)
-      if let selectedIndices,
-        !selectedIndices.contains(where: {
-          $0.job == job && $0.taskIndices.contains { $0.overlaps(taskIndices) }
-        })
-      {
-        continue
-      }
+      if selected?.hasTask(task) == false { continue }
       guard page.scansLeft > 0 else { return page.cut() }
       page.addTasks(narrow([taskIndices], of: job, by: selector), of: taskRange, scanned: 1)
     }
@@ -116,6 +120,7 @@ extension MasterCore {
     if selector.task == nil, let indexed = TaskSelector.indexed(selector.job),
       let head = cluster.state.jobs[JobID(indexed.name)]
     {
+      names.budget.spend(items: cluster.state.jobs.parts(of: head).count)
       return [try taskIndices(indexed.ranges, ofOnlyArrayIn: head)]
     }
     throw noJob(selector.job)

@@ -48,7 +48,12 @@ struct DependencyCascade {
   }
 
   /// Adds the tasks in a part of an array for which an `each` dependency can't be met, and their dependents.
-  mutating func add(_ taskIndices: Range<Int>, of job: JobNumber, _ dependency: EachDependency, in state: ClusterState) {
+  mutating func add(
+    _ taskIndices: Range<Int>,
+    of job: JobNumber,
+    _ dependency: EachDependency,
+    in state: ClusterState
+  ) {
     guard state.jobs.has(dependency.job) else { return }
     state.jobs[dependency.job].forEachRun(in: taskIndices.shifted(by: dependency.offset)) { _, _, run in
       let reason = state.jobs[dependency.job].verdict(dependency.condition, by: run.prefix(1))
@@ -168,7 +173,12 @@ struct DependencyCascade {
     in state: ClusterState
   ) {
     state.jobs[lostTasks.job].forEachRun(in: lostTasks.taskIndices) { _, _, run in
-      let reason = verdict(edge.kind.condition, ExternalTarget(run.prefix(1), of: lostTasks.job), lostTasks, in: state)
+      let reason = verdict(
+        edge.kind.condition,
+        ExternalTarget(run.prefix(1), of: lostTasks.job),
+        lostTasks,
+        in: state
+      )
       guard reason != .none else { return }
       markUnmeetable(state.jobs.dependents(of: run, along: edge), of: edge.job, reason, in: state)
     }

@@ -38,7 +38,11 @@ struct UnrunDependents {
     }
     for edge in edges where state.jobs[edge.job].head == state.jobs[job].head {
       let waiting = state.jobs[edge.job].layout.indices(ofEntry: edge.entry)
-      add(edge.kind.isEach ? state.jobs.dependents(of: indices, along: edge) : waiting, of: edge.job, in: state)
+      add(
+        edge.kind.isEach ? state.jobs.dependents(of: indices, along: edge) : waiting,
+        of: edge.job,
+        in: state
+      )
     }
   }
 

@@ -141,21 +141,20 @@ extension ClusterState {
     var matchingTasks: [TaskRange] = []
     for (job, ranges) in jobs.taskIndices(of: runs) where jobs[job].spec.hasDependencies {
       let layout = jobs[job].layout
-      var entryResult: (entry: Int, passes: Bool, hasEach: Bool) = (-1, false, false)
+      var entryResult: (entry: Int, passes: Bool) = (-1, false)
       for var remainingIndices in ranges {
         while let first = remainingIndices.first {
           let entry = layout.entry(at: first)
           if entry != entryResult.entry {
-            let allTargets = targets(of: first, in: job)
-            entryResult = (
-              entry, allTargets.contains { !$0.isEach && test($0, first, job) },
-              allTargets.contains { $0.isEach }
-            )
+            entryResult = (entry, targets(of: first, in: job).contains { !$0.isEach && test($0, first, job) })
           }
           let taskIndices = layout.indices(ofEntry: entry).clamped(to: remainingIndices)
           if entryResult.passes { matchingTasks.append(jobs[job].run(taskIndices), joining: first > 0) }
-          for taskIndex in entryResult.hasEach && !entryResult.passes ? taskIndices : 0..<0
-          where targets(of: taskIndex, in: job).contains(where: { $0.isEach && test($0, taskIndex, job) }) {
+          let dependencies = jobs[job].eachDependencies(ofEntry: entry).filter { jobs.has($0.job) }
+          for taskIndex in dependencies.isEmpty || entryResult.passes ? 0..<0 : taskIndices
+          where dependencies.contains(where: {
+            test(($0.target(of: taskIndex), $0.condition, true), taskIndex, job)
+          }) {
             matchingTasks.append(jobs[job].run(taskIndex..<taskIndex + 1), joining: taskIndex > 0)
           }
           remainingIndices = taskIndices.upperBound..<remainingIndices.upperBound

@@ -71,13 +71,22 @@ package struct DataCatalogue: Sendable {
     return superseded
   }
 
-  /// All copies of some files, whose paths can have wildcards.
+  /// All copies of some files, whose paths can have wildcards. Wildcards match only within a `WorkBudget`.
   func copies(matching patterns: [DataName]) -> [(node: Int, name: DataName)] {
     guard !patterns.isEmpty else { return [] }
     var names = Set(patterns)
-    for name in names where entryOf[name] == nil && PathPattern.hasWildcard(name.path) {
+    let wildNames = names.filter { entryOf[$0] == nil && PathPattern.hasWildcard($0.path) }.sorted()
+    let sets = Set(wildNames.map(\.set))
+    let files = Dictionary(
+      grouping: sets.isEmpty ? [] : entryOf.keys.filter { sets.contains($0.set) },
+      by: \.set
+    )
+    var budget = WorkBudget()
+    for name in wildNames {
       let pattern = PathPattern(name.path)
-      names.formUnion(entryOf.keys.filter { $0.set == name.set && pattern.matches($0.path) })
+      let matches = files[name.set, default: []].filter { pattern.matches($0.path, &budget) }
+      guard budget.spend(on: matches.map(\.path)) else { break }
+      names.formUnion(matches)
     }
     return names.sorted().compactMap { entryOf[$0] }.flatMap { entry in
       entries[entry].copies.map { (node: $0.node, name: entries[entry].name) }

@@ -1,0 +1,79 @@
+import ReeveModel
+
+/// Gives the launches of each user at most about a quarter of a core's time (the generic cell rate algorithm).
+///
+/// A `WorkBudget` bounds one launch. Without pauses, many of them would still stall master, racks and agents.
+struct LaunchPacer: Sendable {
+  private struct Account: Sendable {
+    /// The time at which the user's work is paid for.
+    var paidAt: Instant
+    /// It outlasts pauses, so that the tasks of an array share their look-ups.
+    var values = ReferredValues()
+  }
+
+  private var accounts: [UserNumber: Account] = [:]
+
+  private static let stepsPerMicrosecond = 64
+  /// A user can be this far ahead without a pause.
+  private static let burst = TimeSpan.milliseconds(250)
+
+  /// The time at which the owner of a job may launch tasks again. `nil`: now.
+  func pauseEnd(for job: JobNumber, in jobs: JobTable, at now: Instant) -> Instant? {
+    guard !accounts.isEmpty, let paidAt = accounts[jobs.user(of: job)]?.paidAt else { return nil }
+    return paidAt - Self.burst > now ? paidAt - Self.burst : nil
+  }
+
+  mutating func charge(_ steps: Int, to user: UserNumber, at now: Instant) {
+    let start = max(now, accounts[user]?.paidAt ?? now)
+    accounts[user, default: Account(paidAt: now)].paidAt =
+      start + .microseconds(Int64(steps / Self.stepsPerMicrosecond))
+  }
+
+  /// Looks up the values of a launch, and charges its owner for the launch on a number of nodes.
+  mutating func values(
+    of taskIndex: Int,
+    in job: JobNumber,
+    nodes: Int = 1,
+    _ state: ClusterState,
+    at now: Instant
+  ) -> [ReferredOutput] {
+    guard state.jobs[job].isPaced else { return [] }
+    let user = state.jobs.user(of: job)
+    // Until all dependencies have ended, their values can change.
+    let isFinal = state.isReady(taskIndex, of: job)
+    var lookup = (isFinal ? accounts[user]?.values : nil) ?? ReferredValues()
+    let values = lookup.launchValues(of: taskIndex, in: job, state)
+    charge(
+      lookup.takeSteps() + nodes * state.launchSteps(of: taskIndex, in: job, values: values),
+      to: user,
+      at: now
+    )
+    if isFinal { accounts[user]?.values = lookup }
+    return values
+  }
+
+  /// Drops all look-ups, because ended tasks run again.
+  mutating func forgetValues() { accounts = accounts.mapValues { Account(paidAt: $0.paidAt) } }
+
+  mutating func removePaidAccounts(at now: Instant) {
+    if !accounts.isEmpty { accounts = accounts.filter { $0.value.paidAt > now } }
+  }
+}
+
+extension ClusterState {
+  fileprivate func launchSteps(of taskIndex: Int, in job: JobNumber, values: [ReferredOutput]) -> Int {
+    var (steps, valueBytes) = (0, jobs[job].spec.arrayValue(at: taskIndex, jobs[job].layout)?.utf8.count ?? 0)
+    for output in values {
+      let bytes = output.value.utf8
+      steps += WorkBudget.itemSteps + bytes.count
+      if output.name == TaskOutputs.filesKey {
+        steps += LaunchCost.fileSteps * bytes.count { $0 == UInt8(ascii: "\n") } + 4 * bytes.count
+      } else {
+        valueBytes = max(valueBytes, bytes.count)
+      }
+    }
+    let cost = LaunchCost(of: templates[jobs[job].template(at: taskIndex).index])
+    return steps
+      + cost.steps(ofEntry: jobs[job].layout.entry(at: taskIndex), in: jobs[job].spec, valueBytes: valueBytes)
+  }
+}
