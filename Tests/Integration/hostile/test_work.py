@@ -66,6 +66,16 @@ def test_huge_arrays_fail_and_return_as_ranges(site):
 
 
 @pytest.mark.long
+def test_a_split_array_passes_its_priority_on_once(site):
+    firsts = [task(f"first{n}") for n in range(5000)]
+    urgent = task("urgent", array="1-40000", after=[each["id"] for each in firsts])
+    with site.attack("priorities"):
+        job = site.eve.submit("--hold", *job_file(site, *firsts, urgent))
+        site.eve.reeve("priority", f"{job}.{','.join(map(str, range(1, 40000, 2)))}", "5")
+        site.eve.reeve("cancel", job)
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("kind", ["arguments", "values", "inputs"])
 def test_costly_launches_leave_time_for_others(site, kind):
     first = task("first", command="reeve task output text=" + "x" * 4000, memory="128MiB")
@@ -111,7 +121,9 @@ def test_a_user_with_a_limit_for_memory_gets_no_unlimited_task(site, request):
 def test_the_first_job_cannot_take_the_name_of_a_shared_directory():
     site = Site()
     (site.public / "human").write_text("real\n")
-    site.open("--nodes=1", "--cpus=4", "--share", f"genomes={site.public}")
+    site.open()
+    site.start("agent", site.program, "agent", "--name=store", "--data", site.directory / "store", "--share", f"genomes={site.public}")
+    wait_for("the node", lambda: "store" in site.reeve("nodes"))
     site.eve.submit("--id", "genomes", *job_file(site, task("forge", command="echo forged >human", outputs=["human"])))
     site.eve.reeve("wait", "genomes")
     assert site.bob.reeve("run", "--input", "genomes:human", "--", "cat", "human") == "real\n"

@@ -19,6 +19,7 @@ extension ClusterState {
     var ready: [Range<Int>] = []
     jobs[job].forEachRun(in: taskIndices) { state, _, run in if state == wanted { ready.append(run) } }
     for dependency in jobs[job].eachDependencies(ofEntry: entry) where jobs.has(dependency.job) {
+      if ready.isEmpty { break }
       var met: [Range<Int>] = []
       for range in ready {
         jobs[dependency.job].forEachRun(in: range.shifted(by: dependency.offset)) { state, _, run in
@@ -51,7 +52,9 @@ extension ClusterState {
     guard jobs[job].hasDependents else { return }
     let entry = jobs[job].layout.entry(at: taskIndices.lowerBound)
     let waiting = jobs[job].dependents(ofEntry: entry)
-    for edge in waiting.eachEdges {
+    var lastEntry: UInt32?
+    for edge in waiting.eachEdges where edge.entry != lastEntry {
+      lastEntry = edge.entry
       let target = ExternalTarget(jobs[job].layout.indices(ofEntry: entry), of: job)
       queueIfReady(
         jobs.dependents(of: taskIndices, along: ExternalEdge(of: edge, to: target)),

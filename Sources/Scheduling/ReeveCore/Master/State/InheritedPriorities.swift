@@ -79,7 +79,7 @@ struct InheritedPriorities: Sendable {
     // Tasks that wait for all of an open job also wait for this part.
     let head = state.jobs[job].head
     if head != job {
-      waiting += (state.externalDependents[head]?.wholeEdges ?? []).flatMap { self.waiting($0, state) }
+      waiting += self.waiting(state.externalDependents[head]?.wholeEdges ?? [], state)
     }
     return waiting.isEmpty ? [] : raise(from: waiting, in: state)
   }
@@ -91,7 +91,8 @@ struct InheritedPriorities: Sendable {
     let changedJobs = state.jobs.taskIndices(of: runs).filter { number, ranges in
       guard state.jobs[number].spec.hasDependencies else { return false }
       let job = state.jobs[number]
-      return ranges.contains { hasPassedOn(from: $0, of: job, state) }
+      var lastEntry = -1
+      return ranges.contains { hasPassedOn(from: $0, of: job, after: &lastEntry, state) }
     }
     return changedJobs.isEmpty ? [] : refresh(Set(changedJobs.map(\.job)), in: state)
   }
@@ -104,14 +105,14 @@ struct InheritedPriorities: Sendable {
     // The jobs keep an empty entry. Otherwise their outdated positions in the queue wouldn't be recognized.
     for job in upstream where jobs[job] != nil { jobs[job] = JobInheritance() }
     var waiting: [BlockedTasks] = []
+    var edges = Set(upstream.map { state.jobs[$0].head }).flatMap {
+      state.externalDependents[$0]?.wholeEdges ?? []
+    }
     for job in upstream {
       waiting += self.waiting(in: job, state)
-      let externalEdges = state.externalDependents[job]?.edges ?? []
-      let outsideOfAll = state.externalDependents[state.jobs[job].head]?.wholeEdges ?? []
-      for edge in externalEdges + outsideOfAll where !upstream.contains(edge.job) {
-        waiting += self.waiting(edge, state)
-      }
+      edges += state.externalDependents[job]?.edges ?? []
     }
+    waiting += self.waiting(edges.filter { !upstream.contains($0.job) }, state)
     _ = raise(from: waiting, in: state)
     return upstream.sorted().flatMap { number -> [TaskRange] in
       guard let newInheritance = jobs[number] else { return [] }
@@ -130,9 +131,12 @@ struct InheritedPriorities: Sendable {
   ) -> [TaskRange] {
     var changedRanges: [TaskRange] = []
     var remainingIndices = 0..<job.count
-    while !remainingIndices.isEmpty {
-      let previousRange = oldInheritance.run(in: remainingIndices, job.layout)
-      let newRange = newInheritance.run(in: previousRange.taskIndices, job.layout)
+    var previousRange: (priority: Int32?, taskIndices: Range<Int>) = (nil, 0..<0)
+    while let first = remainingIndices.first {
+      if first == previousRange.taskIndices.upperBound {
+        previousRange = oldInheritance.run(in: remainingIndices, job.layout)
+      }
+      let newRange = newInheritance.run(in: first..<previousRange.taskIndices.upperBound, job.layout)
       if previousRange.priority != newRange.priority {
         changedRanges.append(job.run(newRange.taskIndices), joining: true)
       }
@@ -158,8 +162,10 @@ extension InheritedPriorities {
     return zip(entries, [-1] + entries).flatMap { $0 == $1 ? [] : waiting(entry: $0, of: job) }
   }
 
-  private func waiting(_ edge: ExternalEdge, _ state: ClusterState) -> [BlockedTasks] {
-    waiting(entry: edge.entry, of: state.jobs[edge.job])
+  private func waiting(_ edges: [ExternalEdge], _ state: ClusterState) -> [BlockedTasks] {
+    var seenEntries: [JobNumber: Set<Int>] = [:]
+    return edges.filter { seenEntries[$0.job, default: []].insert($0.entry).inserted }
+      .flatMap { waiting(entry: $0.entry, of: state.jobs[$0.job]) }
   }
 
   private func waiting(entry: Int, of job: Job, in taskIndices: Range<Int>? = nil) -> [BlockedTasks] {
@@ -201,7 +207,12 @@ extension InheritedPriorities {
     wholeDependents += (state.externalDependents[job.head]?.wholeEdges ?? []).map { ($0.job, $0.entry) }
     stepsLeft -= wholeDependents.count + elementDependents.count
     guard stepsLeft >= 0 else { return [] }
-    let blockedTasks = wholeDependents.lazy.flatMap { waiting(entry: $1, of: state.jobs[$0]) }
+    var blockedTasks: [BlockedTasks] = []
+    for (number, entry) in wholeDependents where blockedTasks.count <= stepsLeft {
+      let taskIndices = state.jobs[number].layout.indices(ofEntry: entry).prefix(Self.sourceStepsMax)
+      blockedTasks += waiting(entry: entry, of: state.jobs[number], in: taskIndices)
+    }
+    stepsLeft -= max(0, blockedTasks.count - wholeDependents.count)
     return blockedTasks
       + elementDependents.flatMap { number, entry in
         let start = state.jobs[number].layout.indices(ofEntry: entry).lowerBound
@@ -209,27 +220,23 @@ extension InheritedPriorities {
       }
   }
 
-  /// All targets that some tasks of one entry wait for.
-  private static func targets(of taskIndices: Range<Int>, _ entry: Int, _ job: Job) -> [ExternalTarget] {
-    let start = job.layout.indices(ofEntry: entry).lowerBound
-    func target(_ taskIndices: Range<Int>, sameElements arrayIndices: Range<Int>, of job: JobNumber)
-      -> ExternalTarget
-    {
-      let shift = arrayIndices.lowerBound - start
-      return ExternalTarget(taskIndices.lowerBound + shift..<taskIndices.upperBound + shift, of: job)
+  /// The targets that some tasks of one entry wait for. `isRepeat` leaves out those that all its tasks share.
+  private static func targets(of taskIndices: Range<Int>, _ entry: Int, _ job: Job, isRepeat: Bool)
+    -> [ExternalTarget]
+  {
+    var targets = job.eachDependencies(ofEntry: entry).map {
+      ExternalTarget(taskIndices.shifted(by: $0.offset), of: $0.job)
     }
-    let inner = job.spec.dependencyRange(entry).map { edge in
-      let arrayIndices = job.layout.indices(ofEntry: Int(job.spec.dependencies[edge]))
-      return job.spec.dependencyKind(edge).isEach
-        ? target(taskIndices, sameElements: arrayIndices, of: job.number)
-        : ExternalTarget(arrayIndices, of: job.number)
+    if isRepeat { return targets }
+    for edge in job.spec.dependencyRange(entry) where !job.spec.dependencyKind(edge).isEach {
+      targets.append(
+        ExternalTarget(job.layout.indices(ofEntry: Int(job.spec.dependencies[edge])), of: job.number)
+      )
     }
-    let external = job.spec.outerRange(entry).map { i in
-      let wholeTarget = job.externalTargets[i]
-      return job.spec.externalDependencies[i].kind.isEach
-        ? target(taskIndices, sameElements: wholeTarget.indices, of: wholeTarget.job) : wholeTarget
+    for i in job.spec.outerRange(entry) where !job.spec.externalDependencies[i].kind.isEach {
+      targets.append(job.externalTargets[i])
     }
-    return inner + external
+    return targets
   }
 
   /// These jobs, and all unfinished jobs that they depend on directly or indirectly.
@@ -248,12 +255,17 @@ extension InheritedPriorities {
   }
 
   /// Whether a dependency of these tasks inherits a priority, which may come from them.
-  private func hasPassedOn(from taskIndices: Range<Int>, of job: Job, _ state: ClusterState) -> Bool {
+  private func hasPassedOn(
+    from taskIndices: Range<Int>,
+    of job: Job,
+    after lastEntry: inout Int,
+    _ state: ClusterState
+  ) -> Bool {
     var taskIndex = taskIndices.lowerBound
     while taskIndex < taskIndices.upperBound {
       let entry = job.layout.entry(at: taskIndex)
       let entryIndices = job.layout.indices(ofEntry: entry).clamped(to: taskIndex..<taskIndices.upperBound)
-      for target in Self.targets(of: entryIndices, entry, job) {
+      for target in Self.targets(of: entryIndices, entry, job, isRepeat: entry == lastEntry) {
         for part in state.jobs.parts(of: target) where jobs[part] != nil {
           let targetJob = target.job == job.number ? job : state.jobs[part]
           let taskIndices = target.isWhole ? 0..<targetJob.count : target.indices
@@ -261,7 +273,7 @@ extension InheritedPriorities {
           if taskIndices.count > 1 || value(at: first, of: targetJob) != nil { return true }
         }
       }
-      taskIndex = entryIndices.upperBound
+      (taskIndex, lastEntry) = (entryIndices.upperBound, entry)
     }
     return false
   }
@@ -276,19 +288,32 @@ extension InheritedPriorities {
     var raised: [TaskRange] = []
     // The last job is reused for neighbours, because each lookup copies it.
     var job: Job?
+    // Many ranges can pass a priority on from one array, and many edges can pass it to one.
+    var (passedFrom, passedTo) = ([ExternalTarget: Int32](), [ExternalTarget: Int32]())
+    func isRepeat(_ priority: Int32, at target: ExternalTarget, in highest: inout [ExternalTarget: Int32])
+      -> Bool
+    {
+      guard target.count != 1 else { return false }
+      if let known = highest[target], known >= priority { return true }
+      highest[target] = priority
+      return false
+    }
     for first in waiting.sorted(by: { InheritedPriority.goesBefore($0.value, $1.value) }) {
       var unvisited = [first]
       while let next = unvisited.popLast() {
         let nextJob = job?.number == next.job ? job ?? state.jobs[next.job] : state.jobs[next.job]
         job = nextJob
-        for target in Self.targets(of: next.taskIndices, next.entry, nextJob) {
+        let source = ExternalTarget(nextJob.layout.indices(ofEntry: next.entry), of: next.job)
+        let wasPassedOn = isRepeat(next.value.priority, at: source, in: &passedFrom)
+        for target in Self.targets(of: next.taskIndices, next.entry, nextJob, isRepeat: wasPassedOn) {
+          var value = next.value
+          if target.job != next.job, state.jobs[target.job].spec.user != nextJob.spec.user {
+            value.priority = state.cappedPriority(value.priority, in: next.job)
+          }
+          if isRepeat(value.priority, at: target, in: &passedTo) { continue }
           for part in target.job == nextJob.number ? [nextJob.number] : state.jobs.parts(of: target) {
             let partJob = part == nextJob.number ? nextJob : state.jobs[part]
             let taskIndices = target.isWhole ? 0..<partJob.count : target.indices
-            var value = next.value
-            if part != nextJob.number, partJob.spec.user != nextJob.spec.user {
-              value.priority = state.cappedPriority(value.priority, in: nextJob.number)
-            }
             guard raise(taskIndices, of: partJob, isWhole: target.isWhole, to: value) else { continue }
             raised.append(partJob.run(taskIndices))
             unvisited +=

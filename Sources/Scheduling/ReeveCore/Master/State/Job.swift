@@ -29,7 +29,10 @@ package struct Job: Equatable, Sendable {
   /// Results of the tasks of each array.
   private var outcomes: [DependencyOutcome]
   /// Priorities that differ from the template's.
-  package private(set) var priorities = RunLengthMap<Int32>()
+  package private(set) var priorities = RunLengthMap<Int32>() {
+    didSet { lowestSetPriority = priorities.runs.reduce(.max) { min($0, $1.value) } }
+  }
+  private var lowestSetPriority = Int32.max
   package private(set) var unstartedEnds = RunLengthMap<UnstartedEnd>()
   /// Templates of tasks with other resources than submitted.
   package internal(set) var resized = RunLengthMap<TemplateNumber>()
@@ -249,7 +252,7 @@ extension Job {
   /// Lower bound for the priorities of some tasks. `taskIndices` must be one task, an entry or the whole job.
   func lowestPriority(in taskIndices: Range<Int>) -> Int32 {
     if taskIndices.count == 1 || hasOnePriority, let first = taskIndices.first { return priority(at: first) }
-    return priorities.runs.reduce(templatePriorities.lowerBound) { min($0, $1.value) }
+    return min(templatePriorities.lowerBound, lowestSetPriority)
   }
 
   mutating func setPriority(_ priority: Int32, _ indexRanges: [Range<Int>]) {
