@@ -54,7 +54,7 @@ def test_jobs_whose_parts_multiply_are_rejected(site):
 @pytest.mark.long
 def test_huge_arrays_fail_and_return_as_ranges(site):
     firsts = [task(f"first{n}", command="false") for n in range(50)]
-    middle = task("middle", array=HUGE, after=[each["id"] for each in firsts])
+    middle = task("middle", array=HUGE + "%5", after=[each["id"] for each in firsts])
     last = task("last", array=HUGE, after=[{"task": "middle", "each": True}])
     with site.attack("arrays"):
         job = site.eve.submit(*job_file(site, *firsts, middle, last))
@@ -63,6 +63,9 @@ def test_huge_arrays_fail_and_return_as_ranges(site):
             site.eve.reeve("retry", selector)
         await_ends(site, job, 6_000_050)
         site.eve.reeve("delete", "--forget", job)
+        job = site.eve.submit("--array", HUGE + "%1", "--", "sleep", "3000")
+        for command in ["hold", job], ["release", job], ["priority", job, "1"], ["resize", job, "--time=1h"], ["cancel", job]:
+            site.eve.reeve(*command)
 
 
 @pytest.mark.long

@@ -13,6 +13,16 @@ extension JobSpec {
     }
     for array in arrays {
       let entry = Int(array.entry)
+      // The queue has a row for each task within the limit, and looks up their shape.
+      let constraintBytes =
+        array.parallel > 0 ? templates[Int(taskTemplates[entry])].constraints.wireBytesMax : 0
+      guard budget.spend(items: 4 * min(Int(array.parallel), array.count), steps: constraintBytes) else {
+        throw Refusal(
+          tooMany: "tasks at a time (\(array.parallel))",
+          field: "tasks[\(entry)].array",
+          hint: "lower the limit after '%', or leave it out"
+        )
+      }
       let count =
         dependencyRange(entry).count { dependencyKind($0).isEach }
         + externalDependencies[outerRange(entry)].count { $0.kind.isEach }

@@ -12,6 +12,7 @@ package struct LaunchCost: Sendable {
     let fileCount = template.inputs.count + template.outputs.count
     fixedSteps = Self.fileSteps * fileCount + 4 * (template.inputs.byteCount + template.outputs.byteCount)
     fixedSteps += template.standardInput.count / 16 + JobSpec.bytesMax(of: template.inheritedEnvironment) / 4
+    fixedSteps += template.constraints.wireBytesMax
     for word in template.command { add(word.utf8) }
     for variable in template.environment { add(variable.value.utf8) }
     for name in template.inputs + template.outputs { add(name.utf8) }

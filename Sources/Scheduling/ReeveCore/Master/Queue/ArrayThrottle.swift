@@ -19,7 +19,15 @@ struct ArrayThrottle: Sendable {
 
   /// Adds waiting tasks of an array.
   mutating func add(_ run: ReadyTaskRange, of key: ArrayKey) {
+    dropWaiting([TaskRange(first: run.first, count: run.count)], of: key)
     arrays[key, default: ThrottledArray()].waiting.push(run)
+  }
+
+  /// Up to this number, `admit` skips outdated tasks faster than a search finds them.
+  private static let skippedMax = 1_000
+
+  private mutating func dropWaiting(_ runs: [TaskRange], of key: ArrayKey) {
+    if runs.taskCount > Self.skippedMax { _ = arrays[key]?.waiting.remove(runs) }
   }
 
   /// Counts a task towards the limit of its array.
@@ -42,6 +50,15 @@ struct ArrayThrottle: Sendable {
 
   /// Stops counting a task towards the limit, because it has ended or is held.
   mutating func stopCounting(_ task: TaskNumber, of key: ArrayKey) { arrays[key]?.countedTasks.remove(task) }
+
+  /// Removes tasks that have ended or are held. The ranges must be distinct.
+  mutating func remove(_ runs: [TaskRange], of key: ArrayKey) {
+    dropWaiting(runs, of: key)
+    for run in runs {
+      let range = ReadyTaskRange(rank: 0, first: run.first, count: run.count, job: key.job)
+      for task in countedTasks(range, of: key) { stopCounting(task, of: key) }
+    }
+  }
 
   /// Takes waiting tasks of an array until its limit is reached.
   /// - Parameters:

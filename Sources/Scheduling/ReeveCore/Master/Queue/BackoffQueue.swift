@@ -19,11 +19,7 @@ struct BackoffQueue: Sendable {
   /// Tasks of a range that aren't in back-off.
   func undelayed(in run: TaskRange) -> [TaskRange] {
     guard !backoffEnds.isEmpty else { return [run] }
-    var runs: [TaskRange] = []
-    for number in run.first.rawValue..<run.end.rawValue where backoffEnds[TaskNumber(number)] == nil {
-      runs.append(TaskNumber(number))
-    }
-    return runs
+    return [run].subtracting(backoffEnds.tasks(in: run).map { TaskRange(first: $0, count: 1) })
   }
 
   mutating func add(_ task: TaskNumber, until instant: Instant) {
@@ -32,6 +28,10 @@ struct BackoffQueue: Sendable {
   }
 
   mutating func remove(_ task: TaskNumber) { if !backoffEnds.isEmpty { backoffEnds[task] = nil } }
+
+  mutating func remove(_ run: TaskRange) {
+    for task in backoffEnds.tasks(in: run) { backoffEnds[task] = nil }
+  }
 
   /// Removes and returns tasks whose back-off has ended.
   mutating func takeDue(at now: Instant) -> [TaskNumber] {

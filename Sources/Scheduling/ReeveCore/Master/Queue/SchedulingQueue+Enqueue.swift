@@ -15,6 +15,8 @@ extension SchedulingQueue {
     var pieces: Int
     let now: Now
     var frameworkTasks: [FrameworkTasks] = []
+    /// A look-up of a shape hashes all its constraints.
+    var shapes: [TemplateNumber: ShapeNumber] = [:]
   }
 
   /// Makes tasks pending whose back-off has ended, and returns them.
@@ -125,7 +127,10 @@ extension SchedulingQueue {
     in cluster: inout Cluster,
     _ pass: inout EnqueuePass
   ) {
-    let shape = cluster.shapes.number(of: cluster.state.shape(of: template))
+    let shape = pass.shapes[template] ?? cluster.shapes.number(of: cluster.state.shape(of: template))
+    if !cluster.state.templates[template.submitted.index].constraints.isEmpty {
+      pass.shapes[template] = shape
+    }
     let framework = cluster.state.jobs[job].framework
     var runs = backoffs.undelayed(in: cluster.state.jobs[job].run(taskIndices))
     if cluster.state.hasPowerCuts || !powerCuts.unsyncedTasks.isEmpty {
@@ -214,10 +219,12 @@ extension SchedulingQueue {
         && !cluster.state.jobs[key.job].states.isHeld(taskIndex) && !powerCuts.isPaused(task)
         && policy.rank(of: cluster.state.candidate(task, in: key.job, factors)) == run.rank
     }
+    var shapes: [TemplateNumber: ShapeNumber] = [:]
     for run in admitted {
       let taskIndex = cluster.state.jobs[key.job].taskIndex(run.first)
       let template = cluster.state.launchTemplate(of: run.first, at: taskIndex, in: key.job, suspicion)
-      let shape = cluster.shapes.number(of: cluster.state.shape(of: template))
+      let shape = shapes[template] ?? cluster.shapes.number(of: cluster.state.shape(of: template))
+      shapes[template] = shape
       add(run, template, shape, in: cluster)
     }
   }
@@ -227,6 +234,10 @@ extension SchedulingQueue {
     guard !throttle.isEmpty, let key = cluster.state.arrayKey(of: task, cluster.state.jobs.job(of: task))
     else { return }
     throttle.stopCounting(task, of: key)
+    refill(key, in: &cluster)
+  }
+
+  private mutating func refill(_ key: ArrayThrottle.ArrayKey, in cluster: inout Cluster) {
     if cluster.state.jobs[key.job].counts.unfinished == 0 {
       throttle.forget(key)
     } else {
@@ -237,8 +248,20 @@ extension SchedulingQueue {
   /// Stops counting held tasks towards the limits of their arrays. Their back-off continues.
   mutating func leaveArrays(_ runs: [TaskRange], in cluster: inout Cluster) {
     guard !throttle.isEmpty else { return }
-    for run in runs {
-      for number in run.first.rawValue..<run.end.rawValue { leaveArray(TaskNumber(number), in: &cluster) }
+    var runsByArray: [ArrayThrottle.ArrayKey: [TaskRange]] = [:]
+    for (job, ranges) in cluster.state.jobs.taskIndices(of: runs.distinct) {
+      for range in ranges {
+        cluster.state.jobs[job].layout.forEachEntry(in: range) { _, taskIndices in
+          let run = cluster.state.jobs[job].run(taskIndices)
+          if let key = cluster.state.arrayKey(of: run.first, job) {
+            runsByArray[key, default: []].append(run)
+          }
+        }
+      }
+    }
+    for (key, runs) in runsByArray.sorted(by: { $0.value[0].first < $1.value[0].first }) {
+      throttle.remove(runs, of: key)
+      refill(key, in: &cluster)
     }
   }
 
@@ -249,9 +272,7 @@ extension SchedulingQueue {
   }
 
   mutating func releaseEnded(_ runs: [TaskRange], in cluster: inout Cluster) {
-    guard !throttle.isEmpty || !backoffs.isEmpty else { return }
-    for run in runs {
-      for number in run.first.rawValue..<run.end.rawValue { releaseEnded(TaskNumber(number), in: &cluster) }
-    }
+    for run in runs where !backoffs.isEmpty { backoffs.remove(run) }
+    leaveArrays(runs, in: &cluster)
   }
 }
