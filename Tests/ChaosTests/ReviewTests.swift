@@ -178,7 +178,7 @@ extension Record {
   fileprivate static func right() -> Record {
     let workload = Workload(script: "task.sh", seed: 1)
     var spec = JobSpec(id: "a")
-    spec.templates = workload.job(0).spec.templates
+    spec.templates = Workload.Kind.allCases.map { workload.template($0) }
     for (i, (template, after)) in [(0, []), (0, [0]), (1, []), (2, []), (0, [1])].enumerated() {
       spec.append(name: "t\(i)", template: template, arguments: ["0.1"], after: after.map { UInt32($0) })
     }

@@ -57,7 +57,6 @@ struct Workload {
   func job(_ number: Int) -> Job {
     var random = SeededRandom(seed &* 1_000_003 &+ UInt64(number))
     var spec = JobSpec(id: JobID("chaos-\(number)"))
-    spec.templates = Kind.allCases.map { template($0) }
     let count = Int.random(in: 1...18, using: &random)
     let isChain = random.one(in: 5)
     for i in 0..<count {
@@ -67,9 +66,10 @@ struct Workload {
         random.one(in: 8)
         ? Int.random(in: 500...2_000, using: &random)
         : Int.random(in: 5...300, using: &random)
+      if !spec.templates.contains(template(kind)) { spec.templates.append(template(kind)) }
       spec.append(
         name: "t\(i)",
-        template: Kind.allCases.firstIndex(of: kind) ?? 0,
+        template: spec.templates.firstIndex(of: template(kind)) ?? 0,
         arguments: [String(format: "%.3f", Double(milliseconds) / 1_000)],
         after: after
       )
@@ -101,7 +101,7 @@ struct Workload {
     job.cancel = (3_000, nil)
   }
 
-  private func template(_ kind: Kind) -> TaskTemplate {
+  func template(_ kind: Kind) -> TaskTemplate {
     var template = TaskTemplate(
       command: ["/bin/sh", script, kind.rawValue],
       resources: Resources(cpuMillis: kind == .plain ? 500 : 1_000, memory: 1 << 20)

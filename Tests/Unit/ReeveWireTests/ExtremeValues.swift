@@ -106,7 +106,7 @@ struct ExtremeValues {
     job.isHeld = one(false, false, true)
     job.isOpen = one(false, false, true)
     job.templates = (0..<one(1, 3)).map { _ in template() }
-    for entry in 0..<one(1, 4) {
+    for entry in 0..<one(job.templates.count, 4) {
       job.append(
         name: name(),
         template: entry % job.templates.count,

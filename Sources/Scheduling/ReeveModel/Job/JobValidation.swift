@@ -31,6 +31,20 @@ extension JobSpec {
     try validateWork()
     _ = try OutputReferences(of: self)
     try DependencyGraph(of: withOwnDependencies()).validate()
+    try validateTemplateUse()
+  }
+
+  /// Rejects unused templates, because each one takes a number that the cluster never gets back.
+  private func validateTemplateUse() throws(Refusal) {
+    var isUsed = [Bool](repeating: false, count: templates.count)
+    for template in taskTemplates { isUsed[Int(template)] = true }
+    guard let unused = isUsed.firstIndex(of: false) else { return }
+    throw Refusal(
+      .invalid,
+      field: "templates[\(unused)]",
+      "no task uses template \(unused)",
+      hint: "leave it out"
+    )
   }
 
   private func validateCount() throws(Refusal) {

@@ -75,6 +75,10 @@ import Testing
     )
   }
 
+  @Test func `a template that no task uses is refused`() throws {
+    #expect(try refusal { $0.templates.append(TaskTemplate()) }.field == "templates[2]")
+  }
+
   @Test func `names, users and labels are short single lines`() throws {
     let long = String(repeating: "x", count: 257)
     #expect(
