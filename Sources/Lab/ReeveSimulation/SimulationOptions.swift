@@ -64,6 +64,7 @@ package struct SimulationOptions: Sendable {
     var settings = MasterCore.Settings()
     settings.hasStorage = hasStorage
     settings.nodeTimeout = seed % 4 == 0 ? Limits.defaultNodeTimeout : .seconds(10)
+    if hasArchive { settings.idleShapeBytesMax = 0 }
     if hasArchive { settings.finishedMax.jobs = seed.isMultiple(of: 3) ? 2 : 0 }
     return settings
   }

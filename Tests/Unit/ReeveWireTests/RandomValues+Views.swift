@@ -15,6 +15,7 @@ extension RandomValues {
     guard bool() else { return record }
     (record.limits.resources, record.limits.roles, record.limits.priority) = (role().limit, [word()], i32())
     (record.limits.pendingTasks, record.limits.storedBytes) = (amount(), amount())
+    record.limits.archivedBytes = amount()
     (record.limits.defaultMicros, record.limits.longestMicros) = (amount(), amount())
     record.limits.defaultMemory = amount()
     return record

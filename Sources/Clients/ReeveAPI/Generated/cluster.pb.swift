@@ -1015,7 +1015,7 @@ public nonisolated struct Reeve_Api_V1_User: @unchecked Sendable {
     set {_uniqueStorage()._pendingTaskCount = newValue}
   }
 
-  /// The bytes that count towards `max_stored_bytes`.
+  /// The memory that counts towards `max_stored_bytes`.
   public var storedBytes: Int64 {
     get {_storage._storedBytes}
     set {_uniqueStorage()._storedBytes = newValue}
@@ -1054,7 +1054,8 @@ public nonisolated struct Reeve_Api_V1_UserLimits: Sendable {
   /// Clears the value of `maxPendingTasks`. Subsequent reads from it will return its default value.
   public mutating func clearMaxPendingTasks() {self._maxPendingTasks = nil}
 
-  /// The most bytes in unfinished jobs and in uploads of the last hour, up to 2^60. -1: no limit. Default: 1 GiB.
+  /// The most memory in the master, and the most uploads in an hour, up to 2^60. -1: no limit.
+  /// Default: 64 MiB of memory, and 1 GiB of uploads.
   public var maxStoredBytes: Int64 {
     get {_maxStoredBytes ?? 0}
     set {_maxStoredBytes = newValue}
@@ -1063,6 +1064,16 @@ public nonisolated struct Reeve_Api_V1_UserLimits: Sendable {
   public var hasMaxStoredBytes: Bool {self._maxStoredBytes != nil}
   /// Clears the value of `maxStoredBytes`. Subsequent reads from it will return its default value.
   public mutating func clearMaxStoredBytes() {self._maxStoredBytes = nil}
+
+  /// The size in the archive beyond which the user's oldest jobs are removed, up to 2^60. -1: no limit. Default: 1 GiB.
+  public var maxArchivedBytes: Int64 {
+    get {_maxArchivedBytes ?? 0}
+    set {_maxArchivedBytes = newValue}
+  }
+  /// Returns true if `maxArchivedBytes` has been explicitly set.
+  public var hasMaxArchivedBytes: Bool {self._maxArchivedBytes != nil}
+  /// Clears the value of `maxArchivedBytes`. Subsequent reads from it will return its default value.
+  public mutating func clearMaxArchivedBytes() {self._maxArchivedBytes = nil}
 
   /// The time limit of new tasks that have none, from 1 s to ten years. 0: they get `max_time_limit`.
   public var defaultTimeLimit: SwiftProtobuf.Google_Protobuf_Duration {
@@ -1115,6 +1126,7 @@ public nonisolated struct Reeve_Api_V1_UserLimits: Sendable {
   fileprivate var _resources: Reeve_Api_V1_Quota? = nil
   fileprivate var _maxPendingTasks: Int64? = nil
   fileprivate var _maxStoredBytes: Int64? = nil
+  fileprivate var _maxArchivedBytes: Int64? = nil
   fileprivate var _defaultTimeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _maxTimeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _maxPriority: Int32? = nil
@@ -2442,7 +2454,7 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".UserLimits"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}resources\0\u{3}max_pending_tasks\0\u{3}max_stored_bytes\0\u{3}default_time_limit\0\u{3}max_time_limit\0\u{3}max_priority\0\u{1}roles\0\u{3}default_memory_bytes\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}resources\0\u{3}max_pending_tasks\0\u{3}max_stored_bytes\0\u{3}default_time_limit\0\u{3}max_time_limit\0\u{3}max_priority\0\u{1}roles\0\u{3}default_memory_bytes\0\u{4}\u{2}max_archived_bytes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2458,6 +2470,7 @@ nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProto
       case 6: try { try decoder.decodeSingularInt32Field(value: &self._maxPriority) }()
       case 7: try { try decoder.decodeRepeatedStringField(value: &self.roles) }()
       case 8: try { try decoder.decodeSingularInt64Field(value: &self._defaultMemoryBytes) }()
+      case 10: try { try decoder.decodeSingularInt64Field(value: &self._maxArchivedBytes) }()
       default: break
       }
     }
@@ -2492,6 +2505,9 @@ nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._defaultMemoryBytes {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 8)
     } }()
+    try { if let v = self._maxArchivedBytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 10)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2499,6 +2515,7 @@ nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProto
     if lhs._resources != rhs._resources {return false}
     if lhs._maxPendingTasks != rhs._maxPendingTasks {return false}
     if lhs._maxStoredBytes != rhs._maxStoredBytes {return false}
+    if lhs._maxArchivedBytes != rhs._maxArchivedBytes {return false}
     if lhs._defaultTimeLimit != rhs._defaultTimeLimit {return false}
     if lhs._maxTimeLimit != rhs._maxTimeLimit {return false}
     if lhs._maxPriority != rhs._maxPriority {return false}

@@ -305,43 +305,48 @@ public nonisolated struct Reeve_Api_V1_GetUserRequest: Sendable {
 }
 
 /// The request of `UpdateUser`. Set at least one of `limits`, `disabled` and `reset_limits`.
-public nonisolated struct Reeve_Api_V1_UpdateUserRequest: Sendable {
+public nonisolated struct Reeve_Api_V1_UpdateUserRequest: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Required. The name of the user, or "*" for the defaults.
-  public var user: String = String()
+  public var user: String {
+    get {_storage._user}
+    set {_uniqueStorage()._user = newValue}
+  }
 
   /// The new limits. Absent fields are unchanged.
   public var limits: Reeve_Api_V1_UserLimits {
-    get {_limits ?? Reeve_Api_V1_UserLimits()}
-    set {_limits = newValue}
+    get {_storage._limits ?? Reeve_Api_V1_UserLimits()}
+    set {_uniqueStorage()._limits = newValue}
   }
   /// Returns true if `limits` has been explicitly set.
-  public var hasLimits: Bool {self._limits != nil}
+  public var hasLimits: Bool {_storage._limits != nil}
   /// Clears the value of `limits`. Subsequent reads from it will return its default value.
-  public mutating func clearLimits() {self._limits = nil}
+  public mutating func clearLimits() {_uniqueStorage()._limits = nil}
 
   /// Whether the user can start no new work. Absent: unchanged.
   public var disabled: Bool {
-    get {_disabled ?? false}
-    set {_disabled = newValue}
+    get {_storage._disabled ?? false}
+    set {_uniqueStorage()._disabled = newValue}
   }
   /// Returns true if `disabled` has been explicitly set.
-  public var hasDisabled: Bool {self._disabled != nil}
+  public var hasDisabled: Bool {_storage._disabled != nil}
   /// Clears the value of `disabled`. Subsequent reads from it will return its default value.
-  public mutating func clearDisabled() {self._disabled = nil}
+  public mutating func clearDisabled() {_uniqueStorage()._disabled = nil}
 
   /// Whether all limits first return to their defaults.
-  public var resetLimits: Bool = false
+  public var resetLimits: Bool {
+    get {_storage._resetLimits}
+    set {_uniqueStorage()._resetLimits = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _limits: Reeve_Api_V1_UserLimits? = nil
-  fileprivate var _disabled: Bool? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The request of `ListFrameworks`.
@@ -1162,46 +1167,88 @@ nonisolated extension Reeve_Api_V1_UpdateUserRequest: SwiftProtobuf.Message, Swi
   public static let protoMessageName: String = _protobuf_package + ".UpdateUserRequest"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{1}limits\0\u{1}disabled\0\u{3}reset_limits\0")
 
+  fileprivate class _StorageClass {
+    var _user: String = String()
+    var _limits: Reeve_Api_V1_UserLimits? = nil
+    var _disabled: Bool? = nil
+    var _resetLimits: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _user = source._user
+      _limits = source._limits
+      _disabled = source._disabled
+      _resetLimits = source._resetLimits
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.user) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._limits) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self._disabled) }()
-      case 4: try { try decoder.decodeSingularBoolField(value: &self.resetLimits) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._user) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._limits) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._disabled) }()
+        case 4: try { try decoder.decodeSingularBoolField(value: &_storage._resetLimits) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.user.isEmpty {
-      try visitor.visitSingularStringField(value: self.user, fieldNumber: 1)
-    }
-    try { if let v = self._limits {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    try { if let v = self._disabled {
-      try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
-    } }()
-    if self.resetLimits != false {
-      try visitor.visitSingularBoolField(value: self.resetLimits, fieldNumber: 4)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._user.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._user, fieldNumber: 1)
+      }
+      try { if let v = _storage._limits {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      try { if let v = _storage._disabled {
+        try visitor.visitSingularBoolField(value: v, fieldNumber: 3)
+      } }()
+      if _storage._resetLimits != false {
+        try visitor.visitSingularBoolField(value: _storage._resetLimits, fieldNumber: 4)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Reeve_Api_V1_UpdateUserRequest, rhs: Reeve_Api_V1_UpdateUserRequest) -> Bool {
-    if lhs.user != rhs.user {return false}
-    if lhs._limits != rhs._limits {return false}
-    if lhs._disabled != rhs._disabled {return false}
-    if lhs.resetLimits != rhs.resetLimits {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._user != rhs_storage._user {return false}
+        if _storage._limits != rhs_storage._limits {return false}
+        if _storage._disabled != rhs_storage._disabled {return false}
+        if _storage._resetLimits != rhs_storage._resetLimits {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

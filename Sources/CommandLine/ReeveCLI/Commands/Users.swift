@@ -101,9 +101,11 @@ struct SetUser: Command {
   @Option(help: ArgumentHelp("Most pending tasks (default: 20000000)", valueName: "count"))
   var maxPending: String?
   @Option(
-    help: ArgumentHelp("Most bytes in unfinished jobs and recent uploads (default: 1GiB)", valueName: "size")
+    help: ArgumentHelp("Most memory in the master (default: 64MiB)", valueName: "size")
   )
   var maxStored: String?
+  @Option(help: ArgumentHelp("Most bytes of old jobs in the archive (default: 1GiB)", valueName: "size"))
+  var maxArchived: String?
   @Option(help: ArgumentHelp("Time limit of new tasks without --time", valueName: "duration"))
   var defaultTime: String?
   @Option(help: ArgumentHelp("Longest time limit of a task", valueName: "duration"))
@@ -148,6 +150,10 @@ struct SetUser: Command {
     }
     if let maxPending {
       limits.maxPendingTasks = try Self.number(maxPending, in: Limits.amounts, "--max-pending") ?? -1
+    }
+    if let maxArchived {
+      limits.maxArchivedBytes =
+        maxArchived == "none" ? -1 : try Quantity.bytes(maxArchived, field: "--max-archived")
     }
     if let maxStored {
       limits.maxStoredBytes = maxStored == "none" ? -1 : try Quantity.bytes(maxStored, field: "--max-stored")

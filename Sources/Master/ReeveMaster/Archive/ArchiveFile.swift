@@ -19,7 +19,7 @@ final class ArchiveFile: Sendable {
   private let log = Logger(label: "reeve.master")
 
   /// Raise the first number if the tables change.
-  private static let version = 1_000 + Int64(snapshotContentVersion)
+  private static let version = 2_000 + Int64(snapshotContentVersion)
   /// Each connection has a cache of 2 MB.
   private static let idleReadersMax = 2
 
@@ -27,7 +27,8 @@ final class ArchiveFile: Sendable {
   private static let schema = """
     CREATE TABLE jobs(
       number INTEGER PRIMARY KEY, user TEXT, id TEXT, name TEXT, state TEXT, submitted INTEGER, ended INTEGER,
-      reasons INTEGER, file_id TEXT, last_use INTEGER, is_current INTEGER, progress BLOB);
+      reasons INTEGER, file_id TEXT, last_use INTEGER, is_current INTEGER, progress BLOB, bytes INTEGER);
+    CREATE INDEX jobs_bytes ON jobs(user, last_use, bytes);
     CREATE INDEX jobs_user ON jobs(user);
     CREATE INDEX jobs_id ON jobs(id);
     CREATE INDEX jobs_submitted ON jobs(submitted);

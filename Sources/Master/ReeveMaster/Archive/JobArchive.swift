@@ -24,6 +24,10 @@ final class JobArchive: Sendable {
 
   /// A block is decoded in less than a millisecond.
   private static let blockTasks = 1_024
+  /// The entries of a job in the indices, and of a block.
+  private static let rowBytes = 256
+  /// One look-up stops at this size of definitions, because a small record can hold a large one.
+  private static let lookUpBytesMax = 128 << 20
 
   /// - Throws: `JournalError` if the file is from another version.
   init(in directory: String) throws {
@@ -50,11 +54,21 @@ final class JobArchive: Sendable {
   func jobs(matching keys: [ArchiveKey]) throws(Refusal) -> [ArchivedJob] {
     try read { database in
       let numbers = Set(try keys.flatMap { try Self.numbers(matching: $0, in: database) })
-      return try numbers.sorted().flatMap { number in
-        try database.rows("SELECT frame FROM records WHERE job = ?", [.integer(number)]) {
-          try decodeArchivedJob(payload(of: $0.blob(0), job: number))
+      // The core asks by number for the relatives of a job, which can't be read apart.
+      let isBounded = keys.contains { if case .number = $0 { false } else { true } }
+      var (jobs, bytes) = ([ArchivedJob](), 0)
+      for number in numbers.sorted() {
+        guard bytes < Self.lookUpBytesMax || !isBounded else {
+          let problem = "the request names more than \(Self.lookUpBytesMax >> 20)MiB of archived jobs"
+          throw Refusal(.tooLarge, field: "job", problem, hint: "name fewer jobs at a time")
+        }
+        jobs += try database.rows("SELECT frame FROM records WHERE job = ?", [.integer(number)]) {
+          let record = try payload(of: $0.blob(0), job: number)
+          bytes += record.count
+          return try decodeArchivedJob(record)
         }
       }
+      return jobs
     }
   }
 
@@ -144,7 +158,7 @@ final class JobArchive: Sendable {
         .text(row.fileID.text), .integer(row.lastUse.microseconds),
         .blob(try Reeve_Api_V1_Job(job).serializedBytes()),
       ]
-      statements.append(("REPLACE INTO jobs VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1, ?)", columns))
+      statements.append(("REPLACE INTO jobs VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1, ?, 0)", columns))
       let record = try codec.encode(encodeArchivedJob(row.job), position: position)
       statements.append(("INSERT INTO records VALUES(?, ?)", [number, .blob(record)]))
       for name in row.names { statements.append(("REPLACE INTO names VALUES(?, ?)", [number, .text(name)])) }
@@ -157,8 +171,40 @@ final class JobArchive: Sendable {
           )
         }
       }
+      statements.append((Self.measureJob, [number]))
     }
-    try write { database in for (sql, values) in statements { try database.run(sql, values) } }
+    let limits = Dictionary(rows.map { ($0.progress.user, $0.ownerBytesMax) }) { first, _ in first }
+    let storedJobs = Set(rows.map { Int64($0.job.number.rawValue) })
+    try write { database in
+      for (sql, values) in statements { try database.run(sql, values) }
+      for (user, limit) in limits where limit < .max {
+        try Self.removeOldestJobs(of: user, beyond: limit, sparing: storedJobs, in: database)
+      }
+    }
+  }
+
+  private static let measureJob = """
+    UPDATE jobs SET bytes = \(rowBytes) + length(progress) + (SELECT length(frame) FROM records WHERE job = ?1)
+      + (SELECT coalesce(sum(\(rowBytes) + length(frame)), 0) FROM results WHERE job = ?1) WHERE number = ?1
+    """
+
+  /// Lets jobs expire early, so that a user's history neither fills the disk nor blocks new jobs.
+  private static func removeOldestJobs(
+    of user: String,
+    beyond limit: Int64,
+    sparing spared: Set<Int64>,
+    in database: SQLiteDatabase
+  ) throws {
+    var excess = try database.integer("SELECT sum(bytes) FROM jobs WHERE user = ?", [.text(user)]) - limit
+    guard excess > 0 else { return }
+    let oldest = try database.rows(
+      "SELECT number, bytes FROM jobs WHERE user = ? AND is_current ORDER BY last_use LIMIT ?",
+      [.text(user), Value(Int(excess) / rowBytes + 1 + spared.count)]
+    ) { (number: $0.integer(0), bytes: $0.integer(1)) }
+    for job in oldest where excess > 0 && !spared.contains(job.number) {
+      try database.run("DELETE FROM jobs WHERE number = ?", [.integer(job.number)])
+      excess -= job.bytes
+    }
   }
 
   /// Keeps a durable entry for the next write, if it forgets a job or brings one back.

@@ -1,13 +1,16 @@
+import CGlibc
 import Dispatch
 import Logging
 import ReeveCore
 import ReeveModel
 import ReeveRuntime
+import Synchronization
 
 // Performs the core's effects on the archive.
 extension MasterRuntime {
   /// The longest interval between two searches for expired jobs. Each also repeats failed writes.
   private static let archiveInterval = TimeSpan.seconds(10)
+  private static let isTrimDue = Atomic(false)
 
   /// Starts the look-ups of a turn. They don't wait for the journal, because submissions wait for them.
   func startLookUps(in effects: [MasterEffect]) {
@@ -25,7 +28,7 @@ extension MasterRuntime {
     }
   }
 
-  /// Applies a durable entry, if it forgets a job or brings one back.
+  /// Applies a durable entry, if it removes a job or brings one back.
   func applyToArchive(_ entry: JournalEntry) {
     switch entry {
     case .jobsForgotten, .jobUnarchived:
@@ -34,6 +37,19 @@ extension MasterRuntime {
         changeArchive { try archive.write { _ in } }
       }
     default: break
+    }
+    switch entry {
+    case .jobsForgotten, .jobsArchived: trimMemory()
+    default: break
+    }
+  }
+
+  /// Returns the memory of removed jobs to the system, at most once in two seconds. `free` alone keeps it.
+  private func trimMemory() {
+    guard !Self.isTrimDue.exchange(true, ordering: .relaxed) else { return }
+    archive.queue.asyncAfter(deadline: .now() + 2) {
+      Self.isTrimDue.store(false, ordering: .relaxed)
+      malloc_trim(0)
     }
   }
 

@@ -68,7 +68,7 @@ extension MasterCore {
       problems.append("task \(task) has not ended well, and what it has set is kept")
     }
     return problems + sharingViolations() + priorityViolations() + reservationViolations()
-      + inverseOfferViolations() + memberViolations()
+      + inverseOfferViolations() + memberViolations() + shapeViolations() + storedBytesViolations()
   }
 
   /// Checks that each pending reservation of the queue has a ready task. Otherwise tasks that fit would wait
@@ -157,16 +157,13 @@ extension MasterCore {
 
   private func userCountViolations() -> [String] {
     let table = cluster.state.jobs
-    var sums: [UserNumber: (pending: Int, bytes: Int)] = [:]
-    for job in table.jobs where job.counts.unfinished > 0 || table.open(job.number)?.isOpen == true {
-      let user = table.user(of: job.number)
-      sums[user, default: (0, 0)].pending += job.counts[.queued] + job.counts[.blocked]
-      if job.counts.unfinished > 0 { sums[user]?.bytes += job.spec.storedBytes }
-      if table.open(job.number)?.isOpen == true { sums[user]?.bytes += UserTable.openJobBytes }
+    var sums: [UserNumber: Int] = [:]
+    for job in table.jobs {
+      sums[table.user(of: job.number), default: 0] += job.counts[.queued] + job.counts[.blocked]
     }
     return table.users.all.compactMap { number in
-      let (user, sum) = (table.users[number], sums[number] ?? (pending: 0, bytes: 0))
-      return user.pendingCount == sum.pending && user.storedBytes == sum.bytes ? nil : "\(user) has \(sum)"
+      let (user, sum) = (table.users[number], sums[number] ?? 0)
+      return user.pendingCount == sum ? nil : "\(user) has \(sum) pending tasks"
     }
   }
 

@@ -73,6 +73,8 @@ package struct MasterCore: Core {
     package var recent = TimeSpan.seconds(3_600)
     /// Finished jobs beyond this amount move to the archive.
     package var finishedMax = FinishedJobs(jobs: 10_000, tasks: 1_000_000, bytes: 128 << 20)
+    /// Unused shapes stay up to this size, because later jobs often need them again.
+    package var idleShapeBytesMax = 1 << 20
     package init() {}
   }
 
@@ -182,6 +184,7 @@ package struct MasterCore: Core {
     sendInverseOffers(at: now, into: &effects)
     notifySubscribers(at: now, into: &effects)
     archiveSurplusJobs(at: now.boot, into: &effects)
+    sweepShapes(at: now, into: &effects)
     leadership.endTurn(at: now.boot, every: settings.lateTurn)
     leadership.expectTurn(at: nextDeadline)
   }
@@ -206,7 +209,7 @@ package struct MasterCore: Core {
     usage.recordEntry(entry, before: cluster.state)
     cluster.apply(entry, queued: &queue.pending)
     noteUrgency(entry)
-    cluster.archive.recordEntry(entry)
+    cluster.archive.needsReview = true
     frameworks.evictions.recordEntry(entry, drains: cluster.state.registry.drains)
     if entry.changesSharing || cluster.state.frameworks.live.count != frameworkCount {
       allocator.sorter = nil
@@ -225,7 +228,6 @@ package struct MasterCore: Core {
       disconnectedSince: now.boot + settings.takeOverGrace
     )
     frameworks.match(cluster.state.frameworks, disconnectedSince: now.boot + settings.takeOverGrace)
-    cluster.archive.definitionBytes = cluster.state.jobs.jobs.reduce(0) { $0 + $1.spec.wireBytesMax }
     closeJobsOfRemoved(at: now, into: &effects)
     noteUnacknowledged()
     rebuildQueue(at: now)

@@ -11,8 +11,7 @@ extension RackCore {
     let previousGeneration = master.generation
     guard master.open(session, assignment, at: now) else { return }
     dropReservations()
-    launches.templates.beginSession()
-    nodes.constraints.keep(only: launches.templates.constraints.union(attempts.constraints))
+    dropTemplates()
     nodes.constraints.rename(rack: assignment.name)
     for node in assignment.removed { expel(node, into: &effects) }
     for node in nodes.expect(assignment.nodes, at: now) { disown(node) }
@@ -57,6 +56,7 @@ extension RackCore {
     for node in commands.departures { removeNode(node, into: &effects) }
     for node in commands.arrivals { expect(node, at: now, into: &effects) }
     for node in commands.removals { expel(node, into: &effects) }
+    if !commands.droppedShapes.isEmpty { master.dropShapes(Set(commands.droppedShapes)) }
     for shape in commands.shapes { define(shape) }
     for facts in commands.attemptFacts { attempts.recordFacts(facts) }
     for change in commands.services { apply(change) }
@@ -66,7 +66,7 @@ extension RackCore {
       placeWaiting(at: now, into: &effects)
       nodes.reserve(reserved)
     }
-    if commands.dropsTemplates { launches.templates.beginSession() }
+    if commands.dropsTemplates { dropTemplates() }
     accept(commands.launches)
     // Requests come before releases. The master can request and release a reservation in one turn.
     for reservation in commands.reservations { apply(reservation) }
@@ -120,6 +120,13 @@ extension RackCore {
   }
 
   static let removalReason = "the node was removed from the cluster"
+
+  /// Forgets the templates of the session, and the constraints that are unused then.
+  private mutating func dropTemplates() {
+    launches.templates.beginSession()
+    let ofShapes = master.constraints + reservations.rows.map { $0.shape.constraints }
+    nodes.constraints.keep(only: launches.templates.constraints.union(attempts.constraints).union(ofShapes))
+  }
 
   private mutating func define(_ newShape: NumberedShape) {
     let constraints = nodes.constraints.number(of: newShape.shape.constraints, newShape.shape.placement)

@@ -3,8 +3,10 @@ package struct UserLimits: Hashable, Sendable {
   /// The most that the user's attempts and offers may hold together.
   package var resources: ResourceQuota?
   package var pendingTasks: Int64?
-  /// The size of the definitions of unfinished jobs, and of recent uploads.
+  /// The memory that the user takes in the master. The uploads of an hour may have this size, too.
   package var storedBytes: Int64?
+  /// The size of the user's jobs in the archive, beyond which the oldest ones are removed.
+  package var archivedBytes: Int64?
   /// The time limit of tasks that have none, in microseconds.
   package var defaultMicros: Int64?
   /// The memory of tasks that have no limit for it, in bytes.
@@ -17,13 +19,17 @@ package struct UserLimits: Hashable, Sendable {
   package var roles: [String]?
 
   package static let anyRole = "*"
+  /// Ten users fit into a master with 2 GiB.
+  package static let builtInStoredBytes: Int64 = 64 << 20
+  package static let builtInDiskBytes: Int64 = 1 << 30
 
   package init() {}
 
-  /// The limits of ordinary users in a new cluster. They allow the largest job next to others.
+  /// The limits of ordinary users in a new cluster. They allow the largest array next to others.
   package static let builtIn: UserLimits = {
     var limits = UserLimits()
-    (limits.pendingTasks, limits.storedBytes) = (2 * Int64(Limits.tasks), 1 << 30)
+    (limits.pendingTasks, limits.storedBytes) = (2 * Int64(Limits.tasks), builtInStoredBytes)
+    limits.archivedBytes = builtInDiskBytes
     (limits.priority, limits.roles) = (0, [Role.defaultName])
     return limits
   }()
@@ -43,6 +49,7 @@ package struct UserLimits: Hashable, Sendable {
     limits.resources = resources ?? defaults.resources
     limits.pendingTasks = pendingTasks ?? defaults.pendingTasks
     limits.storedBytes = storedBytes ?? defaults.storedBytes
+    limits.archivedBytes = archivedBytes ?? defaults.archivedBytes
     limits.defaultMicros = defaultMicros ?? defaults.defaultMicros
     limits.defaultMemory = defaultMemory ?? defaults.defaultMemory
     limits.longestMicros = longestMicros ?? defaults.longestMicros

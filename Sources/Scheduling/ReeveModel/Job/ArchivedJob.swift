@@ -39,8 +39,17 @@ package struct ArchiveRow: Hashable, Sendable {
   package var names: [String]
   /// The latest end of the job and of those that reuse its results.
   package var lastUse: WallTime
+  /// The limit for all archived jobs of the job's user.
+  package var ownerBytesMax: Int64
 
-  package init(job: ArchivedJob, progress: JobProgress, names: [String], lastUse: WallTime) {
+  package init(
+    job: ArchivedJob,
+    progress: JobProgress,
+    names: [String],
+    lastUse: WallTime,
+    ownerBytesMax: Int64
+  ) {
+    self.ownerBytesMax = ownerBytesMax
     (self.job, self.progress, self.names, self.lastUse) = (job, progress, names, lastUse)
   }
 

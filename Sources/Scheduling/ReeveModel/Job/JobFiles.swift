@@ -24,7 +24,7 @@ package struct JobFiles: Hashable, Sendable {
 
   package var reusedCount: Int { reused.runs.reduce(0) { $0 + Int($1.count) } }
 
-  var wireBytesMax: Int {
+  package var wireBytesMax: Int {
     values.values.reduce(128 + 32 * reused.runs.count + (Limits.jobIDBytes + 2) * keptIDs.count) {
       sum,
       outputs in

@@ -168,13 +168,6 @@ extension JobSpec {
     return totalBytes - sharedEnvironmentBytes + (hasFiles ? files.wireBytesMax : 0)
   }
 
-  /// The size that counts towards the owner's limit, with 1 KiB for the master's tables.
-  ///
-  /// It leaves out the parts that can change after the submission.
-  package var storedBytes: Int {
-    1_024 + wireBytesMax - id.text.utf8.count - (hasFiles ? files.wireBytesMax : 0)
-  }
-
   /// Size of inherited variables that a template shares with the previous one. They are sent only once.
   private var sharedEnvironmentBytes: Int {
     zip(templates, templates.dropFirst()).reduce(0) { sum, pair in

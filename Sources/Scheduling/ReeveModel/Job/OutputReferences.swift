@@ -28,6 +28,11 @@ package struct OutputReferences: Hashable, Sendable {
   /// The tasks whose files the patterns among the inputs select, by entry.
   package private(set) var producers: [Int: [InputProducer]] = [:]
 
+  /// An estimate of the memory. It can far exceed the size of the job, because tasks share templates.
+  package var storedBytes: Int {
+    all.reduce(producers.values.reduce(0) { $0 + 64 + 32 * $1.count }) { $0 + 96 + $1.key.utf8.count }
+  }
+
   /// Creates an empty list.
   package init() { (all, referred) = ([], [:]) }
 

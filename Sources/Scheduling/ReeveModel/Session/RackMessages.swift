@@ -231,7 +231,9 @@ package struct RackCommands: Hashable, Sendable {
   package var recalls: [Recall]
   /// Shapes that this session hasn't defined yet.
   package var shapes: [NumberedShape] = []
-  /// Whether the rack drops the templates of earlier messages. Only messages with launches set it.
+  /// Shapes that the rack forgets first. Their numbers may be defined again.
+  package var droppedShapes: [ShapeNumber] = []
+  /// Whether the rack drops the templates of earlier messages. It comes with launches or dropped shapes.
   package var dropsTemplates = false
   /// All nodes that are reserved for tasks that don't fit yet. Only suggested launches may start there.
   ///
@@ -284,7 +286,7 @@ package struct RackCommands: Hashable, Sendable {
       && attemptFacts.isEmpty && services.isEmpty && arrivals.isEmpty && departures.isEmpty
       && placement == nil
       && messages.isEmpty && reservationClaims.isEmpty && data.isEmpty && removals.isEmpty
-      && recordedPowerCuts.isEmpty
+      && recordedPowerCuts.isEmpty && droppedShapes.isEmpty
   }
 }
 

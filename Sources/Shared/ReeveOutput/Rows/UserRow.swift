@@ -27,6 +27,7 @@ package struct UserRow: Row {
       Field("limit", limits.hasResources ? .object(RoleRow.fields(of: limits.resources)) : .null),
       Field("maxPending", limits.hasMaxPendingTasks ? .integer(limits.maxPendingTasks) : .null),
       Field("maxStored", limits.hasMaxStoredBytes ? .integer(limits.maxStoredBytes) : .null),
+      Field("maxArchived", limits.hasMaxArchivedBytes ? .integer(limits.maxArchivedBytes) : .null),
       Field("defaultTime", Self.seconds(limits.defaultTimeLimit.span)),
       Field("maxTime", Self.seconds(limits.maxTimeLimit.span)),
       Field("defaultMemory", limits.hasDefaultMemoryBytes ? .integer(limits.defaultMemoryBytes) : .null),
@@ -58,6 +59,7 @@ package struct UserRow: Row {
       limits.hasResources ? RoleRow.text(limits.resources) : "none",
       limits.hasMaxPendingTasks ? Amounts.count(Int(limits.maxPendingTasks)) : "none",
       limits.hasMaxStoredBytes ? Amounts.size(limits.maxStoredBytes) : "none",
+      limits.hasMaxArchivedBytes ? Amounts.size(limits.maxArchivedBytes) : "none",
       limits.hasDefaultTimeLimit ? Quantity.text(limits.defaultTimeLimit.span) : "none",
       limits.hasMaxTimeLimit ? Quantity.text(limits.maxTimeLimit.span) : "none",
       limits.hasDefaultMemoryBytes ? Amounts.size(limits.defaultMemoryBytes) : "none",
@@ -78,7 +80,8 @@ package struct UserRow: Row {
   }
 
   private static let limitNames = [
-    "limit", "max pending", "max stored", "default time", "max time", "task memory", "max priority", "roles",
+    "limit", "max pending", "max stored", "max archived", "default time", "max time", "task memory",
+    "max priority", "roles",
   ]
   private var limits: Reeve_Api_V1_UserLimits { user.limits }
   private var roles: [String] { limits.roles.isEmpty ? [UserLimits.anyRole] : limits.roles }

@@ -12,6 +12,7 @@ extension Reeve_V1_LimitChange {
       if let quota = record.limits.resources { user.resources = Reeve_V1_ResourceSet(quota: quota) }
       if let count = record.limits.pendingTasks { user.pendingTasks = count }
       if let bytes = record.limits.storedBytes { user.storedBytes = bytes }
+      if let bytes = record.limits.archivedBytes { user.archivedBytes = bytes }
       if let micros = record.limits.defaultMicros { user.defaultMicros = micros }
       if let bytes = record.limits.defaultMemory { user.defaultMemory = bytes }
       if let micros = record.limits.longestMicros { user.longestMicros = micros }
@@ -32,6 +33,7 @@ extension LimitChange {
       if user.hasResources { record.limits.resources = try ResourceQuota("resources", quota: user.resources) }
       if user.hasPendingTasks { record.limits.pendingTasks = user.pendingTasks }
       if user.hasStoredBytes { record.limits.storedBytes = user.storedBytes }
+      if user.hasArchivedBytes { record.limits.archivedBytes = user.archivedBytes }
       if user.hasDefaultMicros { record.limits.defaultMicros = user.defaultMicros }
       if user.hasDefaultMemory { record.limits.defaultMemory = user.defaultMemory }
       if user.hasLongestMicros { record.limits.longestMicros = user.longestMicros }

@@ -5,6 +5,7 @@ extension Reeve_V1_RackOrders {
     self.init()
     batch = commands.batch
     dropsTemplates = commands.dropsTemplates
+    droppedShapes = commands.droppedShapes.map { $0.rawValue }
     if !commands.launches.isNothing { launches = Reeve_V1_LaunchColumns(commands.launches) }
     if !commands.kills.isEmpty { kills = Reeve_V1_KillColumns(commands.kills) }
     acknowledged = commands.acknowledged.map { $0.rawValue }
@@ -36,6 +37,7 @@ extension RackCommands {
     self.init()
     batch = try check("batch", number: wire.batch)
     dropsTemplates = wire.dropsTemplates
+    droppedShapes = wire.droppedShapes.map { ShapeNumber($0) }
     launches = try LaunchBatch("launches", wire: wire.launches)
     kills = try [KillCommand]("kills", wire: wire.kills)
     acknowledged = wire.acknowledged.map { AttemptID($0) }

@@ -667,39 +667,45 @@ package nonisolated struct Reeve_V1_CommandRecord: Sendable {
   fileprivate var _cancelled: Reeve_V1_TaskRuns? = nil
 }
 
-package nonisolated struct Reeve_V1_LimitChange: Sendable {
+package nonisolated struct Reeve_V1_LimitChange: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var change: Reeve_V1_LimitChange.OneOf_Change? = nil
+  package var change: OneOf_Change? {
+    get {return _storage._change}
+    set {_uniqueStorage()._change = newValue}
+  }
 
   package var user: Reeve_V1_UserRecord {
     get {
-      if case .user(let v)? = change {return v}
+      if case .user(let v)? = _storage._change {return v}
       return Reeve_V1_UserRecord()
     }
-    set {change = .user(newValue)}
+    set {_uniqueStorage()._change = .user(newValue)}
   }
 
   package var operatorHold: Reeve_V1_TaskRuns {
     get {
-      if case .operatorHold(let v)? = change {return v}
+      if case .operatorHold(let v)? = _storage._change {return v}
       return Reeve_V1_TaskRuns()
     }
-    set {change = .operatorHold(newValue)}
+    set {_uniqueStorage()._change = .operatorHold(newValue)}
   }
 
   package var growth: Reeve_V1_Resources {
     get {
-      if case .growth(let v)? = change {return v}
+      if case .growth(let v)? = _storage._change {return v}
       return Reeve_V1_Resources()
     }
-    set {change = .growth(newValue)}
+    set {_uniqueStorage()._change = .growth(newValue)}
   }
 
   /// only with `growth`
-  package var task: UInt64 = 0
+  package var task: UInt64 {
+    get {_storage._task}
+    set {_uniqueStorage()._task = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -711,6 +717,8 @@ package nonisolated struct Reeve_V1_LimitChange: Sendable {
   }
 
   package init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// For an absent limit, the default applies. The largest number means no limit.
@@ -753,6 +761,15 @@ package nonisolated struct Reeve_V1_UserRecord: Sendable {
   package var hasStoredBytes: Bool {self._storedBytes != nil}
   /// Clears the value of `storedBytes`. Subsequent reads from it will return its default value.
   package mutating func clearStoredBytes() {self._storedBytes = nil}
+
+  package var archivedBytes: Int64 {
+    get {_archivedBytes ?? 0}
+    set {_archivedBytes = newValue}
+  }
+  /// Returns true if `archivedBytes` has been explicitly set.
+  package var hasArchivedBytes: Bool {self._archivedBytes != nil}
+  /// Clears the value of `archivedBytes`. Subsequent reads from it will return its default value.
+  package mutating func clearArchivedBytes() {self._archivedBytes = nil}
 
   package var defaultMicros: Int64 {
     get {_defaultMicros ?? 0}
@@ -799,6 +816,7 @@ package nonisolated struct Reeve_V1_UserRecord: Sendable {
   fileprivate var _resources: Reeve_V1_ResourceSet? = nil
   fileprivate var _pendingTasks: Int64? = nil
   fileprivate var _storedBytes: Int64? = nil
+  fileprivate var _archivedBytes: Int64? = nil
   fileprivate var _defaultMicros: Int64? = nil
   fileprivate var _longestMicros: Int64? = nil
   fileprivate var _priority: Int32? = nil
@@ -2642,86 +2660,124 @@ nonisolated extension Reeve_V1_LimitChange: SwiftProtobuf.Message, SwiftProtobuf
   package static let protoMessageName: String = _protobuf_package + ".LimitChange"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{3}operator_hold\0\u{1}growth\0\u{1}task\0")
 
+  fileprivate class _StorageClass {
+    var _change: Reeve_V1_LimitChange.OneOf_Change?
+    var _task: UInt64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _change = source._change
+      _task = source._task
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try {
-        var v: Reeve_V1_UserRecord?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .user(let m) = current {v = m}
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try {
+          var v: Reeve_V1_UserRecord?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .user(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .user(v)
+          }
+        }()
+        case 2: try {
+          var v: Reeve_V1_TaskRuns?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .operatorHold(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .operatorHold(v)
+          }
+        }()
+        case 3: try {
+          var v: Reeve_V1_Resources?
+          var hadOneofValue = false
+          if let current = _storage._change {
+            hadOneofValue = true
+            if case .growth(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._change = .growth(v)
+          }
+        }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._task) }()
+        default: break
         }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .user(v)
-        }
-      }()
-      case 2: try {
-        var v: Reeve_V1_TaskRuns?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .operatorHold(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .operatorHold(v)
-        }
-      }()
-      case 3: try {
-        var v: Reeve_V1_Resources?
-        var hadOneofValue = false
-        if let current = self.change {
-          hadOneofValue = true
-          if case .growth(let m) = current {v = m}
-        }
-        try decoder.decodeSingularMessageField(value: &v)
-        if let v = v {
-          if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.change = .growth(v)
-        }
-      }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
-      default: break
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    switch self.change {
-    case .user?: try {
-      guard case .user(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    }()
-    case .operatorHold?: try {
-      guard case .operatorHold(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    }()
-    case .growth?: try {
-      guard case .growth(let v)? = self.change else { preconditionFailure() }
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    }()
-    case nil: break
-    }
-    if self.task != 0 {
-      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 4)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      switch _storage._change {
+      case .user?: try {
+        guard case .user(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      }()
+      case .operatorHold?: try {
+        guard case .operatorHold(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      }()
+      case .growth?: try {
+        guard case .growth(let v)? = _storage._change else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      }()
+      case nil: break
+      }
+      if _storage._task != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._task, fieldNumber: 4)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_LimitChange, rhs: Reeve_V1_LimitChange) -> Bool {
-    if lhs.change != rhs.change {return false}
-    if lhs.task != rhs.task {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._change != rhs_storage._change {return false}
+        if _storage._task != rhs_storage._task {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2729,7 +2785,7 @@ nonisolated extension Reeve_V1_LimitChange: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".UserRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}disabled\0\u{1}ordinary\0\u{3}revoked_micros\0\u{1}resources\0\u{3}pending_tasks\0\u{3}stored_bytes\0\u{3}default_micros\0\u{3}longest_micros\0\u{1}priority\0\u{1}roles\0\u{3}default_memory\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}disabled\0\u{1}ordinary\0\u{3}revoked_micros\0\u{1}resources\0\u{3}pending_tasks\0\u{3}stored_bytes\0\u{3}default_micros\0\u{3}longest_micros\0\u{1}priority\0\u{1}roles\0\u{3}default_memory\0\u{4}\u{2}archived_bytes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2749,6 +2805,7 @@ nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf.
       case 10: try { try decoder.decodeSingularSInt32Field(value: &self._priority) }()
       case 11: try { try decoder.decodeRepeatedStringField(value: &self.roles) }()
       case 12: try { try decoder.decodeSingularInt64Field(value: &self._defaultMemory) }()
+      case 14: try { try decoder.decodeSingularInt64Field(value: &self._archivedBytes) }()
       default: break
       }
     }
@@ -2795,6 +2852,9 @@ nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf.
     try { if let v = self._defaultMemory {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 12)
     } }()
+    try { if let v = self._archivedBytes {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 14)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2806,6 +2866,7 @@ nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf.
     if lhs._resources != rhs._resources {return false}
     if lhs._pendingTasks != rhs._pendingTasks {return false}
     if lhs._storedBytes != rhs._storedBytes {return false}
+    if lhs._archivedBytes != rhs._archivedBytes {return false}
     if lhs._defaultMicros != rhs._defaultMicros {return false}
     if lhs._longestMicros != rhs._longestMicros {return false}
     if lhs._priority != rhs._priority {return false}

@@ -683,6 +683,12 @@ package nonisolated struct Reeve_V1_RackOrders: @unchecked Sendable {
     set {_uniqueStorage()._dropsTemplates = newValue}
   }
 
+  /// the rack forgets them before it reads `shapes`
+  package var droppedShapes: [UInt32] {
+    get {_storage._droppedShapes}
+    set {_uniqueStorage()._droppedShapes = newValue}
+  }
+
   /// counts the batches of launches of this session; 0: no launches
   package var batch: UInt64 {
     get {_storage._batch}
@@ -2176,10 +2182,11 @@ nonisolated extension Reeve_V1_NodeState: SwiftProtobuf.Message, SwiftProtobuf._
 
 nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}reserved\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0\u{3}recorded_power_cuts\0\u{4}Y\u{1}drops_templates\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}batch\0\u{1}launches\0\u{1}kills\0\u{1}acknowledged\0\u{1}recalls\0\u{1}shapes\0\u{1}holds\0\u{1}uses\0\u{1}releases\0\u{1}known\0\u{1}services\0\u{1}arrivals\0\u{1}departures\0\u{1}placement\0\u{1}messages\0\u{1}reserved\0\u{1}suggestions\0\u{2}\u{3}data\0\u{2}\u{a}removals\0\u{3}recorded_power_cuts\0\u{4}Y\u{1}drops_templates\0\u{3}dropped_shapes\0")
 
   fileprivate class _StorageClass {
     var _dropsTemplates: Bool = false
+    var _droppedShapes: [UInt32] = []
     var _batch: UInt64 = 0
     var _launches: Reeve_V1_LaunchColumns? = nil
     var _kills: Reeve_V1_KillColumns? = nil
@@ -2211,6 +2218,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
 
     init(copying source: _StorageClass) {
       _dropsTemplates = source._dropsTemplates
+      _droppedShapes = source._droppedShapes
       _batch = source._batch
       _launches = source._launches
       _kills = source._kills
@@ -2270,6 +2278,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         case 30: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._removals) }()
         case 31: try { try decoder.decodeRepeatedMessageField(value: &_storage._recordedPowerCuts) }()
         case 120: try { try decoder.decodeSingularBoolField(value: &_storage._dropsTemplates) }()
+        case 121: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._droppedShapes) }()
         default: break
         }
       }
@@ -2345,6 +2354,9 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
       if _storage._dropsTemplates != false {
         try visitor.visitSingularBoolField(value: _storage._dropsTemplates, fieldNumber: 120)
       }
+      if !_storage._droppedShapes.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._droppedShapes, fieldNumber: 121)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2355,6 +2367,7 @@ nonisolated extension Reeve_V1_RackOrders: SwiftProtobuf.Message, SwiftProtobuf.
         let _storage = _args.0
         let rhs_storage = _args.1
         if _storage._dropsTemplates != rhs_storage._dropsTemplates {return false}
+        if _storage._droppedShapes != rhs_storage._droppedShapes {return false}
         if _storage._batch != rhs_storage._batch {return false}
         if _storage._launches != rhs_storage._launches {return false}
         if _storage._kills != rhs_storage._kills {return false}

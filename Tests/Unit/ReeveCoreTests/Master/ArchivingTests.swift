@@ -96,8 +96,7 @@ import Testing
   }
 
   @Test mutating func `definitions have a limit of their own`() {
-    let bytes = JobSpec.of(1, id: "a").wireBytesMax
-    master = Self.story(keeping: FinishedJobs(jobs: 9, tasks: 9, bytes: bytes))
+    master = Self.story(keeping: FinishedJobs(jobs: 9, tasks: 9, bytes: 5_000))
     for id in ["a", "b"] { finish(id) }
     #expect(ids == ["b"])
   }

@@ -8,6 +8,7 @@ extension Reeve_Api_V1_UserLimits {
     if let quota = limits.resources, quota != .unlimited { resources = Reeve_Api_V1_Quota(quota) }
     if let count = limits.pendingTasks, count != .max { maxPendingTasks = count }
     if let bytes = limits.storedBytes, bytes != .max { maxStoredBytes = bytes }
+    if let bytes = limits.archivedBytes, bytes != .max { maxArchivedBytes = bytes }
     let longest = limits.longestMicros ?? .max
     let usual = min(limits.defaultMicros ?? .max, longest)
     if usual != .max { defaultTimeLimit = Google_Protobuf_Duration(TimeSpan(microseconds: usual)) }
@@ -69,6 +70,9 @@ extension UserLimits {
     }
     if message.hasMaxPendingTasks { pendingTasks = try amount(message.maxPendingTasks, "max_pending_tasks") }
     if message.hasMaxStoredBytes { storedBytes = try amount(message.maxStoredBytes, "max_stored_bytes") }
+    if message.hasMaxArchivedBytes {
+      archivedBytes = try amount(message.maxArchivedBytes, "max_archived_bytes")
+    }
     if message.hasDefaultTimeLimit {
       defaultMicros = try micros(message.defaultTimeLimit, "default_time_limit")
     }

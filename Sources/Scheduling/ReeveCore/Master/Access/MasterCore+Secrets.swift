@@ -17,6 +17,8 @@ extension MasterCore {
         hint: hint
       )
     }
+    let replacedBytes = cluster.state.credentials.records[record.id]?.secret?.ciphertext.count ?? 0
+    try admit(bytes: secret.ciphertext.count - replacedBytes, of: secret.user)
     var bytes = secret.ciphertext.count
     for other in cluster.state.credentials.records.values where other.id != record.id {
       bytes += other.secret?.ciphertext.count ?? 0

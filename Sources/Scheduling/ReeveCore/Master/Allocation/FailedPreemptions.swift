@@ -60,5 +60,10 @@ struct FailedPreemptions: Sendable {
     (refusals, searches) = (refusals.filter { $0.value > now }, [:])
   }
 
+  mutating func keep(only shapes: Set<ShapeNumber>) {
+    refusals = refusals.filter { shapes.contains($0.key.shape) }
+    searches = searches.filter { shapes.contains($0.key.shape) }
+  }
+
   var nextDeadline: Instant? { refusals.values.min() }
 }

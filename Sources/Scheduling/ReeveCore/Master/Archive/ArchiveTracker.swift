@@ -4,7 +4,6 @@ import ReeveModel
 package struct FinishedJobs: Equatable, Sendable {
   package var jobs: Int
   package var tasks: Int
-  /// The size of their definitions.
   package var bytes: Int
 
   package init(jobs: Int, tasks: Int, bytes: Int) {
@@ -47,10 +46,7 @@ struct ArchiveTracker: Sendable {
   var cache: (keys: Set<ArchiveKey>, state: ClusterState, until: Instant)?
   /// When users have forgotten jobs. The runtime deletes their rows a little later.
   var forgottenAt: [JobNumber: Instant] = [:]
-  /// The size of all definitions in the state, in bytes.
-  var definitionBytes = 0
-  /// Sizes of finished jobs, because each takes microseconds to compute.
-  private var bytesByJob: [JobNumber: Int] = [:]
+  var payers = FinishedJobPayers()
 
   /// A batch ends at this size, so that its turn stays short.
   private static let batchMax = FinishedJobs(jobs: 2_000, tasks: 1_000_000, bytes: 32 << 20)
@@ -59,32 +55,28 @@ struct ArchiveTracker: Sendable {
 
   var nextDeadline: Instant? { needsReview && batch.isEmpty ? reviewAt : cache?.until }
 
-  mutating func recordEntry(_ entry: JournalEntry) {
-    needsReview = true
-    if case .jobSubmitted(let job) = entry { definitionBytes += job.spec.wireBytesMax }
-  }
-
   /// Call this before the jobs leave the state.
   mutating func recordRemoval(of heads: [JobNumber], in jobs: JobTable) {
-    for head in heads {
-      definitionBytes = max(0, definitionBytes - size(of: head, in: jobs).bytes)
-      bytesByJob[head] = nil
-    }
+    for head in heads { payers.setPayer(nil, of: head, in: jobs) }
     for number in lookups.keys { lookups[number]?.isOutdated = true }
     cache = nil
   }
 
-  private mutating func size(of head: JobNumber, in jobs: JobTable) -> FinishedJobs {
-    let bytes = bytesByJob[head] ?? jobs.parts(of: head).reduce(0) { $0 + jobs[$1].spec.wireBytesMax }
-    bytesByJob[head] = bytes
-    return FinishedJobs(jobs: 1, tasks: jobs.counts(of: head).total, bytes: bytes)
+  private func size(of head: JobNumber, in jobs: JobTable) -> FinishedJobs {
+    FinishedJobs(jobs: 1, tasks: jobs.counts(of: head).total, bytes: jobs.storedBytes(of: head))
   }
 
   /// Fills the limit with the jobs that ended last, and chooses a batch of the others.
   ///
   /// A job that exceeds the limit by itself therefore displaces no smaller ones.
+  /// The users in `bytesByUser` keep at most that much.
   /// - Returns: The jobs to move, and whether more are left.
-  mutating func chooseJobs(in jobs: JobTable, limit: FinishedJobs, keeping needed: Set<JobNumber>) -> (
+  func chooseJobs(
+    in jobs: JobTable,
+    limit: FinishedJobs,
+    bytesByUser: [String: Int],
+    keeping needed: Set<JobNumber>
+  ) -> (
     heads: [JobNumber], hasMore: Bool
   ) {
     var finished: [(ended: WallTime, head: JobNumber)] = []
@@ -93,19 +85,24 @@ struct ArchiveTracker: Sendable {
       if head == jobs.jobs[i].number, jobs.isOver(head) { finished.append((jobs.ended(head), head)) }
     }
     var (room, kept, surplus) = (limit, [JobNumber](), [JobNumber]())
+    var (roomByUser, countMin) = (bytesByUser, 0)
     for (_, head) in finished.sorted(by: { $0 > $1 }) {
-      let size = size(of: head, in: jobs)
-      if room.covers(size) {
+      let (size, payer) = (size(of: head, in: jobs), payers.payer(of: head, in: jobs))
+      if size.bytes > roomByUser[payer] ?? .max {
+        surplus.append(head)
+      } else if room.covers(size) {
         room.subtract(size)
+        roomByUser[payer]? -= size.bytes
         kept.append(head)
       } else {
         surplus.append(head)
+        countMin = finished.count / Self.batchDivisor
       }
     }
     var (seenJobs, heads) = (Set<JobNumber>(), [JobNumber]())
     room = Self.batchMax
     for (i, head) in (kept + surplus).reversed().enumerated() where !seenJobs.contains(head) {
-      if i >= surplus.count, heads.isEmpty || heads.count >= finished.count / Self.batchDivisor { break }
+      if i >= surplus.count, heads.isEmpty || heads.count >= countMin { break }
       guard min(room.jobs, room.tasks, room.bytes) > 0 else { return (heads, true) }
       let family = jobs.family(of: head)
       seenJobs.formUnion(family)

@@ -12,7 +12,8 @@ extension ClusterState {
       job: archivedJob(head),
       progress: progress,
       names: MissingJobs.names(of: jobs[head].spec),
-      lastUse: jobs.lastUse(of: head)
+      lastUse: jobs.lastUse(of: head),
+      ownerBytesMax: limits.limits(of: limits[progress.user]).archivedBytes ?? .max
     )
   }
 
@@ -55,7 +56,7 @@ extension ClusterState {
 
   mutating func remove(_ heads: [JobNumber]) {
     let (parts, tasks) = (Set(heads.flatMap { jobs.parts(of: $0) }), jobs.tasks(of: heads))
-    for row in Self.rows(of: tasks, in: outputs) { outputs[row.task] = nil }
+    for row in Self.rows(of: tasks, in: outputs) { setOutputs(nil, of: row.task) }
     for row in Self.rows(of: tasks, in: lostOutputs) { lostOutputs[row.task] = nil }
     versions.remove(tasks, dataSets: heads.map { jobs[$0].spec.fileID.text })
     cancellations.set(nil, of: tasks, in: jobs)
@@ -109,7 +110,7 @@ extension ClusterState {
     templates.insert(numbers.compactMap { byNumber[$0] }, at: numbers)
     kinds.insert(numbers.map { computedKind(ofTemplate: $0) }, at: numbers)
     holdings.insert(numbers.map { computedHolding(ofTemplate: $0) }, at: numbers)
-    for row in archived.outputs { outputs[row.task] = row.value }
+    for row in archived.outputs { setOutputs(row.value, of: row.task) }
     for row in archived.lostOutputs { restoreOutput(row) }
     for record in archived.cancellations { cancellations.set(record.user, of: record.cancelled, in: jobs) }
     for row in archived.writes { writes.mark(row.marked, on: row.node, in: jobs) }
@@ -154,12 +155,15 @@ extension JobTable {
     return members.sorted()
   }
 
-  /// The jobs that unfinished jobs depend on.
-  var awaitedJobs: Set<JobNumber> {
-    var heads: Set<JobNumber> = []
+  /// The jobs that unfinished jobs depend on, each with the user of one of these. Its own user takes precedence.
+  var awaitedJobs: [JobNumber: UserNumber] {
+    var waitingUsers: [JobNumber: UserNumber] = [:]
     for i in jobs.indices where !jobs[i].externalTargets.isEmpty && !isOver(jobs[i].head) {
-      for target in jobs[i].externalTargets { heads.insert(self[target.job].head) }
+      for target in jobs[i].externalTargets {
+        let head = self[target.job].head
+        if waitingUsers[head] != user(of: head) { waitingUsers[head] = user(of: jobs[i].head) }
+      }
     }
-    return heads
+    return waitingUsers
   }
 }

@@ -60,7 +60,7 @@ extension MasterCore {
       }
       let relatives = jobs.flatMap { $0.relatives }.filter { lookup.matches[$0] == nil }
       if lookUp(relatives.map { .number($0) }, for: lookup, into: &effects) { return }
-      if !event.isQuery { try unarchive(jobs, at: now.boot, into: &effects) }
+      if !event.isQuery { try unarchive(jobs, for: event.unrestricted, at: now.boot, into: &effects) }
       let keys = missingKeys(of: event)
       if lookUp(keys, for: lookup, into: &effects) { return }
       if event.isQuery, !jobs.isEmpty, !keys.isEmpty {
@@ -75,7 +75,12 @@ extension MasterCore {
     for later in lookup.laterEvents { handleAfterLookup(later, at: now, into: &effects) }
   }
 
-  private mutating func unarchive(_ jobs: [ArchivedJob], at now: Instant, into effects: inout [MasterEffect])
+  private mutating func unarchive(
+    _ jobs: [ArchivedJob],
+    for event: MasterEvent,
+    at now: Instant,
+    into effects: inout [MasterEffect]
+  )
     throws(Refusal)
   {
     guard !jobs.isEmpty else { return }
@@ -88,12 +93,35 @@ extension MasterCore {
         hint: "submit a new job with another ID"
       )
     }
+    let payer = try admit(jobs, for: event)
     for job in jobs where cluster.state.canInsert(job) {
       commit(.jobUnarchived(job), into: &effects)
-      cluster.archive.definitionBytes += job.wireBytesMax
+      cluster.archive.payers.setPayer(payer, of: job.number, in: cluster.state.jobs)
     }
     cluster.archive.cache = nil
     frameworks.match(cluster.state.frameworks, disconnectedSince: now)
+  }
+
+  /// Checks that new work has room for the archived jobs that it names. A repeated submission needs none.
+  /// - Returns: The user that pays for the jobs. `nil`: their owners.
+  private func admit(_ jobs: [ArchivedJob], for event: MasterEvent) throws(Refusal) -> String? {
+    switch event {
+    case .submitted(_, let spec, _):
+      let specs = jobs.map { $0.parts[0].job.spec }
+      if specs.count > 1 || spec.hasFiles
+        || specs[0].id != spec.id && (spec.key.isEmpty || specs[0].key != spec.key)
+      {
+        try admit(bytes: jobs.reduce(spec.submittedBytes) { $0 + $1.storedBytes }, of: spec.user)
+      }
+      return spec.user
+    case .frameworkSaid(let session, _, _):
+      guard let framework = frameworks.framework(of: session) else { return nil }
+      let user = cluster.state.frameworks[framework].info.user
+      try admit(bytes: jobs.reduce(0) { $0 + $1.storedBytes }, of: user)
+      return user
+    case .frameworkSubscribed(_, let info, _): return info.user
+    default: return nil
+    }
   }
 
   private func missingKeys(of event: MasterEvent) -> [ArchiveKey] {

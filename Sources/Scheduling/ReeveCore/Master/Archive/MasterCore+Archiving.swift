@@ -20,16 +20,22 @@ extension MasterCore {
     let upperBound = FinishedJobs(
       jobs: cluster.state.jobs.jobs.count - cluster.state.jobs.unfinishedCount,
       tasks: cluster.state.jobs.counts.ended,
-      bytes: cluster.archive.definitionBytes
+      bytes: cluster.state.jobs.stored.finished
     )
-    guard !limit.covers(upperBound) else { return cluster.archive.needsReview = false }
+    let bytesByUser = finishedBytesToKeep()
+    guard !limit.covers(upperBound) || !bytesByUser.isEmpty else {
+      return cluster.archive.needsReview = false
+    }
     // Further moves could outdate a slow look-up forever.
     guard cluster.archive.reviewAt <= now, !cluster.archive.lookups.values.contains(where: { $0.isRepeated })
     else { return }
+    let pinned = pinnedJobs()
+    cluster.archive.payers.review(pinned: pinned, in: cluster.state.jobs)
     let (heads, hasMore) = cluster.archive.chooseJobs(
       in: cluster.state.jobs,
       limit: limit,
-      keeping: neededJobs()
+      bytesByUser: bytesByUser,
+      keeping: unsyncedJobs().union(pinned.keys)
     )
     // The pause grows with the table, so that the searches take about 1 % of the time.
     let pause = TimeSpan.microseconds(200_000 + 20 * Int64(cluster.state.jobs.jobs.count))
@@ -41,11 +47,28 @@ extension MasterCore {
     effects.append(.archive(rows))
   }
 
-  /// Finished jobs that must stay: others wait for them or read their data, or nodes hold their files in doubt.
-  private func neededJobs() -> Set<JobNumber> {
+  /// Jobs that must stay, each with a user that needs it: others wait for them, read their data or resume them.
+  private func pinnedJobs() -> [JobNumber: UserNumber] {
     let jobs = cluster.state.jobs
-    var heads = jobs.awaitedJobs.union(cluster.state.pools.files.jobs)
-    heads.formUnion((inputSets() ?? []).compactMap { jobs[files: JobID($0)] })
+    var users = jobs.awaitedJobs
+    let sources = (inputSets() ?? []).compactMap { jobs[files: JobID($0)] }
+    for head in cluster.state.pools.files.jobs.union(sources).union(jobs.unfinishedRelatives)
+    where jobs.has(head) {
+      users[head] = jobs.user(of: head)
+    }
+    var seenJobs: Set<JobNumber> = []
+    for (head, user) in users.sorted(by: { $0.key < $1.key }) where !seenJobs.contains(head) {
+      let family = jobs.family(of: head)
+      seenJobs.formUnion(family)
+      for member in family where users[member] == nil { users[member] = user }
+    }
+    return users
+  }
+
+  /// Jobs that stay for some seconds, until nodes have made their files durable.
+  private func unsyncedJobs() -> Set<JobNumber> {
+    let jobs = cluster.state.jobs
+    var heads: Set<JobNumber> = []
     for row in cluster.state.writes.unsynced.values.joined() {
       heads.formUnion(jobs.taskIndices(of: row.tasks).map { jobs[$0.job].head })
     }
@@ -57,7 +80,7 @@ extension MasterCore {
     let batch = cluster.archive.batch
     cluster.archive.batch = []
     guard isStored else { return cluster.archive.reviewAt = now.boot + Self.archiveRetryDelay }
-    let needed = neededJobs()
+    let needed = unsyncedJobs().union(pinnedJobs().keys)
     var heads = Set(batch.map { $0.number }.filter { cluster.state.jobs.has($0) })
     for job in batch where heads.contains(job.number) {
       if needed.contains(job.number) || cluster.state.archivedJob(job.number) != job {
@@ -77,7 +100,7 @@ extension MasterCore {
     let awaited = cluster.state.jobs.awaitedJobs
     for head in heads {
       let problem = "job \"\(cluster.state.jobs[head].spec.id)\" can't be forgotten, because"
-      guard !awaited.contains(head) else {
+      guard awaited[head] == nil else {
         throw Refusal(
           .conflict,
           field: "job",
@@ -120,6 +143,8 @@ extension MasterCore {
     cluster.archive.recordRemoval(of: heads, in: cluster.state.jobs)
     commit(entry(heads), into: &effects)
     queue.throttle.keep(only: cluster.state.jobs)
+    cluster.templateInterner = TemplateInterner()
+    cluster.shapes.sweepBytes = 0
     frameworks.match(cluster.state.frameworks, disconnectedSince: now.boot)
     let abandoned = allocator.plan.nodesByRequest.filter {
       !cluster.state.frameworks.rows.has($0.key.name.framework.index)

@@ -24,8 +24,10 @@ struct RackSession: Sendable {
   /// The last offer, without its nodes. They are in `OfferedNodes`.
   private var offer = RackOffer()
   private(set) var hasOffered = false
-  private var definedShapes: Set<ShapeNumber> = []
+  private(set) var definedShapes: Set<ShapeNumber> = []
   private var carriedTemplates: Set<TemplateNumber> = []
+  /// The size of the templates that the rack keeps for this stream.
+  var carriedBytes = 0
   private var lastBatch: UInt64 = 0
   private var shortTermEndRate = EventRate()
   /// Ends per 2 s. Tasks that run for seconds end in waves, so a window of 0.1 s says little about them.
@@ -159,15 +161,31 @@ struct RackSession: Sendable {
 
   /// Whether a template must be sent on this stream. `true` only the first time.
   mutating func mustCarry(_ template: TemplateNumber) -> Bool {
-    if carriedTemplates.count >= Self.templatesMax, commands.launches.isEmpty {
-      carriedTemplates.removeAll(keepingCapacity: true)
-      commands.dropsTemplates = true
+    if carriedTemplates.count >= Self.templatesMax || carriedBytes >= Self.templateBytesMax {
+      dropTemplates()
     }
     return carriedTemplates.insert(template).inserted
   }
 
   /// The stream starts anew after this many templates. Otherwise racks and agents would keep those of all jobs.
   private static let templatesMax = 2_048
+  private static let templateBytesMax = 32 << 20
+
+  private mutating func dropTemplates() {
+    guard commands.launches.isEmpty else { return }
+    forgetSentTemplates()
+    (carriedBytes, commands.dropsTemplates) = (0, true)
+  }
+
+  /// Makes the rack forget all other shapes. Templates are sent again, because their shapes come with them.
+  mutating func keepShapes(_ used: Set<ShapeNumber>) {
+    let dropped = definedShapes.subtracting(used)
+    guard !dropped.isEmpty else { return }
+    definedShapes = definedShapes.intersection(used)
+    commands.droppedShapes += dropped.sorted()
+    forgetSentTemplates()
+    dropTemplates()
+  }
 
   /// Makes the stream carry all templates again, because they have changed.
   mutating func forgetSentTemplates() { carriedTemplates.removeAll() }

@@ -55,6 +55,7 @@ extension RackSessions {
   /// Sends a template before the first launch with it.
   mutating func carry(_ template: NumberedTemplate, to rack: RackNumber) {
     self[rack].commands.launches.carry(template)
+    self[rack].carriedBytes += template.template.wireBytesMax
   }
 
   /// Attaches outputs of other tasks to the last launch.

@@ -1,6 +1,6 @@
 package import ReeveModel
 
-/// Numbers of shapes, as racks know them. Shapes are never removed within a term.
+/// Numbers of shapes, as racks know them. The numbers of removed shapes are reused.
 package struct ShapeTable: Sendable {
   private var numbers: [Shape: ShapeNumber] = [:]
   private var shapes: [Shape] = []
@@ -10,25 +10,58 @@ package struct ShapeTable: Sendable {
   /// Numbers of the different lists of constraints, and the list of each shape.
   private var constraintListNumbers: [[AttributeConstraint]: Int] = [:]
   private var constraintListByShape: [Int?] = []
+  /// The size of each shape in bytes. 0: the number is vacant.
+  private var sizes: [Int] = []
+  /// The lowest comes last, so that the end of the table becomes vacant.
+  private var vacantNumbers: [ShapeNumber] = []
+  private(set) var bytes = 0
+  /// The size from which a search for unused shapes pays off.
+  var sweepBytes = 0
 
   package init() {}
 
   package mutating func number(of shape: Shape) -> ShapeNumber {
     if let existingNumber = numbers[shape] { return existingNumber }
-    let number = ShapeNumber(UInt32(shapes.count))
-    numbers[shape] = number
-    shapes.append(shape)
-    needs.append(TaskNeeds(shape.resources, shape.placement))
+    let number = vacantNumbers.popLast() ?? ShapeNumber(UInt32(shapes.count))
+    store(shape, as: number)
+    return number
+  }
+
+  private mutating func store(_ shape: Shape, as number: ShapeNumber) {
+    let i = number.index
+    while shapes.count <= i {
+      shapes.append(Shape(.zero))
+      needs.append(TaskNeeds(.zero))
+      amounts.append(.zero)
+      constraintListByShape.append(nil)
+      sizes.append(0)
+    }
     let list =
       shape.constraints.isEmpty
       ? nil : constraintListNumbers[shape.constraints] ?? constraintListNumbers.count
     constraintListNumbers[shape.constraints] = list
-    constraintListByShape.append(list)
-    amounts.append(shape.amounts)
-    return number
+    numbers[shape] = number
+    (shapes[i], needs[i], amounts[i]) = (shape, TaskNeeds(shape.resources, shape.placement), shape.amounts)
+    (constraintListByShape[i], sizes[i]) = (list, shape.storedBytes)
+    bytes += sizes[i]
   }
 
-  /// Number of a shape. `nil`: no task has had this shape in this term.
+  /// Removes all other shapes, unless these are too small a part. The lists of constraints get new numbers.
+  /// - Returns: whether the table has changed.
+  mutating func keep(only used: Set<ShapeNumber>) -> Bool {
+    defer { sweepBytes = 2 * bytes }
+    let kept = used.filter(has)
+    guard 4 * kept.reduce(0, { $0 + sizes[$1.index] }) < 3 * bytes else { return false }
+    var table = ShapeTable()
+    for number in kept.sorted() { table.store(self[number], as: number) }
+    table.vacantNumbers = table.sizes.indices.reversed().map { ShapeNumber(UInt32($0)) }.filter {
+      !kept.contains($0)
+    }
+    self = table
+    return true
+  }
+
+  /// Number of a shape. `nil`: no task needs it.
   func existingNumber(_ shape: Shape) -> ShapeNumber? { numbers[shape] }
 
   subscript(number: ShapeNumber) -> Shape { _read { yield shapes[number.index] } }
@@ -42,7 +75,7 @@ package struct ShapeTable: Sendable {
 
   func isGang(_ number: ShapeNumber) -> Bool { shapes[number.index].nodes > 1 }
 
-  func has(_ number: ShapeNumber) -> Bool { number.index < shapes.count }
+  func has(_ number: ShapeNumber) -> Bool { number.index < sizes.count && sizes[number.index] > 0 }
 
   /// The resources of a shape that count towards shares.
   func amounts(of number: ShapeNumber) -> ResourceSet { amounts[number.index] }

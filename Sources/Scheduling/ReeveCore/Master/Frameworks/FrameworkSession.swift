@@ -9,6 +9,7 @@ struct FrameworkSession: Sendable {
   /// When the last session ended. `nil`: one is open.
   var disconnectedSince: Instant?
   private(set) var demands: [OpenDemand] = []
+  private(set) var demandBytes = 0
   /// The index of each demand in `demands`, by the framework's key.
   private var demandIndexByKey: [UInt32: Int] = [:]
   /// The resources of its open offers and reservations.
@@ -75,6 +76,7 @@ struct FrameworkSession: Sendable {
       return demand
     }
     demands = newDemands
+    demandBytes = shapes.reduce(0) { $0 + $1.0.storedBytes }
     demandIndexByKey = Dictionary(newDemands.indices.map { (newDemands[$0].declared.key, $0) }) { first, _ in
       first
     }
@@ -141,7 +143,7 @@ struct FrameworkSession: Sendable {
   mutating func beginStream(_ session: SessionNumber) {
     self.session = session
     (disconnectedSince, announced) = (nil, [:])
-    (demands, demandIndexByKey) = ([], [:])
+    (demands, demandIndexByKey, demandBytes) = ([], [:], 0)
     for (_, task) in unacknowledgedUpdates.sorted(by: { $0.key < $1.key }) { changedTasks.append(task) }
     (unacknowledgedUpdates, latestUpdateByTask) = ([:], [:])
   }
@@ -149,7 +151,7 @@ struct FrameworkSession: Sendable {
   mutating func endStream(at now: Instant) {
     session = nil
     (disconnectedSince, announced) = (now, [:])
-    (demands, demandIndexByKey) = ([], [:])
+    (demands, demandIndexByKey, demandBytes) = ([], [:], 0)
   }
 
   /// Takes the next tasks to report, each with a number for the update. Numbers differ between leaders.
@@ -240,6 +242,9 @@ struct FrameworkSessions: Sendable {
 
   /// Whether there are frameworks besides the queue.
   var hasOthers: Bool { rows.values.count > 1 }
+
+  /// The shapes of all demands and returned tasks.
+  var shapes: [ShapeNumber] { rows.values.flatMap { $0.returned.shapes + $0.demands.map(\.shape) } }
 
   /// The use and offers of a role's frameworks.
   func usage(ofRole name: String, in table: FrameworkTable) -> ResourceSet {

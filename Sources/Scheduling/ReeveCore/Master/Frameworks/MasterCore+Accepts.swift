@@ -33,7 +33,7 @@ extension MasterCore {
     let constraints = try constraints(of: rows)
     try apply(defaults, of: rows, to: &spec)
     try Self.checkReady(spec)
-    try admit(spec, role: cluster.state.frameworks[framework].info.role, at: now.wall)
+    try admit(spec, role: cluster.state.frameworks[framework].info.role)
     spec = try checkingSecrets(of: spec)
     try spec.validateContainers(within: constraints)
     let packing = try pack(spec, into: rows)

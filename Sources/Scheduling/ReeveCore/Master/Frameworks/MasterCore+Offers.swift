@@ -11,6 +11,10 @@ extension MasterCore {
     let shapes = applyingDefaults(to: shapes, of: framework)
     try check(shapes)
     try checkLimit(of: framework, for: shapes)
+    try admit(
+      bytes: shapes.reduce(-frameworks[framework].demandBytes) { $0 + $1.storedBytes },
+      of: cluster.state.frameworks[framework].info.user
+    )
     frameworks[framework].demand(shapes.map { ($0, cluster.shapes.number(of: $0.shape)) }, at: now)
     forgetUndemanded(from: framework, into: &effects)
   }

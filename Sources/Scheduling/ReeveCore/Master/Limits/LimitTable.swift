@@ -19,6 +19,8 @@ struct LimitTable: Equatable, Sendable {
   private(set) var hasQuotas = false
   /// Priorities up to this one count in full for all users.
   private(set) var commonPriorityMax = Int32.max
+  /// No user has a lower limit for memory in the master.
+  private(set) var lowestStoredBytes = UserLimits.builtInStoredBytes
 
   subscript(user: String) -> UserRecord { records[user] ?? UserRecord(name: user) }
 
@@ -35,6 +37,17 @@ struct LimitTable: Equatable, Sendable {
     guard hasQuotas else { return nil }
     let quota = records[user]?.limits.resources ?? records[UserRecord.defaultName]?.limits.resources
     return quota == .unlimited ? nil : quota
+  }
+
+  /// The limit for a user's memory in the master. `nil`: none.
+  func storedBytesMax(of user: String) -> Int? {
+    records.isEmpty ? nil : limits(of: self[user]).storedBytes.flatMap { $0 == .max ? nil : Int($0) }
+  }
+
+  /// The limit for a user's uploads in one hour. Its default is higher, because they are on the disk.
+  func uploadBytesMax(of user: String) -> Int64 {
+    self[user].limits.storedBytes ?? self[UserRecord.defaultName].limits.storedBytes
+      ?? (self[user].isOrdinary ? UserLimits.builtInDiskBytes : .max)
   }
 
   /// The time limit for a user's tasks that have none. `nil`: none.
@@ -58,6 +71,9 @@ struct LimitTable: Equatable, Sendable {
       records[record.name] = record == UserRecord(name: record.name) ? nil : record
       hasQuotas = records.values.contains { $0.isDisabled || $0.limits.resources != nil }
       commonPriorityMax = records.values.reduce(Int32.max) { min($0, $1.limits.priority ?? 0) }
+      lowestStoredBytes = records.values.reduce(UserLimits.builtInStoredBytes) {
+        min($0, $1.limits.storedBytes ?? .max)
+      }
     case .operatorHold(let runs): operatorHolds = (operatorHolds + runs).distinct
     case .growth(let task, let resources):
       guard let job = jobs.number(of: task) else { return }

@@ -6,6 +6,8 @@ struct AddedWork {
   var templates: [TaskTemplate] = []
   var pendingTasks = 0
   var storedBytes = 0
+  /// The size of the finished jobs that run again.
+  var reopenedBytes = 0
   /// The resources that running tasks get in addition.
   var growth = Resources.zero
   /// The role of a framework.
@@ -19,7 +21,7 @@ extension MasterCore {
   /// A task can run during its grace period, so the part above this counts towards the longest time.
   private static let freeGrace = TimeSpan.seconds(30)
 
-  func admit(_ request: AddedWork, of user: String, at now: WallTime = .none) throws(Refusal) {
+  func admit(_ request: AddedWork, of user: String) throws(Refusal) {
     guard !cluster.state.limits.records.isEmpty else { return }
     let record = cluster.state.limits[user]
     guard !record.isDisabled else {
@@ -38,17 +40,7 @@ extension MasterCore {
         advice: request.pendingTasks > limit ? "request fewer tasks at a time" : "wait for tasks to start"
       )
     }
-    let stored = storedBytes(of: user, at: now)
-    if request.storedBytes > 0, let limit = limits.storedBytes, stored + request.storedBytes > limit {
-      throw Refusal(
-        limit: "max-stored",
-        of: user,
-        field: "",
-        "is limited to \(Amounts.size(limit)) of unfinished jobs and recent uploads, "
-          + "has \(Amounts.size(Int64(stored))), and requests \(Amounts.size(Int64(request.storedBytes))) more",
-        advice: "wait for jobs to end"
-      )
-    }
+    try admit(bytes: request.storedBytes, reopening: request.reopenedBytes, of: user)
     if let role = request.role, let roles = limits.roles { try check(role: role, among: roles, of: user) }
     for i in request.templates.indices { try check(request.templates[i], against: limits, of: user) }
     if request.growth != .zero, let number, let quota = limits.resources {
@@ -128,18 +120,22 @@ extension MasterCore {
   }
 
   /// Admits a job, an addition, or with `role` the tasks of an accept. These start at once.
-  func admit(_ spec: JobSpec, role: String? = nil, at now: WallTime) throws(Refusal) {
+  func admit(_ spec: JobSpec, role: String? = nil) throws(Refusal) {
     guard !cluster.state.limits.records.isEmpty else { return }
-    var request = AddedWork(templates: spec.templates, storedBytes: spec.storedBytes, role: role)
+    var request = AddedWork(templates: spec.templates, role: role)
     if role == nil { request.pendingTasks = spec.files.reused.runs.reduce(spec.count) { $0 - Int($1.count) } }
-    try admit(request, of: spec.user, at: now)
+    try admit(request, of: spec.user)
+    try admit(bytes: spec.submittedBytes, of: spec.user)
   }
 
   /// Admits a new framework, or another role of a known one.
   func admit(_ info: FrameworkInfo, replacing known: FrameworkNumber?) throws(Refusal) {
     let table = cluster.state.frameworks
     guard known.map({ table[$0].info.role }) != info.role else { return }
-    try admit(AddedWork(role: info.role), of: info.user)
+    try admit(
+      AddedWork(storedBytes: known == nil ? JobSpec(id: info.id).storedBytes : 0, role: info.role),
+      of: info.user
+    )
     guard known == nil, cluster.state.limits[info.user].isOrdinary,
       table.live.count(where: { table[$0].info.user == info.user }) >= Self.frameworksPerUserMax
     else { return }
@@ -156,13 +152,11 @@ extension MasterCore {
   ///   - resized: the tasks that get the change.
   ///   - change: the new resources.
   ///   - reopened: the ended tasks that become pending.
-  ///   - now: current time.
   /// - Throws: the first limit that is exceeded.
   func admit(
     _ resized: [TaskRange],
     by change: ResourceChange,
-    reopening reopened: [TaskRange] = [],
-    at now: WallTime = .none
+    reopening reopened: [TaskRange] = []
   ) throws(Refusal) {
     guard !cluster.state.limits.records.isEmpty else { return }
     let jobs = cluster.state.jobs
@@ -178,14 +172,20 @@ extension MasterCore {
           template.limitMemory(to: cluster.state.limits.defaultMemory(of: jobs[job].spec.user))
         }
         requests[jobs[job].spec.user, default: AddedWork()].templates.append(template)
+        if !change.isEmpty, cluster.state.resizedTemplates.numbers[change]?[number] == nil {
+          requests[jobs[job].spec.user]?.storedBytes += TaskTemplate.rowBytes
+        }
       }
     }
+    var seenJobs: Set<JobNumber> = []
     for (job, ranges) in jobs.taskIndices(of: reopened.distinct) {
-      let spec = jobs[job].spec
+      let (spec, head) = (jobs[job].spec, jobs[job].head)
       requests[spec.user]?.pendingTasks += ranges.reduce(0) { $0 + $1.count }
-      if jobs[job].counts.unfinished == 0 { requests[spec.user]?.storedBytes += spec.storedBytes }
+      if jobs.isOver(head), seenJobs.insert(head).inserted {
+        requests[spec.user]?.reopenedBytes += jobs.storedBytes(of: head)
+      }
     }
-    for (user, request) in requests.sorted(by: { $0.key < $1.key }) { try admit(request, of: user, at: now) }
+    for (user, request) in requests.sorted(by: { $0.key < $1.key }) { try admit(request, of: user) }
   }
 
   /// Checks the command of a user for the user's own tasks. Operators may exceed these limits of others.
@@ -230,15 +230,10 @@ extension MasterCore {
   func owner(of run: TaskRange) -> String {
     cluster.state.jobs[cluster.state.jobs.job(of: run.first)].spec.user
   }
-
-  func storedBytes(of user: String, at now: WallTime) -> Int {
-    let inJobs = cluster.state.jobs.users[name: user].map { cluster.state.jobs.users[$0].storedBytes } ?? 0
-    return inJobs + usage.uploads.bytes(of: user, at: now)
-  }
 }
 
 extension Refusal {
-  fileprivate init(limit option: String, of user: String, field: String, _ problem: String, advice: String) {
+  init(limit option: String, of user: String, field: String, _ problem: String, advice: String) {
     self.init(
       .denied,
       field: field,

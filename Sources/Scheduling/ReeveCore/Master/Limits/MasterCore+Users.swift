@@ -111,7 +111,20 @@ extension MasterCore {
 
   mutating func admit(_ archive: UploadedArchive, of user: String, at now: WallTime) throws(Refusal) {
     let bytes = usage.uploads.addedBytes(of: archive, by: user, at: now)
-    try admit(AddedWork(storedBytes: bytes), of: user, at: now)
+    try admit(AddedWork(), of: user)
+    let (earlier, limit) = (
+      usage.uploads.bytes(of: user, at: now), cluster.state.limits.uploadBytesMax(of: user)
+    )
+    guard bytes == 0 || earlier + bytes <= limit else {
+      throw Refusal(
+        limit: "max-stored",
+        of: user,
+        field: "",
+        "is limited to \(Amounts.size(limit)) of uploads in an hour, has \(Amounts.size(Int64(earlier))), "
+          + "and requests \(Amounts.size(Int64(bytes))) more",
+        advice: "try again later"
+      )
+    }
     usage.uploads.add(archive, by: user, at: now)
   }
 
@@ -178,7 +191,7 @@ extension MasterCore {
         record.isOrdinary = true
       }
       (view.limits, view.isDisabled) = (table.limits(of: record), record.isDisabled)
-      view.storedBytes = storedBytes(of: name, at: now.wall)
+      view.storedBytes = storedBytes(of: name).total
       return view
     }
   }

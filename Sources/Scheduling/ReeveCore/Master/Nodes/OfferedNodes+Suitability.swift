@@ -23,6 +23,8 @@ struct SuitabilityCache: Sendable {
     wordVersions[node / NodeBitset.wordSize] = version
   }
 
+  mutating func forgetShapes() { (byConstraints, byShape, failedAt) = ([], [], []) }
+
   /// Tests the nodes again that may have changed since a set was computed.
   fileprivate func updated(_ cached: CachedNodes, nodeCount: Int, _ isMember: (Int) -> Bool) -> CachedNodes {
     var nodes = cached.nodes

@@ -74,11 +74,13 @@ package struct ReadyQueue: Sendable {
     backfills = setting.backfills
     let term = setting.order == .priority ? setting.criteria.terms.first { $0.factor == .priority } : nil
     priorityTerm = (term?.weight ?? 0, term?.per ?? 1)
-    queues = []
-    queueOf = [:]
-    queueFronts = WinnerTree()
-    (skippedLanes, yieldedQueues) = ([], [])
-    readyCountsByShape = Array(repeating: 0, count: readyCountsByShape.count)
+    removeLanes()
+  }
+
+  /// Removes all tasks. Indices of lanes become invalid.
+  mutating func removeLanes() {
+    (queues, queueOf, queueFronts) = ([], [:], WinnerTree())
+    (skippedLanes, yieldedQueues, readyCountsByShape) = ([], [], [])
   }
 
   /// Adds ready tasks.

@@ -30,7 +30,7 @@ extension MasterCore {
     try check(change, of: resized)
     // Skipped tasks may be needed in the new round.
     let reopened = affected + runs(selected + unrun) { state, _ in state == .skipped }
-    try admit(resized, by: change, reopening: reopened, at: now.wall)
+    try admit(resized, by: change, reopening: reopened)
     withdrawOutputs(of: runs(wanted) { state, _ in state == .succeeded })
     resize(resized, by: change, into: &effects)
     applyDefaultTime(to: reopened, into: &effects)

@@ -80,7 +80,7 @@ extension MasterCore {
     if let refusal = leadership.isDiskLow || !journalHasSpace ? Self.diskLow : neverFits(spec) {
       throw refusal
     }
-    try admit(spec, at: now.wall)
+    try admit(spec)
     var job = try submitted(checkingSecrets(of: spec), at: now.wall)
     // Tasks of frameworks don't get this, because they must keep the shape of their offer.
     job.needsTimeLeft = needsTimeLeft(spec)

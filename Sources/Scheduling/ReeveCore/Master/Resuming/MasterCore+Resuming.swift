@@ -94,7 +94,9 @@ extension ClusterState {
   /// Completes the reused tasks of a new job, and makes their values available.
   mutating func completeReusedTasks(of job: JobNumber) {
     jobs[job].completeReusedTasks()
-    for (taskIndex, values) in jobs[job].spec.files.values { outputs[jobs[job].task(taskIndex)] = values }
+    for (taskIndex, values) in jobs[job].spec.files.values {
+      setOutputs(values, of: jobs[job].task(taskIndex))
+    }
     jobs[job].spec.files.values = [:]
     dropOutputs(ofJobWith: job)
   }

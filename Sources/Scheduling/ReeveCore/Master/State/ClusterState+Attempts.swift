@@ -62,8 +62,10 @@ extension ClusterState {
     let job = jobs.job(of: start.task)
     let (taskIndex, rack) = (jobs[job].taskIndex(start.task), registry[start.node].rack)
     let lostAt = retryStates[start.task]?.lostAt ?? .none
-    retryStates[start.task]?.resume()
-    if retryStates[start.task] == RetryState() { retryStates[start.task] = nil }
+    changeRetryState(of: start.task) {
+      $0?.resume()
+      if $0 == RetryState() { $0 = nil }
+    }
     jobs[job].setHeld(false, taskIndex..<taskIndex + 1)  // The task may have been held while it was queued.
     limits.endHolds(of: [TaskRange(first: start.task, count: 1)])
     jobs.move(taskIndex, of: job, to: .assigned)
@@ -98,14 +100,19 @@ extension ClusterState {
   mutating func lose(_ task: TaskNumber, at wall: WallTime, queued: inout [TaskRange]) {
     countLoss(of: task, from: active[task]?.started ?? .none, to: wall, times: 1)
     putBack(task, lost: true, queued: &queued)
-    retryStates[task]?.lostAt = wall
+    changeRetryState(of: task) { $0?.lostAt = wall }
   }
 
   mutating func putBack(_ task: TaskNumber, lost: Bool, queued: inout [TaskRange]) {
     let attempt = release(task)
     jobs[attempt.job].move(jobs[attempt.job].taskIndex(task), to: .queued)
     // Attempts that were returned before their start don't count as lost.
-    if lost || attempt.hasStarted { retryStates[task, default: .init()].lose(PastAttempt(lost: attempt)) }
+    if lost || attempt.hasStarted {
+      changeRetryState(of: task) {
+        $0 = $0 ?? RetryState()
+        $0?.lose(PastAttempt(lost: attempt))
+      }
+    }
     queued.append(task)
   }
 
@@ -136,7 +143,7 @@ extension ClusterState {
     retryState.reason = end.reason
     retryState.status = end.status
     retryState.recordAttempt(PastAttempt(end, on: attempt.rack))
-    retryStates[end.task] = retryState
+    changeRetryState(of: end.task) { $0 = retryState }
     jobs.addLocality(of: end, to: attempt.job)
     queued.append(end.task)
     return attempt
@@ -159,11 +166,11 @@ extension ClusterState {
     if end.reason == .none, end.started != .none {
       runTimes.recordRunTime(end.runTime, of: kind(of: attempt.template))
     }
-    if !retryStates.isEmpty { retryStates[end.task] = nil }
+    if !retryStates.isEmpty { changeRetryState(of: end.task) { $0 = nil } }
     if jobs[job].hasRetriedEndedTasks { replaceResult(with: end) }
     if let detail = end.detail, !detail.outputs.isEmpty {
       let keptOutputs = referencedOutputs(detail.outputs, of: taskIndex, in: job)
-      if !keptOutputs.isEmpty { outputs[end.task] = keptOutputs }
+      if !keptOutputs.isEmpty { setOutputs(keptOutputs, of: end.task) }
     }
     if !pools.table.isEmpty { noteFiles(after: end, of: attempt) }
     if end.epoch != .none { writes.add(end, at: taskIndex, of: job, in: jobs) }
@@ -196,7 +203,7 @@ extension ClusterState {
     for taskIndices in ranges {
       let run = jobs[job].run(taskIndices)
       for task in versions.rounds.tasks(in: run) { outdateOutputs(of: task) }
-      for task in retryStates.tasks(in: run) { retryStates[task] = nil }
+      for task in retryStates.tasks(in: run) { changeRetryState(of: task) { $0 = nil } }
       if jobs[job].framework != .batch {
         for task in [run].tasks {
           frameworks.noteEnd(task, UnacknowledgedEnd(reason: end.reason), of: jobs[job].framework)

@@ -154,7 +154,7 @@ extension ClusterState {
     let completed = reopened.flatMap { job, ranges in
       ranges.flatMap { jobs[job].runs(in: $0) { state, _ in state == .succeeded } }
     }
-    if !marked.isEmpty { outputs = outputs.filter { !marked.hasTask($0.key) } }
+    if !marked.isEmpty { for task in outputs.keys.filter(marked.hasTask) { setOutputs(nil, of: task) } }
     if !lostOutputs.isEmpty { for task in runs.flatMap(lostOutputs.tasks) { lostOutputs[task] = nil } }
     noteRepeats(of: completed)
     writes.reopen(runs, in: jobs)

@@ -18,7 +18,7 @@ extension ClusterState {
     outdateOutputs(of: task, after: end)
     guard end.reason == .none else { return }
     let nextAttempt = firstFreeAttempt
-    outputs[task] = nil
+    setOutputs(nil, of: task)
     lostOutputs[task]?.remadeBefore = nextAttempt
   }
 
@@ -77,7 +77,7 @@ extension ClusterState {
         ? Array(0..<jobs[part].spec.entryCount) : jobs[part].references.entries
       for entry in entries {
         for taskIndex in jobs[part].layout.indices(ofEntry: entry) {
-          outputs[jobs[part].task(taskIndex)] = nil
+          setOutputs(nil, of: jobs[part].task(taskIndex))
         }
       }
     }

@@ -17,11 +17,11 @@ package struct ClusterState: Equatable, Sendable {
   package internal(set) var active: [TaskNumber: ActiveTask] = [:]
   /// The members of the gangs in `active`. There, a gang counts towards the rack of its first member.
   package internal(set) var gangs: [TaskNumber: GangRecord] = [:]
-  package internal(set) var retryStates: [TaskNumber: RetryState] = [:]
+  package private(set) var retryStates: [TaskNumber: RetryState] = [:]
   /// Tasks that wait for a lost node to return with their attempt. Node 0: any lost node of the rack.
   package internal(set) var awaited: [TaskNumber: NodeNumber] = [:]
   /// Outputs that other tasks refer to, or may refer to later.
-  package internal(set) var outputs: [TaskNumber: TaskOutputs] = [:]
+  package private(set) var outputs: [TaskNumber: TaskOutputs] = [:]
   package internal(set) var templates = SparseArray<TaskTemplate>()
   var resizedTemplates = ResizedTemplates()
   var lostOutputs: [TaskNumber: LostOutput] = [:]
@@ -63,13 +63,13 @@ package struct ClusterState: Equatable, Sendable {
     ledger = head.ledger
     self.jobs = jobs
     self.active = active
-    self.retryStates = retryStates
     self.awaited = awaited
-    self.outputs = outputs
     self.templates = templates
     self.registry = registry
     self.frameworks = frameworks
     credentials = CredentialTable(records: head.credentials, blockedNames: head.blockedNames)
+    for (task, retryState) in retryStates { changeRetryState(of: task) { $0 = retryState } }
+    for (task, values) in outputs { setOutputs(values, of: task) }
     for template in head.resizedTemplates { resizedTemplates.add(template) }
     for row in head.lostOutputs { restoreOutput(row) }
     noteTemplates(templates.numbers)
@@ -154,6 +154,23 @@ package struct ClusterState: Equatable, Sendable {
     case .accessChanged(let change): credentials.apply(change)
     case .commanded(let record): cancellations.set(record.user, of: record.cancelled, in: jobs)
     }
+  }
+
+  /// Replaces the values of a task, and counts their size.
+  mutating func setOutputs(_ values: TaskOutputs?, of task: TaskNumber) {
+    let growth = (values?.storedBytes ?? 0) - (outputs.removeValue(forKey: task)?.storedBytes ?? 0)
+    if let values { outputs[task] = values }
+    if growth != 0 { jobs.addBytes(growth, to: jobs.job(of: task)) }
+  }
+
+  /// Changes the earlier attempts of a task, and counts their size.
+  mutating func changeRetryState(of task: TaskNumber, _ body: (inout RetryState?) -> Void) {
+    var retryState = retryStates.removeValue(forKey: task)
+    let earlierBytes = retryState?.storedBytes ?? 0
+    body(&retryState)
+    if let retryState { retryStates[task] = retryState }
+    let growth = (retryState?.storedBytes ?? 0) - earlierBytes
+    if growth != 0 { jobs.addBytes(growth, to: jobs.job(of: task)) }
   }
 
   private mutating func begin(_ term: Term) {

@@ -25,6 +25,9 @@ package struct JobTable: Equatable, Sendable {
   private var owners = SparseArray<UserNumber>(from: 1)
   /// Jobs of the templates that were derived from others. Their numbers lie between those of later jobs.
   private var jobsOfResized: [TemplateNumber: JobNumber] = [:]
+  /// The memory of each whole job, at its first part.
+  private var sizes = SparseArray<StoredBytes>(from: 1)
+  private(set) var stored = StoredBytes()
   var removed = RemovedJobs()
   package private(set) var nextTask = TaskNumber(1)
 
@@ -55,7 +58,6 @@ package struct JobTable: Equatable, Sendable {
     guard newCounts != previousCounts else { return }
     counts -= previousCounts
     counts += newCounts
-    countUnfinished(newCounts.unfinished - previousCounts.unfinished, of: part)
     if rows[part.index].isOfOpenJob {
       let head = self[part].head
       openJobs[head]?.counts -= previousCounts
@@ -63,6 +65,7 @@ package struct JobTable: Equatable, Sendable {
     } else {
       unfinishedCount += (newCounts.unfinished > 0 ? 1 : 0) - (previousCounts.unfinished > 0 ? 1 : 0)
     }
+    countUnfinished(newCounts.unfinished - previousCounts.unfinished, of: part)
   }
 
   /// Updates the sums of a job's user, after the job's number of unfinished tasks has changed.
@@ -70,8 +73,20 @@ package struct JobTable: Equatable, Sendable {
     guard change != 0 else { return }
     let (user, unfinished) = (user(of: job), rows[job.index].counts.unfinished)
     users[user].unfinishedCount += change
-    guard unfinished == 0 || unfinished == change else { return }
-    users[user].storedBytes += change.signum() * rows[job.index].spec.storedBytes
+    if unfinished == 0 || unfinished == change { addBytes(0, to: job) }
+  }
+
+  func storedBytes(of head: JobNumber) -> Int { sizes[head.index].total }
+
+  /// Changes the size of a job, and counts all of it as finished or unfinished.
+  mutating func addBytes(_ bytes: Int, to part: JobNumber) {
+    let head = self[part].head
+    let total = storedBytes(of: head) + bytes
+    var change = isOver(head) ? StoredBytes(finished: total) : StoredBytes(unfinished: total)
+    change.add(sizes[head.index], times: -1)
+    sizes[head.index].add(change)
+    users[user(of: head)].stored.add(change)
+    stored.add(change)
   }
 
   /// Faster version of `Job.template(at:)`. Calling a method of a job in this table would copy the job.
@@ -86,7 +101,6 @@ package struct JobTable: Equatable, Sendable {
     let previousState = rows[job.index].move(taskIndex, to: next)
     counts[previousState] -= 1
     counts[next] += 1
-    if previousState.isTerminal != next.isTerminal { countUnfinished(next.isTerminal ? -1 : 1, of: job) }
     if rows[job.index].isOfOpenJob {
       let head = self[job].head
       openJobs[head]?.counts[previousState] -= 1
@@ -96,6 +110,7 @@ package struct JobTable: Equatable, Sendable {
       if next.isTerminal, unfinished == 0 { unfinishedCount -= 1 }
       if previousState.isTerminal, unfinished == 1 { unfinishedCount += 1 }
     }
+    if previousState.isTerminal != next.isTerminal { countUnfinished(next.isTerminal ? -1 : 1, of: job) }
   }
 
   mutating func setHeld(_ isHeld: Bool, _ run: TaskRange) {
@@ -164,6 +179,7 @@ package struct JobTable: Equatable, Sendable {
   mutating func add(_ template: ResizedTemplate) {
     let owner = job(of: template.base)
     jobsOfResized[template.number] = owner
+    addBytes(TaskTemplate.rowBytes, to: owner)
   }
 
   /// Converts task numbers to indices in their jobs. Consecutive ranges of one job are grouped.
@@ -182,6 +198,7 @@ package struct JobTable: Equatable, Sendable {
   @discardableResult mutating func append(_ job: Job) -> Bool {
     precondition(job.number == next, "job \(job.number) is not \(next)")
     rows.append(job)
+    sizes.append(StoredBytes())
     owners.append(users.number(of: job.spec.user))
     nextTask = job.task(job.count)
     return register(job)
@@ -195,14 +212,12 @@ package struct JobTable: Equatable, Sendable {
     }
     counts += job.counts
     countUnfinished(job.counts.unfinished, of: job.number)
-    if job.spec.isOpen, job.head == job.number {
-      users[user(of: job.number)].storedBytes += UserTable.openJobBytes
-    }
     dependencyFailures += job.dependencyFailures
     if !job.isOfOpenJob, job.counts.unfinished > 0 { unfinishedCount += 1 }
     if job.isOfOpenJob {
       guard openJobs[job.head, default: OpenJob()].append(job) else { return false }
     }
+    addBytes(job.definitionBytes, to: job.number)
     guard job.head == job.number else { return true }
     if let other = self[job.spec.id, of: job.spec.user], self[other].spec.id == job.spec.id { return false }
     ids.append(job.spec, job.number)
@@ -274,8 +289,8 @@ extension JobTable {
   }
 
   mutating func close(_ head: JobNumber, _ reason: FailureReason, at wall: WallTime) {
-    if openJobs[head]?.isOpen == true { users[user(of: head)].storedBytes -= UserTable.openJobBytes }
     openJobs[head]?.close(reason, at: wall)
+    addBytes(0, to: head)
     noteEnd(of: head)
   }
 
@@ -302,6 +317,7 @@ extension JobTable {
   mutating func skip(to job: JobNumber, _ task: TaskNumber) {
     rows.skip(to: job.index)
     owners.skip(to: job.index)
+    sizes.skip(to: job.index)
     nextTask = max(nextTask, task)
   }
 
@@ -309,6 +325,9 @@ extension JobTable {
   func relatives(of job: JobNumber) -> [JobNumber] {
     self[job].spec.files.keptIDs.compactMap { self[files: $0] } + (successors[job] ?? [])
   }
+
+  /// The unfinished jobs that have relatives.
+  var unfinishedRelatives: [JobNumber] { successors.flatMap { [$0.key] + $0.value }.filter { !isOver($0) } }
 
   /// Removes finished jobs with all their parts.
   mutating func remove(_ heads: [JobNumber]) {
@@ -320,6 +339,7 @@ extension JobTable {
         successors[relative] = others.isEmpty ? nil : others
       }
       ids.remove(rows[head.index].spec, head)
+      addBytes(-storedBytes(of: head), to: head)
       (openJobs[head], successors[head]) = (nil, nil)
     }
     removed.jobs += heads.count
@@ -333,6 +353,7 @@ extension JobTable {
     jobsOfResized = jobsOfResized.filter { !numbers.contains($0.value) }
     rows.remove(numbers.map { $0.index })
     owners.remove(numbers.map { $0.index })
+    sizes.remove(numbers.map { $0.index })
   }
 
   /// Adds the parts of a removed job again.
@@ -340,6 +361,7 @@ extension JobTable {
     let (numbers, userNumbers) = (parts.map { $0.number.index }, parts.map { users.number(of: $0.spec.user) })
     rows.insert(parts, at: numbers)
     owners.insert(userNumbers, at: numbers)
+    sizes.insert(numbers.map { _ in StoredBytes() }, at: numbers)
     removed.jobs -= 1
     for job in parts {
       _ = register(job)

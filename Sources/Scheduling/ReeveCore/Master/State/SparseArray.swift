@@ -86,6 +86,7 @@ package struct SparseArray<Element: Sendable>: Sendable {
     }
     renumber(keptNumbers + [end])
     values.removeLast(values.count - keptNumbers.count)
+    if values.count < values.capacity / 8 { values = values.map { $0 } }
   }
 
   /// Adds values with unused, ascending numbers.

@@ -1,5 +1,19 @@
 import ReeveModel
 
+/// The memory of jobs in the state.
+struct StoredBytes: Equatable, Sendable {
+  /// Open jobs count here with all their parts.
+  var unfinished = 0
+  var finished = 0
+
+  var total: Int { unfinished + finished }
+
+  mutating func add(_ other: StoredBytes, times factor: Int = 1) {
+    unfinished += factor * other.unfinished
+    finished += factor * other.finished
+  }
+}
+
 /// Users who submitted jobs, with the resources that their tasks hold.
 struct UserTable: Equatable, Sendable {
   struct RegisteredUser: Equatable, Sendable {
@@ -8,16 +22,12 @@ struct UserTable: Equatable, Sendable {
     var used = ResourceSet.zero
     var attemptCount = 0
     var unfinishedCount = 0
-    /// The size of the user's unfinished and open jobs.
-    var storedBytes = 0
+    var stored = StoredBytes()
     /// The variables that the user's last job has inherited.
     var environment: [TaskTemplate.Variable] = []
 
     var pendingCount: Int { unfinishedCount - attemptCount }
   }
-
-  /// The size that a job adds while it is open. It bounds the number of empty ones.
-  static let openJobBytes = 4_096
 
   private var users: [RegisteredUser] = []
   private var numbersByName: [String: UserNumber] = [:]
@@ -30,6 +40,10 @@ struct UserTable: Equatable, Sendable {
   }
 
   subscript(name name: String) -> UserNumber? { numbersByName[name] }
+
+  func names(withFinishedBytesAbove bytes: Int) -> [String] {
+    users.indices.compactMap { users[$0].stored.finished > bytes ? users[$0].name : nil }
+  }
 
   /// Number of a user. Users are numbered from 1 when their name first occurs.
   mutating func number(of name: String) -> UserNumber {

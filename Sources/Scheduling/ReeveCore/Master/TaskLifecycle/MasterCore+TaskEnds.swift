@@ -20,9 +20,12 @@ extension MasterCore {
       if end.awaitsInputs { recovery.review(&end, in: cluster.state) }
       end.memoryStep = memoryStep(after: end)
       if end.reason == .dataMissing { namePowerCut(in: &end) }
-      if end.reason != .none, mayBeRetried, isToBeRetried(end) {
+      if end.reason != .none, mayBeRetried, isToBeRetried(end),
+        end.reason.isEviction || end.reason.isNodeLoss || end.awaitsInputs || admit(&end)
+      {
         retriedEnds.append(end)
       } else {
+        if end.reason == .none, end.detail?.outputs.isEmpty == false { _ = admit(&end) }
         final.append(counted(end))
       }
     }

@@ -92,6 +92,16 @@ package struct MasterSession: Sendable {
     version += 1
   }
 
+  mutating func dropShapes(_ numbers: Set<ShapeNumber>) {
+    shapes = shapes.filter { !numbers.contains($0.key) }
+    shapeNumbers = shapeNumbers.filter { !numbers.contains($0.value) }
+    // A gang and a single task can have the same shape here.
+    shapeNumbers.merge(shapes.sorted { $0.key < $1.key }.map { ($0.value, $0.key) }) { known, _ in known }
+    version += 1
+  }
+
+  var constraints: [ConstraintNumber] { shapes.values.map { $0.constraints } }
+
   func number(of shape: RackShape) -> ShapeNumber? { shapeNumbers[shape] }
 
   package subscript(shape: ShapeNumber) -> RackShape? { shapes[shape] }

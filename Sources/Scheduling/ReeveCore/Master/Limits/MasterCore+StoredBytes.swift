@@ -1,0 +1,123 @@
+import ReeveModel
+
+// The limit for the memory that a user takes in the master.
+extension MasterCore {
+  /// Finished jobs are free up to this fraction of the limit. Beyond it, they count until they are archived.
+  private static let historyDivisor = 8
+  /// Values and retries may exceed the limit by this fraction, so that admitted jobs can end.
+  private static let overdraftDivisor = 8
+
+  /// The jobs that a user pays for.
+  private func jobBytes(of user: String) -> StoredBytes {
+    var bytes =
+      cluster.state.jobs.users[name: user].map { cluster.state.jobs.users[$0].stored } ?? StoredBytes()
+    bytes.finished += cluster.archive.payers.balances[user] ?? 0
+    return bytes
+  }
+
+  /// The bytes that count towards a user's limit. Demands and secrets count as unfinished.
+  func storedBytes(of user: String) -> StoredBytes {
+    var bytes = jobBytes(of: user)
+    let free = (cluster.state.limits.storedBytesMax(of: user) ?? .max) / Self.historyDivisor
+    bytes.finished = max(0, bytes.finished - free)
+    for number in cluster.state.frameworks.live
+    where frameworks[number].demandBytes > 0 && cluster.state.frameworks[number].info.user == user {
+      bytes.unfinished += frameworks[number].demandBytes
+    }
+    for record in cluster.state.credentials.secrets(of: user) {
+      bytes.unfinished += record.secret?.ciphertext.count ?? 0
+    }
+    return bytes
+  }
+
+  /// The users whose finished jobs count. They keep half of the free amount, so that jobs move in batches.
+  func finishedBytesToKeep() -> [String: Int] {
+    guard !cluster.state.limits.records.isEmpty else { return [:] }
+    let least = Int(cluster.state.limits.lowestStoredBytes) / Self.historyDivisor
+    var bytesByUser: [String: Int] = [:]
+    for user in cluster.state.jobs.users.names(withFinishedBytesAbove: least)
+      + cluster.archive.payers.balances.keys
+    {
+      let free = (cluster.state.limits.storedBytesMax(of: user) ?? .max) / Self.historyDivisor
+      if jobBytes(of: user).finished > free { bytesByUser[user] = free / 2 }
+    }
+    return bytesByUser
+  }
+
+  /// Admits more memory. If only jobs on their way to the archive are in the way, the client can try again.
+  ///
+  /// `reopenedBytes` is the size of the finished jobs that run again.
+  func admit(bytes: @autoclosure () -> Int, reopening reopenedBytes: Int = 0, of user: String) throws(Refusal)
+  {
+    guard let limit = cluster.state.limits.storedBytesMax(of: user) else { return }
+    let added = bytes() + reopenedBytes
+    guard added > 0 else { return }
+    let stored = storedBytes(of: user)
+    let finished = max(0, stored.finished - reopenedBytes)
+    guard stored.unfinished + finished + added > limit else { return }
+    let lasting = stored.unfinished + min(finished, cluster.archive.payers.pinnedBytes[user] ?? 0)
+    let problem = "is limited to \(Amounts.size(Int64(limit))) of the master's memory"
+    guard lasting + added <= limit else {
+      throw Refusal(
+        limit: "max-stored",
+        of: user,
+        field: "",
+        "\(problem), has \(Amounts.size(Int64(lasting))), and requests \(Amounts.size(Int64(added))) more",
+        advice: added > limit ? "use arrays or smaller jobs" : "wait for jobs and their dependents to end"
+      )
+    }
+    // A retry would wait forever for the dependencies that it brings back itself.
+    guard reopenedBytes == 0 else { return }
+    throw Refusal(
+      .unavailable,
+      "user \(user.quoted) \(problem), and finished jobs are still moving to the archive",
+      hint: "try again in a minute"
+    )
+  }
+
+  /// Fails a task if its user has no room for its values or its retry.
+  /// - Returns: whether the result may be kept as it is.
+  func admit(_ end: inout TaskEnd) -> Bool {
+    guard let job = cluster.state.active[end.task]?.job else { return true }
+    let user = cluster.state.jobs[job].spec.user
+    guard let limit = cluster.state.limits.storedBytesMax(of: user) else { return true }
+    let bytes = jobBytes(of: user)
+    let pinned = min(
+      max(0, bytes.finished - limit / Self.historyDivisor),
+      cluster.archive.payers.pinnedBytes[user] ?? 0
+    )
+    guard bytes.unfinished + pinned > limit + limit / Self.overdraftDivisor else { return true }
+    var detail = end.detail ?? TaskEnd.Detail()
+    let effect = end.reason == .none ? "The task's values aren't kept" : "The task isn't retried"
+    if end.reason == .none {
+      let taskIndex = cluster.state.jobs[job].taskIndex(end.task)
+      guard !cluster.state.referencedOutputs(detail.outputs, of: taskIndex, in: job).isEmpty else {
+        return true
+      }
+      (end.reason, detail.outputs) = (.dataMissing, TaskOutputs())
+    }
+    detail.message =
+      "\(effect), because user \(user.quoted) is above the limit of \(Amounts.size(Int64(limit))) in the master. "
+      + "An operator can raise it with `reeve users set \(user.shellWord) --max-stored`."
+    end.detail = detail
+    return false
+  }
+
+  /// Computes the sizes of all jobs again.
+  func storedBytesViolations() -> [String] {
+    let (state, jobs) = (cluster.state, cluster.state.jobs)
+    var parts: [(JobNumber, Int)] = jobs.jobs.map { ($0.number, $0.definitionBytes) }
+    parts += state.outputs.map { (jobs.job(of: $0.key), $0.value.storedBytes) }
+    parts += state.retryStates.map { (jobs.job(of: $0.key), $0.value.storedBytes) }
+    parts += state.resizedTemplates.rows.map { (jobs.job(of: $0.number), TaskTemplate.rowBytes) }
+    var sums: [UserNumber: StoredBytes] = [:]
+    for (part, bytes) in parts {
+      let head = jobs[part].head
+      let size = jobs.isOver(head) ? StoredBytes(finished: bytes) : StoredBytes(unfinished: bytes)
+      sums[jobs.user(of: head), default: StoredBytes()].add(size)
+    }
+    let miscounted = jobs.users.all.filter { jobs.users[$0].stored != sums[$0] ?? StoredBytes() }
+    return miscounted.map { "\(jobs.users[$0]) has \(sums[$0] ?? StoredBytes())" }
+      + cluster.archive.payers.violations(in: jobs)
+  }
+}

@@ -1,0 +1,80 @@
+"""Eve tries to fill the memory and the archive of the master."""
+
+import os
+import re
+import sqlite3
+from pathlib import Path
+
+import pytest
+from support import wait_for
+
+pytestmark = [pytest.mark.hostile, pytest.mark.isolated]
+
+
+@pytest.fixture
+def eve(site):
+    site.reeve("users", "set", "nobody", "--max-stored", "1MiB", "--max-archived", "1MiB")
+    return site.eve
+
+
+def large_job(user):
+    """A held job of 600 KB, which the archive can only halve."""
+    return user.write("large.json", {"hold": True, "tasks": [{"command": ["true", os.urandom(50_000).hex()]} for _ in range(6)]})
+
+
+def master_mebibytes(site):
+    return max(int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[1]) for pid in site.masters()) >> 10
+
+
+def test_a_finished_job_counts_against_the_user_that_keeps_it_in_memory(site, eve):
+    site.reeve("users", "set", "daemon", "--max-stored", "1MiB")
+    with site.attack("finished-jobs"):
+        for owner in eve, site.bob:
+            job = owner.submit("-f", large_job(owner))
+            waiting = eve.submit("--hold", "--after", f"{job}:ended", "--", "true")
+            owner.reeve("cancel", job)
+            wait_for("the charge", lambda: eve.json("users", "show", "nobody")["stored"] > 400_000)
+            assert "--max-stored" in eve.try_reeve("submit", "-f", large_job(eve)).stderr
+            site.bob.reeve("cancel", site.bob.submit("-f", large_job(site.bob)))
+            eve.reeve("cancel", waiting)
+            wait_for("the move", lambda: eve.json("users", "show", "nobody")["stored"] == 0)
+
+
+@pytest.mark.long
+def test_history_neither_locks_its_user_out_nor_fills_the_archive(site, eve):
+    jobs = []
+    for _ in range(6):
+        jobs.append(eve.submit("-f", large_job(eve)))
+        eve.reeve("cancel", jobs[-1])
+    eve.reeve("show", jobs[-2])
+    assert "not found" in eve.try_reeve("show", jobs[0]).stderr
+    query = "SELECT sum(length(frame)) FROM records JOIN jobs ON job = number WHERE user = 'nobody'"
+    assert sqlite3.connect(site.data / "master/archive/jobs.db", timeout=60).execute(query).fetchone()[0] < 1 << 20
+
+
+@pytest.mark.long
+def test_many_sizes_leave_no_memory_behind(site, eve):
+    def sizes(first):
+        tasks = [{"command": ["true"], "cpus": 100, "memory": (first + number) << 20} for number in range(1, 20_000)]
+        return "--allow-pending", "-f", eve.write("sizes.json", {"tasks": tasks})
+
+    assert "--max-stored" in eve.try_reeve("submit", *sizes(0)).stderr
+    site.reeve("users", "set", "nobody", "--reset")
+    before = master_mebibytes(site)
+    with site.attack("many-sizes"):
+        for first in range(0, 100_000, 20_000):
+            job = eve.submit(*sizes(first))
+            eve.reeve("cancel", job)
+            eve.reeve("delete", "--forget", job)
+    wait_for("the return of the memory", lambda: master_mebibytes(site) < before + 30)
+
+
+@pytest.mark.long
+def test_values_and_finished_parts_of_an_open_job_count(site, eve):
+    site.reeve("users", "set", "nobody", "--max-stored", "40KiB")
+    with site.attack("values"):
+        tasks = [{"id": "set", "array": "1-16", "command": "reeve task output key=" + "x" * 4000}]
+        job = eve.submit("--open", "-f", eve.write("values.json", {"tasks": tasks}))
+        wait_for("the rejected value", lambda: "--max-stored" in eve.reeve("show", f"{job}/set.16"))
+        assert "--max-stored" in eve.try_reeve("submit", "--", "true").stderr
+        eve.reeve("cancel", job)

@@ -1,0 +1,98 @@
+import ReeveCore
+import ReeveModel
+import ReeveTestSupport
+import Testing
+
+@Suite("Master core: the memory of users") struct StoredBytesTests {
+  var master = MasterStory()
+
+  init() {
+    master.connect()
+    _ = master.place("n")
+    limit(100_000)
+  }
+
+  private mutating func limit(_ bytes: Int64) {
+    var change = UserChange(name: UserRecord.defaultName)
+    change.limits.storedBytes = bytes
+    master.order(.user(change))
+  }
+
+  /// - Returns: `nil` if the job is accepted.
+  @discardableResult private mutating func submit(
+    _ id: String,
+    of user: String = "eve",
+    bytes: Int = 60_000,
+    after target: String? = nil
+  ) -> Refusal.Code? {
+    var spec = JobSpec.of(1, id: id)
+    (spec.user, spec.isHeld) = (user, true)
+    spec.templates[0].command.append(String(repeating: "x", count: bytes))
+    if let target {
+      spec.externalDependencies = [
+        ExternalDependency(entry: 0, job: JobID(target), task: "", DependencyKind(.ended, isEach: false))
+      ]
+    }
+    master.time += 1_000
+    master.submit(spec)
+    for case .lookUp(let number, _) in master.sent { master.turn(.lookedUp(number, .success([]))) }
+    for case .submitted(_, .failure(let refusal)) in master.sent { return refusal.code }
+    return nil
+  }
+
+  @Test mutating func `a finished job counts until it is archived`() {
+    submit("a")
+    #expect(submit("b") == .denied)
+    master.order(.cancel, "a")
+    #expect(submit("b") == .unavailable)
+    master.turn(.archived(isStored: true))
+    #expect(submit("b") == nil)
+  }
+
+  @Test(arguments: ["eve", "bob"])
+  mutating func `a finished job counts against the user that depends on it`(owner: String) {
+    submit("a", of: owner)
+    #expect(submit("waiting", bytes: 0, after: "\(owner)@a") == nil)
+    master.order(.cancel, "a")
+    #expect(submit("b") == .denied)
+    #expect(submit("c", of: "bob") == nil)
+    #expect(master.core.violations().isEmpty)
+  }
+
+  @Test mutating func `each new size of a task counts`() {
+    submit("a")
+    for step in 1...100 { master.order(.resize(ResourceChange(time: .to(Int64(step) * 60_000_000))), "a") }
+    #expect((10...30).contains(master.core.state.nextTemplate.index))
+  }
+
+  @Test mutating func `a user far above the limit gets no retry`() {
+    var spec = JobSpec.of(2)
+    spec.templates[0].retry.limit = 1
+    master.submit(spec)
+    master.offer(.cores(2))
+    let ends = [master.end(1, .exitCode), master.end(2, .exitCode)]
+    master.report { $0.ends = [ends[0]] }
+    limit(1_000)
+    master.report { $0.ends = [ends[1]] }
+    #expect(!master.state(1).isTerminal && master.state(2) == .failed)
+  }
+
+  @Test mutating func `racks forget the shapes of removed jobs, and the numbers are reused`() {
+    var settings = MasterCore.Settings.prompt
+    (settings.idleShapeBytesMax, settings.finishedMax.jobs) = (0, 0)
+    master = MasterStory(settings: settings)
+    master.connect()
+    _ = master.place("n")
+    master.submit(.of(1, id: "a"))
+    master.offer(.cores(4))
+    let end = master.end(1)
+    master.report { $0.ends = [end] }
+    master.turn(.archived(isStored: true))
+    var dropped: [ShapeNumber] = []
+    for case .order(_, let commands) in master.commands { dropped += commands.droppedShapes }
+    #expect(dropped == [ShapeNumber(0)])
+    master.submit(.of(1, id: "", cores: 2))
+    let defined = master.definedShapes.values.first?.last
+    #expect(defined?.number == ShapeNumber(0) && defined?.shape.resources.cpuMillis == 2_000)
+  }
+}
