@@ -6,29 +6,41 @@ import ReeveNode
 extension AgentOptions {
   /// The node's attributes, including `enforces`. It logs the protections that the host lacks.
   /// - Throws: if the operator has claimed a protection that the node lacks.
-  func attributes(with controls: HostControls, log: Logger) throws(Refusal) -> [TaskTemplate.Variable] {
+  func attributes(with controls: HostControls, _ gpuFilter: GPUFilter?, log: Logger) throws(Refusal)
+    -> [TaskTemplate.Variable]
+  {
     let wanted = Enforcement.allCases.filter(isWanted)
-    logMissing(wanted.filter { !controls.supports($0) }, to: log)
-    return try membership.attributes.adding(enforced: wanted.filter(controls.supports))
+    let enforced = wanted.filter { controls.supports($0) && ($0 != .gpus || gpuFilter != nil) }
+    logMissing(wanted.filter { !enforced.contains($0) }, controls, to: log)
+    return try membership.attributes.adding(enforced: enforced)
+  }
+
+  /// The filter for the node's GPUs. `nil`: tasks can open all of them.
+  func gpuFilter(with controls: HostControls) -> GPUFilter? {
+    guard isWanted(.gpus), controls.supports(.gpus), let gpus = GPUs.discover() else { return nil }
+    return GPUFilter(GPUs(gpus.platform, ids: membership.units.gpuIDs))
   }
 
   private func isWanted(_ enforcement: Enforcement) -> Bool {
     switch enforcement {
     case .accounts: rights.runAs == nil
     case .memory, .cpus, .processes: limits != .none
-    case .gpus: membership.units.contains { $0.name == CustomResourceAmount.gpuName }
+    case .gpus:
+      isolatesGPUs && limits != .none && (!membership.units.gpuIDs.isEmpty || GPUs.discover() != nil)
     case .ipc: true
     }
   }
 
-  private func logMissing(_ missing: [Enforcement], to log: Logger) {
+  private func logMissing(_ missing: [Enforcement], _ controls: HostControls, to log: Logger) {
     guard !missing.isEmpty else { return }
     let names = missing.map(\.rawValue).joined(separator: ",")
     if missing.contains(where: Enforcement.limits.contains) {
       let reason = SupervisorLog.limitsProblem(in: data) ?? "see spawn.log"
       log.warning("task limits not enforced", metadata: ["missing": "\(names)", "reason": "\(reason)"])
     } else {
-      let reason = geteuid() == 0 ? "see spawn.log" : "the agent isn't root"
+      let lacksFiles = missing.contains(.gpus) && (controls.supports(.gpus) || GPUs.discover() == nil)
+      let hostReason = lacksFiles ? "the device files of an offered GPU are unknown" : "see spawn.log"
+      let reason = geteuid() == 0 ? hostReason : "the agent isn't root"
       log.notice("tasks not fully isolated", metadata: ["missing": "\(names)", "reason": "\(reason)"])
     }
   }
@@ -41,7 +53,7 @@ extension HostControls {
     case .memory: contains(.memory)
     case .cpus: contains(.cpu)
     case .processes: contains(.processes)
-    case .gpus: false
+    case .gpus: contains(.devices)
     case .ipc: false
     }
   }

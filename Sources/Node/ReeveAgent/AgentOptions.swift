@@ -73,6 +73,8 @@ package struct AgentOptions: Sendable {
   package var limits: TaskLimits
   /// The maximum number of processes and threads in all tasks of one account.
   package var userProcesses = defaultUserProcesses()
+  /// Whether a task can open only its own GPUs, if the host can enforce that.
+  package var isolatesGPUs = true
   package var rights: TaskRights
   package var drivers: DriverOptions
   /// The number of bytes to keep of each output stream of a task. 0: all.

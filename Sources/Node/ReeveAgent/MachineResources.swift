@@ -59,3 +59,7 @@ package func machineLimits(data: String) throws -> Resources {
     disk: disk
   )
 }
+
+extension [CustomResourceAmount] {
+  var gpuIDs: [String] { self[CustomResourceAmount.gpuName]?.ids ?? [] }
+}

@@ -18,6 +18,7 @@ final class ProcessExecutor: Executor {
   let steps: StepServers
   let disk: NodeDisk
   let environment: TaskEnvironment
+  private let gpuFilter: GPUFilter?
   private let hasBash = access("/bin/bash", X_OK) == 0
   /// Attempts that wait for secrets, uploads or a checkpoint. If one is killed meanwhile, the value is the reason.
   let restoring = Mutex<[AttemptID: FailureReason]>([:])
@@ -44,6 +45,7 @@ final class ProcessExecutor: Executor {
     _ runningTasks: RunningTasks,
     _ drivers: NodeDrivers,
     _ steps: StepServers,
+    _ gpuFilter: GPUFilter?,
     _ log: Logger,
     post: @escaping @Sendable ([AgentEvent]) -> Void
   ) {
@@ -54,13 +56,15 @@ final class ProcessExecutor: Executor {
     self.live = runningTasks
     self.drivers = drivers
     self.steps = steps
+    self.gpuFilter = gpuFilter
     disk = NodeDisk(options, sandboxes, data, runningTasks, drivers, log)
     environment = TaskEnvironment(
       node: options.membership.node,
       in: options.data,
       socket: TaskSocket.path(in: options.data),
       units: options.membership.units,
-      cpuMillis: options.membership.resources.cpuMillis
+      cpuMillis: options.membership.resources.cpuMillis,
+      filtersGPUs: gpuFilter != nil
     )
     self.log = log
     self.post = post
@@ -297,6 +301,7 @@ final class ProcessExecutor: Executor {
     request.grace = .microseconds(template.grace.microseconds)
     request.limits.userProcesses = UInt64(options.userProcesses)
     request.limits.processors = tag.processors
+    request.limits.deniedDevices = gpuFilter?.deniedDevices(allowing: spawn.units.gpuIDs) ?? []
     request.rights = ProcessRights(account: account, hasOwnTmp: options.rights.hasOwnTmp)
     // The task must see the paths that it was given.
     let paths = [directoryOnNode, files.stdout, files.stderr, request.arguments.first].compactMap(\.self)

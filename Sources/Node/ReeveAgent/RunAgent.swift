@@ -30,8 +30,8 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
   let (store, sandboxes, live, drivers) = (opened.data.store, opened.sandboxes, opened.live, opened.drivers)
   drivers.monitor.start()
   defer { drivers.stop() }
-  let (data, steps) = (opened.data, opened.steps)
-  let processes = ProcessExecutor(supervisor, options, sandboxes, data, live, drivers, steps, log) {
+  let (data, steps, gpus) = (opened.data, opened.steps, opened.gpuFilter)
+  let processes = ProcessExecutor(supervisor, options, sandboxes, data, live, drivers, steps, gpus, log) {
     loop.post($0)
   }
   let runtime = AgentRuntime(
@@ -91,6 +91,7 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
 private struct OpenedNode {
   let life: (incarnation: UInt64, start: UInt32)
   let recovered: Recovered
+  let gpuFilter: GPUFilter?
   let attributes: [TaskTemplate.Variable]
   let fence: FencingRecord
   let sandboxes: Sandboxes
@@ -113,7 +114,8 @@ private struct OpenedNode {
     let accounts = options.rights.accounts(in: options.data)
     let archive = try AttemptArchive(directory: options.data) { WallTime(Date()) }
     recovered = Recovered(supervisorState, archive)
-    attributes = try options.attributes(with: supervisorState.controls, log: log)
+    gpuFilter = options.gpuFilter(with: supervisorState.controls)
+    attributes = try options.attributes(with: supervisorState.controls, gpuFilter, log: log)
     let store = try DataStore(directory: options.data)
     shared = try SharedData(options.shares, store: store)
     fence = try FencingRecord(directory: options.data)

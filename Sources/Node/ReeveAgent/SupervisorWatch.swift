@@ -197,6 +197,8 @@ extension AgentOptions {
       directory: data,
       executable: supervisor,
       isOwned: isOwned,
+      // The supervisor outlives this agent, and the next one may have other options.
+      needsDevices: geteuid() == 0 && GPUs.discover() != nil,
       onScopeProblem: { log.warning("tasks have no systemd scope", metadata: ["reason": "\($0)"]) },
       onEvents: onEvents
     )

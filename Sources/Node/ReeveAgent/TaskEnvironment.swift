@@ -16,6 +16,7 @@ struct TaskEnvironment {
   private let slurm: SlurmCommands
   /// The GPUs of the machine. `nil`: there are none.
   private let gpus: GPUs?
+  private let filtersGPUs: Bool
   /// The variables that tasks with the same inheritance share. They are kept, because a node may start
   /// thousands of tasks per second.
   private let cachedVariables = LatestValue<SharedVariables>()
@@ -59,18 +60,21 @@ struct TaskEnvironment {
   ///   - socket: The path of the socket for requests of tasks.
   ///   - units: The custom resources of the node.
   ///   - cpuMillis: The CPUs of the node.
+  ///   - filtersGPUs: Whether a task can open only its own GPUs.
   init(
     node: String,
     in directory: String,
     socket: String?,
     units: [CustomResourceAmount],
-    cpuMillis: Int64
+    cpuMillis: Int64,
+    filtersGPUs: Bool
   ) {
     let path = Self.searchPath("/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
     defaultVariables = ["PATH=\(path)"] + Self.agentVariables(["LANG", "TZ"] + Self.identity)
     overridingVariables =
       ["REEVE_NODE=\(node)", "REEVE_LOGIN_SOCKET=\(TaskLogins.path(in: directory))"]
       + (socket.map { ["REEVE_SOCKET=\($0)"] } ?? [])
+    self.filtersGPUs = filtersGPUs
     self.directory = directory
     nodeCPUs = cpuMillis / 1_000
     shortPath = ShortSlotsPath(in: directory)
@@ -172,7 +176,7 @@ struct TaskEnvironment {
       "\(unit.variable)=\(unit.ids.isEmpty ? "\(unit.count)" : unit.ids.joined(separator: ","))"
     }
     guard let gpus else { return unitVariables }
-    return unitVariables + gpus.variables(showing: spawn.units[CustomResourceAmount.gpuName]?.ids ?? [])
+    return unitVariables + gpus.variables(showing: spawn.units.gpuIDs, isFiltered: filtersGPUs)
   }
 }
 

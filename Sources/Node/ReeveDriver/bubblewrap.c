@@ -38,7 +38,7 @@ static void add_layout(struct words *engine, struct root_layout layout) {
   }
 }
 
-/// The variables of the task choose among the GPUs, as they do without a container.
+/// The task's control group and variables choose among the GPUs, as they do without a container.
 static void add_gpus(struct words *engine) {
   struct words names = directory_names("/dev");
   for (size_t i = 0; i < names.count; i++) {

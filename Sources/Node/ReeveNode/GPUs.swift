@@ -40,29 +40,11 @@ package struct GPUs: Equatable, Sendable {
   ///   - environment: returns the value of a variable of this process.
   /// - Returns: `nil` if there are none.
   package static func discover(root: String, environment: (String) -> String?) -> GPUs? {
-    let nvidia = nvidiaCount(root)
-    let (platform, count) = nvidia > 0 ? (Platform.cuda, nvidia) : (.rocm, amdCount(root))
+    let nvidia = GPUDevice.nvidia(root: root).count
+    let (platform, count) = nvidia > 0 ? (Platform.cuda, nvidia) : (.rocm, GPUDevice.amd(root: root).count)
     guard count > 0 else { return nil }
     let selected = environment(platform.selection).map(parseDeviceList)
     return GPUs(platform, ids: selected ?? (0..<count).map(String.init))
-  }
-
-  /// In some containers, only the devices are visible.
-  private static func nvidiaCount(_ root: String) -> Int {
-    let gpuDirectories = (try? Files.list("\(root)/proc/driver/nvidia/gpus")) ?? []
-    if !gpuDirectories.isEmpty { return gpuDirectories.count }
-    let devices = (try? Files.list("\(root)/dev")) ?? []
-    return devices.count { $0.hasPrefix("nvidia") && Int($0.dropFirst("nvidia".count)) != nil }
-  }
-
-  /// Processors are listed, too, but have no SIMD units.
-  private static func amdCount(_ root: String) -> Int {
-    let nodes = "\(root)/sys/class/kfd/kfd/topology/nodes"
-    return ((try? Files.list(nodes)) ?? []).count { node in
-      let lines = (Files.text("\(nodes)/\(node)/properties") ?? "").split(separator: "\n")
-      let units = lines.first { $0.hasPrefix("simd_count ") }?.split(separator: " ").last
-      return units.flatMap { Int($0) } ?? 0 > 0
-    }
   }
 
   /// Like the runtimes, stops at the first entry that can't be a GPU, such as `-1`.
@@ -73,8 +55,12 @@ package struct GPUs: Equatable, Sendable {
   }
 
   /// The variables that show a task only these GPUs. Without IDs, it sees none.
-  package func variables(showing ids: [String]) -> [String] {
-    let list = ids.joined(separator: ",")
+  ///
+  /// Under a `GPUFilter`, the runtimes number only the task's GPUs. UUIDs would work too, but many programs
+  /// expect numbers.
+  package func variables(showing ids: [String], isFiltered: Bool = false) -> [String] {
+    let positions = ids.indices.map(String.init).joined(separator: ",")
+    let list = isFiltered ? positions : ids.joined(separator: ",")
     switch platform {
     case .cuda:
       // Many scripts treat an empty value like an unset one.
@@ -83,7 +69,7 @@ package struct GPUs: Equatable, Sendable {
       return ["CUDA_DEVICE_ORDER=PCI_BUS_ID", "CUDA_VISIBLE_DEVICES=\(list)"]
     case .rocm:
       // HIP ignores an empty value. It numbers the GPUs that the layer below shows it, beginning with 0.
-      let visible = ids.isEmpty ? "-1" : ids.indices.map(String.init).joined(separator: ",")
+      let visible = ids.isEmpty ? "-1" : positions
       return ["ROCR_VISIBLE_DEVICES=\(list)", "HIP_VISIBLE_DEVICES=\(visible)"]
     }
   }

@@ -30,6 +30,7 @@ package final class Supervisor: Sendable {
   ///   - directory: the node's directory, which must exist.
   ///   - executable: the path of `reeve-spawn`.
   ///   - isOwned: whether a new supervisor stops its tasks and exits when this process is gone.
+  ///   - needsDevices: whether a new supervisor filters devices even if that slows all tasks.
   ///   - onScopeProblem: gets the reason if a new supervisor has no `TaskScope`, although systemd runs.
   ///   - onEvents: receives events in order, always on the same thread. Each call has all events of one read.
   /// - Returns: the connection and the supervisor's state at that moment. Events report all later changes.
@@ -38,6 +39,7 @@ package final class Supervisor: Sendable {
     directory: String,
     executable: String,
     isOwned: Bool = false,
+    needsDevices: Bool = false,
     onScopeProblem: (String) -> Void = { _ in },
     onEvents: @escaping @Sendable ([SupervisorEvent]) -> Void
   ) throws -> (Supervisor, SupervisorState) {
@@ -65,6 +67,7 @@ package final class Supervisor: Sendable {
           executable,
           directory: directory,
           isOwned: isOwned,
+          needsDevices: needsDevices,
           until: &deadline,
           onScopeProblem: onScopeProblem
         )
@@ -250,10 +253,13 @@ package final class Supervisor: Sendable {
 
 extension ProcessLimits {
   fileprivate var keyed: [(key: LimitKey, value: UInt64)] {
-    [
-      (.memory, memory), (.cpu, cpuMillis), (.cpuLimit, cpuLimitMillis), (.processes, processes),
-      (.userProcesses, userProcesses), (.output, output),
-    ] + processors.map { (.pin, UInt64($0) + 1) }
+    let devices = deniedDevices.map { (key: LimitKey.deniedDevice, value: UInt64($0.rawValue)) }
+    let others: [(key: LimitKey, value: UInt64)] =
+      [
+        (.memory, memory), (.cpu, cpuMillis), (.cpuLimit, cpuLimitMillis), (.processes, processes),
+        (.userProcesses, userProcesses), (.output, output),
+      ] + processors.map { (.pin, UInt64($0) + 1) }
+    return others + devices
   }
 }
 

@@ -15,7 +15,7 @@ enum LimitKey: UInt8 {
   case cpu, cpuLimit, processes, time, timeReason, grace, output, user, group, ownTmp, input, keepRights
   case ownSharedMemory
   case pin = 40
-  case umask
+  case umask, deniedDevice
   case userProcesses = 50
 }
 

@@ -72,6 +72,8 @@ package struct ProcessLimits: Equatable, Sendable {
   package var output: UInt64
   /// The numbers of the processors on which it may run. Empty: all, or no change.
   package var processors: [Int] = []
+  /// The devices that it can't open. They need `HostControls.devices`, and never change.
+  package var deniedDevices: [DeviceNumber] = []
 
   package init(
     memory: UInt64 = 0,
@@ -265,6 +267,7 @@ package struct HostControls: OptionSet, Sendable {
   package static let cpu = HostControls(rawValue: 2)
   package static let cpuTime = HostControls(rawValue: 4)
   package static let processes = HostControls(rawValue: 8)
+  package static let devices = HostControls(rawValue: 64)
 }
 
 /// The resource usage of an attempt's processes.

@@ -27,11 +27,12 @@ enum SupervisorSocket {
     _ executable: String,
     directory: String,
     isOwned: Bool,
+    needsDevices: Bool,
     until deadline: inout ContinuousClock.Instant,
     onScopeProblem: (String) -> Void
   ) throws(SupervisorError) {
     let pid: pid_t
-    let command = [executable, "--directory", directory]
+    let command = [executable, "--directory", directory] + (needsDevices ? ["--devices"] : [])
     do {
       // An owned supervisor stays in the control group of its batch job.
       if !isOwned, let manager = ServiceManager.current {

@@ -72,6 +72,12 @@ static void add_group(struct account *account, uint64_t value) {
   if (value > 0 && account->group_count < GROUPS_MAX) account->groups[account->group_count++] = (uint32_t)(value - 1);
 }
 
+static bool add_device(struct devices *devices, uint64_t number) {
+  if (devices->count == DEVICES_MAX || number > INT32_MAX) return false;
+  devices->numbers[devices->count++] = (uint32_t)number;
+  return true;
+}
+
 /// Reads the list of limits. Unknown keys are skipped, because they come from another version.
 static void take_limits(struct reader *r, struct command *command) {
   command->limits.user = geteuid();
@@ -92,6 +98,7 @@ static void take_limits(struct reader *r, struct command *command) {
       case LIMIT_OWN_SHM: command->own_shm = value != 0; break;
       case LIMIT_INPUT: command->input = (uint8_t)value; break;
       case LIMIT_UMASK: command->umask_plus_one = (uint32_t)value; break;
+      case LIMIT_DENIED_DEVICE: r->bad |= !add_device(&command->limits.denied, value); break;
       case LIMIT_PIN: pins_add(&command->pins, value); break;
       case LIMIT_TIME: command->time_ms = value; break;
       case LIMIT_TIME_REASON: command->reason = (uint8_t)value; break;

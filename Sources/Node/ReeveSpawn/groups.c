@@ -207,9 +207,13 @@ static struct group *unlink_spare(struct group **link) {
   return group;
 }
 
-static struct group *take_spare(uint32_t user) {
+static bool suits(const struct group *group, const struct limits *limits) {
+  return group->limits.user == limits->user && devices_are_equal(&group->limits.denied, &limits->denied);
+}
+
+static struct group *take_spare(const struct limits *limits) {
   struct group **link = &spare;
-  while (*link != NULL && (*link)->limits.user != user) link = &(*link)->next;
+  while (*link != NULL && !suits(*link, limits)) link = &(*link)->next;
   return *link == NULL ? NULL : unlink_spare(link);
 }
 
@@ -225,7 +229,7 @@ static bool prepare(struct group *group, const struct limits *limits) {
 
 struct group *group_take(const struct limits *limits) {
   // A spare group may refuse the limits if its file cache can't be evicted.
-  struct group *group = take_spare(limits->user);
+  struct group *group = take_spare(limits);
   if (group != NULL && !prepare(group, limits)) {
     group_discard(group);
     group = NULL;
@@ -233,7 +237,8 @@ struct group *group_take(const struct limits *limits) {
   if (group == NULL) {
     group = make(limits->user);
     if (group == NULL) return NULL;
-    if (!prepare(group, limits)) {
+    group->limits.denied = limits->denied;
+    if (!prepare(group, limits) || !devices_deny(group->name, &limits->denied)) {
       group_discard(group);
       return NULL;
     }

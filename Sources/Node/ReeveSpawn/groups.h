@@ -7,6 +7,7 @@
 #include <stdint.h>
 
 #include "buffer.h"
+#include "devices.h"
 #include "group_files.h"
 
 /// The resources that the processes of a task may use together. 0: no limit.
@@ -17,6 +18,7 @@ struct limits {
   uint64_t processes;    // including their threads
   uint32_t user;
   uint64_t user_processes;  // the same for all tasks of `user` together
+  struct devices denied;    // fixed when the group is created
 };
 
 struct group;

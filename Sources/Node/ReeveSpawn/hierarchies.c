@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "devices.h"
 #include "files.h"
 #include "guard.h"
 #include "log.h"
@@ -169,7 +170,7 @@ static const char *visible_part(const struct mount *mount, const char *group) {
 }
 
 /// Creates a base directory in a hierarchy of version 1, below this process's own group.
-static void add_version_1(const struct mount *mount) {
+static void add_version_1(const struct mount *mount, bool needs_devices) {
   char group[PLACE_MAX];
   uint8_t controls = 0;
   for (size_t i = 0; i < CONTROLLER_COUNT; i++) {
@@ -177,6 +178,7 @@ static void add_version_1(const struct mount *mount) {
       controls |= controllers[i].control;
     }
   }
+  if (needs_devices && has_word(mount->options, "devices") && own_group("devices", group)) controls |= CONTROL_DEVICES;
   if (controls == 0 || (hierarchies_controls() & controls) != 0) return;
   add_place(mount->path, visible_part(mount, group), false, controls);
 }
@@ -242,7 +244,7 @@ static void add_version_2(const struct mount *mount) {
   } while (path[length] != 0);
 }
 
-static void find_places(void) {
+static void find_places(bool needs_devices) {
   static char text[1 << 16];
   static struct mount mount;
   read_file(AT_FDCWD, "/proc/self/mountinfo", text, sizeof text);
@@ -250,7 +252,7 @@ static void find_places(void) {
   bool any = false;
   for (char *line = strtok_r(text, "\n", &rest); line != NULL; line = strtok_r(NULL, "\n", &rest)) {
     if (!read_mount(line, &mount)) continue;
-    if (strcmp(mount.kind, "cgroup") == 0) add_version_1(&mount);
+    if (strcmp(mount.kind, "cgroup") == 0) add_version_1(&mount, needs_devices);
     if (strcmp(mount.kind, "cgroup2") == 0) add_version_2(&mount);
     any |= strncmp(mount.kind, "cgroup", strlen("cgroup")) == 0;
   }
@@ -336,14 +338,23 @@ static bool works(const struct hierarchy *hierarchy) {
   return errno == 0;
 }
 
-void hierarchies_prepare(void) {
+/// Sets CONTROL_DEVICES only if the filter works on the group that `works` has created.
+static void probe_devices(struct hierarchy *hierarchy, bool needs_devices) {
+  if (!hierarchy->is_unified && !(hierarchy->controls & CONTROL_DEVICES)) return;
+  hierarchy->controls &= (uint8_t)~CONTROL_DEVICES;
+  if (devices_probe(hierarchy, "0")) hierarchy->controls |= CONTROL_DEVICES;
+  else if (needs_devices) note("no device filter in %s: %s", hierarchy->path, strerror(errno));
+}
+
+void hierarchies_prepare(bool needs_devices) {
   if (!guard_has_replaced()) end_former_places();
-  find_places();
+  find_places(needs_devices);
   if (hierarchy_count == 0) note("no control groups: this user may not create any");
   note_places();
   int kept = 0;
   for (int i = 0; i < hierarchy_count; i++) {
     if (works(&hierarchies[i])) {
+      probe_devices(&hierarchies[i], needs_devices);
       if (kept != i) hierarchies[kept] = hierarchies[i];
       kept++;
     } else {

@@ -7,7 +7,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-#define HIERARCHIES_MAX 4
+#define HIERARCHIES_MAX 5
 #define PLACE_MAX 4096
 // Room for `user-UID/NUMBER`.
 #define GROUP_NAME_MAX 40
@@ -15,7 +15,7 @@
 #define GROUP_FILE_MAX (PLACE_MAX + 64)
 
 /// The capabilities of control groups on this host, as the bits in WELCOME.
-enum control { CONTROL_MEMORY = 1, CONTROL_CPU = 2, CONTROL_CPU_TIME = 4, CONTROL_PROCESSES = 8 };
+enum control { CONTROL_MEMORY = 1, CONTROL_CPU = 2, CONTROL_CPU_TIME = 4, CONTROL_PROCESSES = 8, CONTROL_DEVICES = 64 };
 
 struct hierarchy {
   int place;         // descriptor of the base directory
@@ -29,7 +29,8 @@ extern int hierarchy_count;
 
 /// Finds the hierarchies in which groups can be created, and removes the groups of this directory's earlier supervisor.
 /// If this supervisor replaces a killed one, the removal is left to `hierarchies_clear`.
-void hierarchies_prepare(void);
+/// The device hierarchy of version 1 is used only with `needs_devices`, because each hierarchy slows the start of tasks.
+void hierarchies_prepare(bool needs_devices);
 
 /// Removes the groups of all users and tasks and kills their processes, except for the groups that `stays` selects.
 void hierarchies_clear(bool (*stays)(const char *group));

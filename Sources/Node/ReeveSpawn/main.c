@@ -47,7 +47,7 @@ static struct {
   const char *directory;
   uint64_t linger_ms;
   pid_t owner;
-  bool foreground, fork_plainly, waits;
+  bool foreground, fork_plainly, waits, needs_devices;
 } options = {.linger_ms = 10000};
 
 static int poll_set, signals, timer, listener, outputs, mounts;
@@ -56,10 +56,11 @@ static uint64_t idle_since_ms, armed_for_ms = UINT64_MAX;
 
 static void usage(FILE *to) {
   fputs(
-      "usage: reeve-spawn --directory DIR [--linger SECONDS] [--owner PID] [--wait] [--foreground] [--fork]\n"
+      "usage: reeve-spawn --directory DIR [--linger SECONDS] [--owner PID] [--devices] [--wait] [--foreground] [--fork]\n"
       "  --directory DIR   keep spawn.sock, spawn.pid, spawn.log and exits in this directory\n"
       "  --linger SECONDS  exit after this time without an agent or task (default: 10)\n"
       "  --owner PID       stop all tasks and exit when this agent is gone\n"
+      "  --devices         also use the device controller of cgroup version 1\n"
       "  --wait            start at the end of standard input, when this process is in its unit\n"
       "  --foreground      stay in the foreground, log to standard error\n"
       "  --fork            start tasks with fork(2), slower; for memory checkers\n",
@@ -71,7 +72,8 @@ static void parse(int count, char **arguments) {
       {"directory", required_argument, NULL, 'd'}, {"linger", required_argument, NULL, 'l'},
       {"foreground", no_argument, NULL, 'f'},      {"fork", no_argument, NULL, 'F'},
       {"help", no_argument, NULL, 'h'},            {"owner", required_argument, NULL, 'o'},
-      {"wait", no_argument, NULL, 'w'},            {NULL, 0, NULL, 0},
+      {"wait", no_argument, NULL, 'w'},            {"devices", no_argument, NULL, 'D'},
+      {NULL, 0, NULL, 0},
   };
   for (int option; (option = getopt_long(count, arguments, "", known, NULL)) != -1;) {
     char *end = NULL;
@@ -87,6 +89,7 @@ static void parse(int count, char **arguments) {
         if (*end == 0 && options.owner > 0) break;
         usage(stderr);
         exit(2);
+      case 'D': options.needs_devices = true; break;
       case 'w': options.waits = true; break;
       case 'f': options.foreground = true; break;
       case 'F': options.fork_plainly = true; break;
@@ -117,7 +120,7 @@ static void start(void) {
   copying_prepare();
   guard_stand();
   write_pid();
-  hierarchies_prepare();
+  hierarchies_prepare(options.needs_devices);
   ledger_load();
   victims_follow();
   sigset_t handled;

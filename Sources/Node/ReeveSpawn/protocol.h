@@ -40,8 +40,8 @@
 // Supervisor to agent
 //   WELCOME   u32 version, u32 number of ENDED and FAILED frames that follow at once (the unacknowledged results),
 //             list of running attempts: u64 attempt, u32 pid, u64 started, u8 reason, string tag, string slot;
-//             u8 bits of the control groups: memory limit (1), CPU shares (2), CPU time accounting (4), process limit (8);
-//             u32 SUPERVISOR_REVISION.
+//             u8 bits of the control groups: memory limit (1), CPU shares (2), CPU time accounting (4), process limit (8),
+//             device filter (64); u32 SUPERVISOR_REVISION.
 //   STARTED   u64 attempt, u32 pid, u64 started. The process exists. FAILED may still follow, because the process itself
 //             looks for its directory and its program. Their file system may not answer.
 //   ENDED     u64 attempt, i32 status as of wait(2), u8 reason (0: it ended by itself), u64 started, u64 ended,
@@ -108,6 +108,7 @@ enum limit {
   LIMIT_OWN_SHM = 14,     // 1: the task gets a private, empty /dev/shm if the supervisor can provide one
   LIMIT_PIN = 40,         // number of a processor plus 1; once for each allowed processor. None: all are allowed
   LIMIT_UMASK = 41,       // the task's umask plus 1. None: that of the supervisor
+  LIMIT_DENIED_DEVICE = 42,   // major << 20 | minor; once for each character device. Without the filter, SPAWN fails
   LIMIT_USER_PROCESSES = 50,  // LIMIT_PROCESSES for all tasks of the user together. At this limit, SPAWN fails with EUSERS
 };
 
@@ -131,3 +132,5 @@ enum failed_step { STEP_SLOT = 1, STEP_DIRECTORY = 2, STEP_EXEC = 3, STEP_FORK =
 #define SOCKET_NAME_MAX 64u
 #define STRINGS_MAX 65536u
 #define GROUPS_MAX 256u
+// A GPU has up to three devices, and a machine up to 64 partitions of GPUs.
+#define DEVICES_MAX 256u

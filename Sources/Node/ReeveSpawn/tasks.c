@@ -62,6 +62,8 @@ static struct launch_result start_limited(struct task *task, const struct comman
   struct launch_result result = {.error = errno, .step = STEP_FORK};
   // Without its group, a task could harm other users, and with too much memory also the tasks of its own user.
   bool may_run = task->group != NULL ? around.has_group : !is_limited || (limits->memory == 0 && command->account.group_count == 0);
+  // Without the filter, the numbers in its variables would name the GPUs of other tasks.
+  may_run &= around.has_group || limits->denied.count == 0;
   if (around.has_group && !group_has_room(task->group)) {
     result.error = EUSERS;
   } else if (may_run) {

@@ -128,6 +128,30 @@ def test_the_tasks_of_a_user_share_a_limit_of_processes(guest):
         restart_agent(guest, "")
 
 
+def test_a_task_opens_only_its_own_gpus(guest):
+    # The devices have no driver, so an allowed call fails with another error.
+    probe = "for name in 0 1 ctl; do cat /dev/nvidia$name 2>&1 | grep -q permitted || echo $name; done; echo $CUDA_VISIBLE_DEVICES"
+
+    def allowed(command):
+        return guest.output(f"alice reeve {command} -- sh -c '{probe}' </dev/null").split()
+
+    guest.output("cd /dev; mknod -m 666 nvidia0 c 195 0; mknod -m 666 nvidia1 c 195 1; mknod -m 666 nvidiactl c 195 255")
+    try:
+        restart_agent(guest, "")
+        guest.wait_until("reeve nodes | grep -q ,gpus,")
+        guest.start("holder", "touch holder; sleep 9999", "--gpus 1")
+        # systemd then replaces the device programs of its units.
+        guest.output("systemctl daemon-reload")
+        assert allowed("exec holder") == ["0", "ctl", "0"]
+        assert allowed("run --cpus 0.1 --gpus 1") == ["1", "ctl", "0"]
+        assert allowed("run --cpus 0.1") == ["ctl", "-1"]
+        restart_agent(guest, "--no-gpu-isolation")
+        assert allowed("run --cpus 0.1 --gpus 1") == ["0", "1", "ctl", "1"]
+    finally:
+        guest.run("rm /dev/nvidia*; reeve cancel holder; reeve wait -q holder")
+        restart_agent(guest, "")
+
+
 def test_usage_includes_the_children_of_a_task(guest):
     spin = "(ulimit -t 1; while :; do :; done)"
     guest.submit("busy", f"{spin}; dd if=/dev/zero of=busy bs=40M count=1 conv=fsync; rm busy", "--memory 200MiB")

@@ -55,6 +55,15 @@ import Testing
     #expect(try await discover(Self.nvidia, ["CUDA_VISIBLE_DEVICES": value])?.ids == ids)
   }
 
+  @Test func `under a filter, a task's GPUs are numbered from 0`() {
+    let (cuda, rocm) = (GPUs(.cuda), GPUs(.rocm))
+    #expect(cuda.variables(showing: ["2", "GPU-4b"], isFiltered: true).last == "CUDA_VISIBLE_DEVICES=0,1")
+    #expect(cuda.variables(showing: [], isFiltered: true) == ["CUDA_VISIBLE_DEVICES=-1"])
+    #expect(
+      rocm.variables(showing: ["3"], isFiltered: true) == ["ROCR_VISIBLE_DEVICES=0", "HIP_VISIBLE_DEVICES=0"]
+    )
+  }
+
   @Test func `a task sees its GPUs, or none`() {
     let (cuda, rocm) = (GPUs(.cuda), GPUs(.rocm))
     #expect(

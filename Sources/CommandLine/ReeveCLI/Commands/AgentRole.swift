@@ -176,6 +176,7 @@ struct AgentRole: Command {
       keptOutput: limits.keepOutput ?? LimitOptions.usualOutput
     )
     if let count = limits.userProcesses { options.userProcesses = count }
+    options.isolatesGPUs = !limits.noGpuIsolation
     options.storage = storage.url
     options.allowedInputs = buckets.allowInput
     options.interruptions = spot.options

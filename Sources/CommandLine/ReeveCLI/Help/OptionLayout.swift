@@ -38,7 +38,10 @@ struct OptionLayout {
     titles: [
       ("Cluster", "nodes racks masters name join rack address data stop-tasks"),
       ("Resources of nodes", "cpus memory disk resource attribute"),
-      ("Tasks", "limits user-processes run-as allow-root private-tmp keep-output keep-finished"),
+      (
+        "Tasks",
+        "limits user-processes run-as allow-root private-tmp no-gpu-isolation keep-output keep-finished"
+      ),
       ("Data", "storage share cache checkpoints allow-input"),
       ("Containers", "driver fetch-timeout keep-images image-cache"),
       ("Network and access", "master token-file advertise local-access http http-name http-cert http-key"),

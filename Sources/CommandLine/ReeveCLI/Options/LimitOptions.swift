@@ -47,6 +47,7 @@ struct LimitOptions: ParsableArguments {
   var runAs: String?
 
   @Flag(help: "Give each task its own empty /tmp in memory") var privateTmp = false
+  @Flag(help: "Let tasks open GPUs that they haven't requested") var noGpuIsolation = false
 
   static let usualOutput: Int64 = 1 << 30
   private static let leastOutput: Int64 = 64 << 10
@@ -78,13 +79,16 @@ struct LimitOptions: ParsableArguments {
     [
       ("--limits", limits != nil), ("--keep-output", keepOutput != nil), ("--run-as", runAs != nil),
       ("--private-tmp", privateTmp), ("--user-processes", userProcesses != nil),
+      ("--no-gpu-isolation", noGpuIsolation),
     ].filter(\.1).map(\.0)
   }
 
   /// The options for another process of this program.
   var arguments: [String] {
-    (limits.map { ["--limits", $0.rawValue] } ?? []) + (keepOutput.map { ["--keep-output", "\($0)B"] } ?? [])
-      + (runAs.map { ["--run-as", $0] } ?? []) + (privateTmp ? ["--private-tmp"] : [])
+    let flags = (privateTmp ? ["--private-tmp"] : []) + (noGpuIsolation ? ["--no-gpu-isolation"] : [])
+    return (limits.map { ["--limits", $0.rawValue] } ?? [])
+      + (keepOutput.map { ["--keep-output", "\($0)B"] } ?? [])
+      + (runAs.map { ["--run-as", $0] } ?? []) + flags
   }
 
   /// The limit of processes for each of several agents on this machine.

@@ -51,7 +51,7 @@ struct ContainerLaunch {
     settings["CPU_MILLIS"] = "\(spawn.template.resources.cpuMillis)"
     settings["GRACE_MILLIS"] = "\(spawn.template.grace.milliseconds)"
     settings["MEMORY"] = "\(request.limits.memory)"
-    settings["GPUS"] = spawn.units["gpu"]?.ids.joined(separator: ",") ?? ""
+    settings["GPUS"] = spawn.units.gpuIDs.joined(separator: ",")
     settings["ERROR"] = try drivers.attempts.begin(spawn.attempt, with: program, as: account)
     settings["USAGE"] = try drivers.caller.files.makeUsageFile(
       of: "\(spawn.attempt)",
