@@ -57,6 +57,18 @@ def start_registries():
     return public, private
 
 
+def imitate_gpu_toolkit():
+    """Stands in for the NVIDIA Container Toolkit: a hook that Docker calls, and devices that Podman looks up."""
+    hook = BASE / "hooks/nvidia-container-runtime-hook"
+    hook.parent.mkdir()
+    hook.write_text("#!/bin/sh\n")
+    hook.chmod(0o755)
+    os.environ["PATH"] += f":{hook.parent}"
+    devices = [{"name": str(index), "containerEdits": {"env": [f"HAS_GPU_{index}=yes"]}} for index in range(4)]
+    Path("/etc/cdi").mkdir(exist_ok=True)
+    Path("/etc/cdi/nvidia.json").write_text(json.dumps({"cdiVersion": "0.5.0", "kind": "nvidia.com/gpu", "devices": devices}))
+
+
 class Daemon:
     """The service of Docker or Podman, at its usual socket. If it `is_open`, all users may use it."""
 

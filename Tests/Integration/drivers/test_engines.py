@@ -40,20 +40,8 @@ def driver(request):
         file.write(f'[[registry]]\nlocation = "{SECURED}"\ninsecure = true\n')
     root = images.make_busybox(BASE / "busybox")
     image, _ = public.push("busybox", root)
-    imitate_gpus()
+    machine.imitate_gpu_toolkit()
     daemon = machine.Daemon(DRIVER)
-
-
-def imitate_gpus():
-    """Stands in for the NVIDIA Container Toolkit: a hook that Docker calls, and devices that Podman looks up."""
-    hook = BASE / "hooks/nvidia-container-runtime-hook"
-    hook.parent.mkdir()
-    hook.write_text("#!/bin/sh\n")
-    hook.chmod(0o755)
-    os.environ["PATH"] += f":{hook.parent}"
-    devices = [{"name": str(index), "containerEdits": {"env": [f"HAS_GPU_{index}=yes"]}} for index in range(4)]
-    Path("/etc/cdi").mkdir(exist_ok=True)
-    Path("/etc/cdi/nvidia.json").write_text(json.dumps({"cdiVersion": "0.5.0", "kind": "nvidia.com/gpu", "devices": devices}))
 
 
 class EngineTest:
