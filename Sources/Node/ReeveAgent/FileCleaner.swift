@@ -7,10 +7,9 @@ import ReeveNode
 import ReeveRuntime
 import ReeveWire
 
-/// Removes the files of finished jobs when they expire, and earlier if the disk is nearly full.
+/// Removes the files of finished jobs when they expire.
 ///
-/// The master knows when a job has ended, and which data unfinished tasks need. Without its answer, files are
-/// only removed to make room.
+/// The master knows when a job has ended, and which data unfinished tasks need. Without its answer, nothing expires.
 struct FileCleaner: Sendable {
   private let sandboxes: Sandboxes
   private let store: DataStore
@@ -23,17 +22,12 @@ struct FileCleaner: Sendable {
   private let log: Logger
   private let post: @Sendable (AgentEvent) -> Void
 
-  /// The interval between two looks at the free space.
-  private static let spaceCheckInterval = TimeSpan.seconds(10)
+  /// The interval between two looks at the groups.
+  private static let checkInterval = TimeSpan.seconds(10)
   /// The interval between two questions to the master, if no files expire.
   private static let questionInterval = TimeSpan.seconds(3_600)
-  /// Files stay at least for this time, even if space is low. Otherwise users couldn't fetch their results.
-  private static let shortestStay = TimeSpan.seconds(600)
-  /// Uploaded files stay for this time after their last use, or for the shorter one if space is low. Sending
-  /// many files may take long, and the job is submitted after that.
-  private static let uploadRetention = (
-    usual: TimeSpan.seconds(30 * 86_400), shortest: TimeSpan.seconds(3_600)
-  )
+  /// Uploaded files stay for this time after their last use.
+  private static let uploadRetention = TimeSpan.seconds(30 * 86_400)
   /// The maximum number of jobs per question.
   private static let jobsMax = 5_000
 
@@ -71,13 +65,11 @@ struct FileCleaner: Sendable {
     var isAnswered = true
     while !Task.isCancelled {
       let now = now
-      let span = retention.groupSpan
-      archive.closeGroups(after: isNearlyFull ? min(Self.shortestStay, span) : span)
-      await makeRoom()
+      archive.closeGroups(after: retention.groupSpan)
       do {
         if node.value != nil, nextQuestion <= now.boot {
           let needs = try await removeExpiredData()
-          try await removeUploads(unusedFor: Self.uploadRetention.usual)
+          try await removeUploads(unusedFor: Self.uploadRetention)
           store.removeOldParts()
           retention.keep(for: needs.keptFor)
           nextQuestion = now.boot + min(Self.questionInterval, .microseconds(needs.keptFor.microseconds / 2))
@@ -91,7 +83,7 @@ struct FileCleaner: Sendable {
         isAnswered = false
       }
       archive.emptyTrash()
-      let pause = retention.keptFor == nil ? .seconds(1) : min(Self.spaceCheckInterval, retention.groupSpan)
+      let pause = retention.keptFor == nil ? .seconds(1) : min(Self.checkInterval, retention.groupSpan)
       do { try await Task.sleep(pause) } catch { return }
     }
   }
@@ -110,40 +102,10 @@ struct FileCleaner: Sendable {
     return archive.remove(group, except: neededJobs)
   }
 
-  // MARK: Free space
-
-  /// Whether the disk will soon be too full for tasks.
-  private var isNearlyFull: Bool {
-    guard let room = try? directory.room() else { return false }
-    let reservedBytes = health.reserve(of: room)
-    return room.available < 2 * reservedBytes || reservedBytes > 0 && room.hasFewInodes
-  }
-
-  /// Removes the oldest files until enough space is free. Files of failed tasks go last.
-  private func makeRoom() async {
-    guard isNearlyFull else { return }
-    removeOldest(hasFailed: false)
-    // Without an answer, no data is removed.
-    try? await removeOldestData()
-    removeOldest(hasFailed: true)
-  }
-
-  /// Frees space without asking the master.
-  func removeOldFiles() { for hasFailed in [false, true] { removeOldest(hasFailed: hasFailed) } }
-
-  /// Files that have changed later stay, even if space is low.
-  private var latestRemoval: WallTime {
-    WallTime(microseconds: now.wall.microseconds - Self.shortestStay.microseconds)
-  }
-
-  private func removeOldest(hasFailed: Bool) {
-    let latest = latestRemoval
-    for group in archive.groups where !group.isOpen && group.hasFailed == hasFailed && group.end <= latest {
-      guard isNearlyFull else { return }
-      log.notice("files removed early", metadata: ["reason": "the disk is nearly full"])
-      archive.remove(group)
-      archive.emptyTrash()
-    }
+  /// Whether a new file would leave the reserve free.
+  func hasRoom(for bytes: Int64) -> Bool {
+    guard let room = try? directory.room(), room.total > 0 else { return true }
+    return room.available >= health.reserve(of: room) + UInt64(clamping: bytes)
   }
 
   // MARK: Data
@@ -158,21 +120,6 @@ struct FileCleaner: Sendable {
     let neededJobs = Set(needs.unfinished + needs.recent + needs.inputs + needs.unknown)
     remove(sets.filter { !neededJobs.contains($0.job) }.flatMap(\.names))
     return needs
-  }
-
-  /// Removes the oldest published data until enough space is free.
-  private func removeOldestData() async throws {
-    guard isNearlyFull else { return }
-    try await removeUploads(unusedFor: Self.uploadRetention.shortest)
-    let latest = latestRemoval
-    let sets = store.writtenSets.filter { $0.modified <= latest }
-    guard !sets.isEmpty else { return }
-    let needs = try await ask(sets.map(\.job), withInputs: true)
-    let neededJobs = Set(needs.unfinished + needs.inputs)
-    for set in sets where !neededJobs.contains(set.job) {
-      guard isNearlyFull else { return }
-      remove(set.names)
-    }
   }
 
   /// Removes uploaded files that nobody has used for a time, unless unfinished tasks need them.
@@ -193,7 +140,8 @@ struct FileCleaner: Sendable {
   }
 
   /// Asks the master which jobs need their files, in several parts if there are many.
-  private func ask(_ jobs: [JobID], withInputs: Bool) async throws -> FileNeeds {
+  func ask(_ jobs: [JobID], withInputs: Bool, within limit: TimeSpan = .seconds(10)) async throws -> FileNeeds
+  {
     // The master of another cluster would know none of the jobs.
     guard node.value != nil else {
       throw RPCError(code: .unavailable, message: "the node isn't registered yet")
@@ -204,8 +152,8 @@ struct FileCleaner: Sendable {
     repeat {
       var request = Reeve_V1_FindFileNeedsRequest()
       (request.jobs, request.inputs) = (remainingJobs.prefix(Self.jobsMax).map(\.text), withInputs)
-      let part = try await ask(request)
-      needs.keptFor = part.keptFor
+      let part = try await ask(request, within: limit)
+      (needs.keptFor, needs.hasSeveralUsers) = (part.keptFor, part.hasSeveralUsers)
       needs.unfinished += part.unfinished
       needs.recent += part.recent
       needs.inputs += part.inputs
@@ -216,10 +164,11 @@ struct FileCleaner: Sendable {
     return needs
   }
 
-  private func ask(_ request: Reeve_V1_FindFileNeedsRequest) async throws -> FileNeeds {
-    try await membership.masters.withChannel(credentials: membership.credentials) { channel in
+  private func ask(_ request: Reeve_V1_FindFileNeedsRequest, within limit: TimeSpan) async throws -> FileNeeds
+  {
+    try await membership.masters.withChannel(credentials: membership.credentials, within: limit) { channel in
       var options = callOptions
-      options.timeout = .seconds(10)
+      options.timeout = .microseconds(limit.microseconds)
       let directory = Reeve_V1_Directory.Client(wrapping: channel)
       return try FileNeeds(wire: try await directory.findFileNeeds(request, options: options))
     }

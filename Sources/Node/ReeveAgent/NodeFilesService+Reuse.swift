@@ -32,6 +32,9 @@ extension NodeFilesService {
     context: ServerContext
   ) async throws -> Reeve_V1_LinkDataReply {
     let items = try [DataItem](wire: request.items)
+    if let item = items.first {
+      sandboxes.owners.record(sandboxes.owners[.data(item)], for: .job(JobID(request.job)))
+    }
     let result: Result<[HeldData], any Error> = await onThread {
       Result {
         let links = try items.map { try store.link($0, into: JobID(request.job)) }

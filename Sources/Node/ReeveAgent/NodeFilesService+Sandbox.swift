@@ -25,6 +25,10 @@ extension NodeFilesService {
           for path in request.files.paths { try await send(path, of: sandbox, to: response) }
         } else {
           try await list(request.files.paths, of: sandbox, to: response)
+          // The list is incomplete if the files were removed meanwhile.
+          if !sandboxes.hasFiles(of: request.source), let reason = sandboxes.absence(of: request.source) {
+            throw DataError(.missing, "the sandbox no longer exists: \(reason)")
+          }
         }
       } catch let error as DataError { throw RPCError(error) }
     }

@@ -51,6 +51,7 @@ extension ProcessExecutor {
     guard tag.hasFiles || tag.outputFiles != .none || waitsForDriver || readsSlot else {
       return end(of: process, tag, verdict)
     }
+    disk.endingAttempts.insert(tag, for: attempt)
     // Reading the outputs may take long, and other attempts end meanwhile.
     let queue = tag.ownCheckpoint == nil ? FileThreads.newQueue() : live.checkpoints.stopped(attempt, tag)
     guard waitsForDriver else {
@@ -114,8 +115,9 @@ extension ProcessExecutor {
       if end.reason != .none || !verdict.isClean { changes = .all }
     }
     end.locality = tag.locality
-    if mustFreeDisk { sandboxes.clear(attempt) }
+    if mustFreeDisk { disk.clear(attempt) }
     sandboxes.giveBack(attempt, mustFreeDisk ? .all : changes, name: tag.name, hasFailed: end.reason != .none)
+    disk.endingAttempts.remove(attempt)
     // The core learns the free space before it gives the attempt's request to another one.
     if tag.resources.disk > 0 || mustFreeDisk, let sample = disk.sample() { post([.diskMeasured(sample)]) }
     if end.reason == .none, tag.hasData, let manifest = data.manifest(of: attempt) {

@@ -111,6 +111,7 @@ final class ProcessExecutor: Executor {
     -> SpawnRequest?
   {
     let account = try sandboxes.accounts.account(of: spawn.shared.user)
+    disk.recordOwner(of: spawn, runAs: account)
     let hasFiles = TaskData.concerns(spawn.template) || spawn.template.checkpoint != nil
     let slot = try sandboxes.acquireSlot(for: spawn.attempt, of: account, isOwn: hasFiles && account != nil)
     let work = "\(options.data)/\(slot.path)/work"

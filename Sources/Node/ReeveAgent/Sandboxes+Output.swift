@@ -90,12 +90,10 @@ extension Sandboxes {
     let attempt = ArchivedAttempt(source.attempt, of: source.name, hasFailed: source.hasFailed)
     switch archive.absence(of: attempt, ended: source.ended) {
     case .deleted: return "it was deleted with its job's files"
-    case .removed:
-      let time = keptFor.value ?? Limits.defaultFileRetention
-      let age = WallTime(Date()).microseconds - source.ended.microseconds
-      return age >= time.microseconds
-        ? "it was removed after \(time.inWords)"
-        : "it was removed early, because the disk of its node was nearly full"
+    case .removed: return "it was removed after \((keptFor.value ?? Limits.defaultFileRetention).inWords)"
+    case .evicted:
+      return
+        "it was removed early, because the disk of its node was nearly full and its user took the most space"
     case nil: return nil
     }
   }

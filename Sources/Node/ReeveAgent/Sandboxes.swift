@@ -31,6 +31,7 @@ final class Sandboxes: Sendable {
   /// Copies them to the object storage. `nil`: the agent has none.
   let saver: FileSaver?
   let output: OutputLog
+  let owners: FileOwners
   /// The time for which files of finished jobs are kept. `nil`: no master has answered yet.
   let keptFor = LatestValue<TimeSpan>()
   private let log: Logger
@@ -50,6 +51,7 @@ final class Sandboxes: Sendable {
     let slots = try SlotPool(directory: directory, archive: archive, inUse: Set(running.values))
     state = Mutex(State(slots: slots, running: running))
     output = OutputLog(directory: directory, archive: archive)
+    owners = FileOwners(directory: directory)
     self.log = log
   }
 
@@ -124,6 +126,12 @@ final class Sandboxes: Sendable {
     archive.delete(work)
     mkdir(work, 0o700)
     slot.cutOutput(in: directory)
+  }
+
+  /// Deletes the files that belong to no attempt.
+  func deleteGarbage() {
+    state.withLock { $0.slots.discardFilledSlots() }
+    archive.emptyTrash()
   }
 
   private func location(of attempt: AttemptID, name: String) -> OutputLog.Location {

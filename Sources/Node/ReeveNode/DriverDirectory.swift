@@ -30,7 +30,16 @@ package struct DriverDirectory: Sendable {
 
   /// Creates the directory for a driver's images, which belongs to the account that runs the driver.
   package func cache(of driver: String, for account: Account?) throws(FileError) -> String {
-    try makeDirectory("\(path)/caches/\(driver).\(account?.user ?? geteuid())", for: account)
+    try makeDirectory("\(path)/caches/\(Self.cacheName(of: driver, for: account))", for: account)
+  }
+
+  package static func cacheName(of driver: String, for account: Account?) -> String {
+    "\(driver).\(account?.user ?? geteuid())"
+  }
+
+  /// The files that the user of an attempt can write to. `name` is that of the attempt's file.
+  package func paths(of attempt: String, withFile name: String) -> [String] {
+    ["\(path)/states/\(attempt)", "\(path)/usage/\(attempt)", "\(path)/attempts/\(name)"]
   }
 
   /// Creates the directory in which a driver's `run` leaves files for its `exec`. No container mounts it.

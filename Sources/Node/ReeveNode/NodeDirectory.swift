@@ -8,10 +8,10 @@ package struct NodeDirectory: Sendable {
     package var total: UInt64
     /// The number of files that the file system can have. 0: it doesn't count them.
     package var inodes: UInt64
+    package var freeInodes: UInt64
+
     /// Whether no more files can be created, even if bytes are free.
-    package var hasNoInodes: Bool
-    /// Whether fewer than 5 % of all inodes are left.
-    package var hasFewInodes: Bool
+    package var hasNoInodes: Bool { inodes > 0 && freeInodes == 0 }
   }
 
   private let path: String
@@ -69,8 +69,7 @@ package struct NodeDirectory: Sendable {
       available: UInt64(fileSystemStatus.f_bavail) * unit,
       total: UInt64(fileSystemStatus.f_blocks) * unit,
       inodes: UInt64(fileSystemStatus.f_files),
-      hasNoInodes: fileSystemStatus.f_files > 0 && fileSystemStatus.f_favail == 0,
-      hasFewInodes: fileSystemStatus.f_files > 0 && fileSystemStatus.f_favail < fileSystemStatus.f_files / 20
+      freeInodes: UInt64(fileSystemStatus.f_favail)
     )
   }
 }

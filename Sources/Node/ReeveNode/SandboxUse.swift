@@ -11,8 +11,14 @@ package enum SandboxUse {
   ///   - path: the directory.
   ///   - inputs: the inodes of files that belong to the node's store.
   ///   - process: the task's first process. Deleted files count while the task has them open or mapped.
+  ///   - countsReaders: whether they also count if the task only reads them.
   /// - Returns: the bytes on disk, and the number of files.
-  package static func measure(_ path: String, except inputs: Set<UInt64> = [], of process: Int32? = nil)
+  package static func measure(
+    _ path: String,
+    except inputs: Set<UInt64> = [],
+    of process: Int32? = nil,
+    countsReaders: Bool = false
+  )
     -> DiskUse
   {
     var (usage, countedInodes) = (DiskUse(), Set<UInt64>())
@@ -29,7 +35,7 @@ package enum SandboxUse {
     var root = cached_status()
     guard let process, get_cached_status(AT_FDCWD, path, false, &root) else { return usage }
     for pid in TaskProcesses.all(ofTask: process) {
-      for file in deletedFiles(in: "/proc/\(pid)/fd") + deletedFiles(in: "/proc/\(pid)/map_files")
+      for file in ["fd", "map_files"].flatMap({ deletedFiles(in: "/proc/\(pid)/\($0)", countsReaders) })
       where file.device == root.device {
         if countedInodes.insert(file.inode).inserted { add(file) }
       }
@@ -37,15 +43,33 @@ package enum SandboxUse {
     return usage
   }
 
-  /// The files without a name that a process has opened for writing. Only root can follow its mappings.
-  private static func deletedFiles(in links: String) -> [cached_status] {
+  /// Measures files and directories, including themselves. Those on another device are left out.
+  package static func measure(all paths: [String], on device: UInt64?, except stored: Set<UInt64> = [])
+    -> DiskUse
+  {
+    paths.reduce(DiskUse()) { sum, path in
+      var file = cached_status()
+      guard get_cached_status(AT_FDCWD, path, false, &file), file.device == device else { return sum }
+      let contents = file.isDirectory ? measure(path, except: stored) : DiskUse()
+      return sum + contents + DiskUse(bytes: Int64(clamping: file.bytes), files: 1)
+    }
+  }
+
+  /// The file system of a path. `nil`: the path doesn't exist.
+  package static func device(of path: String) -> UInt64? {
+    var file = cached_status()
+    return get_cached_status(AT_FDCWD, path, true, &file) ? file.device : nil
+  }
+
+  /// The files without a name that a process has open. Only root can follow its mappings.
+  private static func deletedFiles(in links: String, _ countsReaders: Bool) -> [cached_status] {
     let directory = open(links, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard directory >= 0 else { return [] }
     var files: [cached_status] = []
     Files.visit(directory) { name in
       var (link, file) = (cached_status(), cached_status())
       // The mode of the link shows how the file was opened.
-      guard get_cached_status(directory, name, false, &link), link.mode & S_IWUSR != 0,
+      guard get_cached_status(directory, name, false, &link), countsReaders || link.mode & S_IWUSR != 0,
         get_cached_status(directory, name, true, &file), file.links == 0
       else { return }
       files.append(file)

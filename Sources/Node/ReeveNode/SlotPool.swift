@@ -135,6 +135,18 @@ package struct SlotPool {
     unmade.append(slot)
   }
 
+  /// Moves free slots with files to the trash. Another task of their last user can still write to them.
+  package mutating func discardFilledSlots() {
+    for slot in freeSlots {
+      let hasTemporaryFiles = (try? Files.list("\(directory)/\(slot.temporary)").isEmpty) == false
+      guard hasTemporaryFiles || !isClean(slot), archive.discard("\(directory)/\(slot.path)") != nil else {
+        continue
+      }
+      freeSlots.removeAll { $0 == slot }
+      unmade.append(slot)
+    }
+  }
+
   /// Returns whether the slot has exactly its usual parts, with their usual types.
   private func isWhole(_ slot: Slot) -> Bool {
     guard isUsable(slot), hasStreams(slot), let entries = try? Files.list("\(directory)/\(slot.path)") else {

@@ -195,6 +195,21 @@ import Testing
     }
   }
 
+  @Test func `an eviction stays known while its job continues, also to the next agent`() async throws {
+    try await run { fixture in
+      let archive = try fixture.open()
+      var pool = try fixture.node.pool(archive)
+      try run(1, "a", file: "made", in: &pool, fixture)
+      archive.evict(JobID("job"))
+      try run(2, "b", in: &pool, fixture)
+      let (next, gone) = (try fixture.open(), ArchivedAttempt(AttemptID(1), of: "job/t", hasFailed: false))
+      #expect(next.absence(of: gone, ended: WallTime(microseconds: 1_000_000_000)) == .evicted)
+      #expect(next.absence(of: gone, ended: WallTime(microseconds: 1_001_000_000)) == nil)
+      #expect(try output(1, next, fixture).isEmpty)
+      #expect(try output(2, next, fixture) == "b")
+    }
+  }
+
   @Test func `files that tasks have locked or nested deeply are deleted`() async throws {
     try await run { fixture in
       let archive = try fixture.open()

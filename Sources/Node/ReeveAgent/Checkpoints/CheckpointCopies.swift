@@ -16,6 +16,7 @@ final class CheckpointCopies: Sendable {
   private typealias Node = Reeve_V1_NodeCheckpoints.Client<NodeTransport>
 
   let store: CheckpointDirectory
+  let owners: FileOwners
   /// Whether the machine will be taken away. It then accepts no copies.
   let isInterrupted = LatestValue<Bool>()
   /// For each task, the newest checkpoint that needs no hand-over any more.
@@ -39,18 +40,21 @@ final class CheckpointCopies: Sendable {
 
   /// - Parameters:
   ///   - store: The checkpoints on this node.
+  ///   - owners: The users of their tasks.
   ///   - incoming: A directory next to the store, for incomplete files.
   ///   - membership: The identity of the node.
   ///   - fence: Contains the ID of the cluster.
   ///   - log: The agent's log.
   init(
     _ store: CheckpointDirectory,
+    owners: FileOwners,
     incoming: String,
     membership: AgentMembership,
     fence: FencingRecord,
     log: Logger
   ) {
     self.store = store
+    self.owners = owners
     self.incomingDirectory = incoming
     self.membership = membership
     self.fence = fence
@@ -101,6 +105,7 @@ final class CheckpointCopies: Sendable {
     var request = Reeve_V1_CopyCheckpointRequest()
     request.checkpoint = Reeve_V1_Checkpoint(checkpoint, of: task)
     request.address = ownAddress.description
+    request.owner = owners[.checkpoints(of: "\(task)")]
     var problem = "no other node is available"
     do {
       var options = callOptions

@@ -37,6 +37,7 @@ struct CheckpointService: Reeve_V1_NodeCheckpoints.SimpleServiceProtocol {
     context: ServerContext
   ) async throws -> Reeve_V1_CopyCheckpointReply {
     let task = TaskNumber(request.checkpoint.task)
+    copies.owners.record(request.owner, for: .checkpoints(of: "\(task)"))
     do {
       // The call reads and syncs a whole file. The few threads that serve streams must not wait for that.
       try await withTaskExecutorPreference(FileThreads.shared) {

@@ -10,6 +10,13 @@ extension NodeFilesService {
     do {
       let archive = try UploadedArchive(wire: request.upload)
       let offset = Int64(clamping: request.offset)
+      if store.item(archive.item.name) == nil {
+        // Otherwise the node would remove the incomplete file again and again.
+        guard cleaner.hasRoom(for: archive.size - store.partBytes(of: archive.item)) else {
+          throw DataError(.system, "its disk has no room for \(Quantity.text(bytes: archive.size))")
+        }
+        sandboxes.owners.record(request.owner, for: .data(archive.item))
+      }
       // Hashing a whole file must not block the few threads that serve streams.
       let (acceptedBytes, newData) = try await withTaskExecutorPreference(FileThreads.shared) {
         let result = try store.upload([UInt8](request.data), at: offset, of: archive.item)

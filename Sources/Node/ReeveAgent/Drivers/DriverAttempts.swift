@@ -71,6 +71,11 @@ final class DriverAttempts: Sendable {
     rows.withLock { $0[attempt]?.file }.flatMap(caller.files.report)
   }
 
+  /// The driver's files for an attempt.
+  func paths(of attempt: AttemptID) -> [String] {
+    rows.withLock { $0[attempt]?.file }.map { caller.files.paths(of: "\(attempt)", withFile: $0) } ?? []
+  }
+
   /// The bytes that a container has written outside its slot, as last measured. Starts the next measurement.
   ///
   /// It doesn't wait for the driver, because an engine that hangs must not delay the limits of other tasks.

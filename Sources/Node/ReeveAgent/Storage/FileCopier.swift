@@ -49,9 +49,11 @@ struct FileCopier: Sendable {
       try await copy(.stdout, of: attempt, into: &storedAttempt.stdout, &writer)
       try await copy(.stderr, of: attempt, into: &storedAttempt.stderr, &writer)
       try await copySandbox(of: attempt, in: job, into: &storedAttempt, &writer)
-      // The files may have been removed from the node. The storage must not say that there were none.
-      let isEmpty = storedAttempt.stdout.size + storedAttempt.stderr.size == 0 && storedAttempt.files.isEmpty
-      if isEmpty, sandboxes.archive.absence(of: attempt, ended: endedAt) != nil { continue }
+      // The files may have been removed before or during the copy. The storage must not say that these are all.
+      let source = AttemptStream(attempt: attempt.id, name: attempt.task, stream: .stdout)
+      if sandboxes.archive.absence(of: attempt, ended: endedAt) != nil, !sandboxes.hasFiles(of: source) {
+        continue
+      }
       storedAttempt.attempt = attempt.id.rawValue
       writer.add(storedAttempt)
     }

@@ -52,6 +52,7 @@ extension NodeFilesService {
         let batch = Array(items[start...].prefix(Self.itemsMax))
         var request = Reeve_V1_KeepDataRequest()
         (request.items, request.address) = (Reeve_V1_DataColumns(batch), address)
+        request.owners = batch.map { sandboxes.owners[.data($0)] }
         var options = callOptions
         options.timeout = FetchTimeouts.time(for: batch.reduce(0) { $0 + $1.size }) + .seconds(batch.count)
         _ = try await Reeve_V1_NodeFiles.Client(wrapping: channel).keepData(request, options: options)
@@ -64,6 +65,7 @@ extension NodeFilesService {
     context: ServerContext
   ) async throws -> Reeve_V1_KeepDataReply {
     let (items, source) = (try [DataItem](wire: request.items), try NodeAddress(parsing: request.address))
+    for (item, user) in zip(items, request.owners) { sandboxes.owners.record(user, for: .data(item)) }
     do {
       // Writing whole files must not block the few threads that serve streams.
       try await withTaskExecutorPreference(FileThreads.shared) {

@@ -61,7 +61,7 @@ struct RunningTasks: Sendable {
       post: post
     )
     let store: any CheckpointStore
-    (store, copies) = try options.checkpointStore(fence: fence, log: log)
+    (store, copies) = try options.checkpointStore(owners: sandboxes.owners, fence: fence, log: log)
     checkpoints = TaskCheckpoints(
       store,
       copiedTo: copies,
@@ -132,6 +132,7 @@ extension AgentOptions {
   /// Opens the store for checkpoints. A shared directory must exist, because it is missing if its file system
   /// isn't mounted.
   fileprivate func checkpointStore(
+    owners: FileOwners,
     fence: FencingRecord,
     log: Logger
   ) throws -> (any CheckpointStore, CheckpointCopies?) {
@@ -150,7 +151,15 @@ extension AgentOptions {
     )
     let store = try CheckpointDirectory(localDirectory)
     return (
-      store, CheckpointCopies(store, incoming: incoming, membership: membership, fence: fence, log: log)
+      store,
+      CheckpointCopies(
+        store,
+        owners: owners,
+        incoming: incoming,
+        membership: membership,
+        fence: fence,
+        log: log
+      )
     )
   }
 }

@@ -17,6 +17,7 @@ extension AttemptArchive {
   /// - Returns: whether the whole group is removed.
   @discardableResult package func remove(_ group: FileGroup, except keptJobs: Set<JobID> = []) -> Bool {
     let path = "\(root)/\(group.directoryName)"
+    forgetEvictions(before: group.start)
     guard keptJobs.isEmpty else {
       for job in jobs(in: group).subtracting(keptJobs) {
         state.withLock { state in _ = discard(KeptAttempt.directoryName(job.text), in: path, &state) }
@@ -52,12 +53,57 @@ extension AttemptArchive {
     }
   }
 
+  /// The file `evicted-JOB` has the time until which attempts of the job have lost their files.
+  private static let evictionMarker = "evicted-"
+
+  /// Deletes the files of a job now, to make room. `group`: only those in this closed group.
+  package func evict(_ job: JobID, from group: FileGroup? = nil) {
+    let name = KeptAttempt.directoryName(job.text)
+    let marker = "\(root)/\(Self.evictionMarker)\(name)"
+    let end = state.withLock { state in
+      let end = max(group?.end ?? clock(), timeOfDeletion(marker) ?? .none)
+      mark(marker, at: end)
+      for path in group.map({ ["\(root)/\($0.directoryName)"] }) ?? paths(with: name, in: &state) {
+        discard(name, in: path, &state)
+      }
+      if let group {
+        let path = "\(root)/\(group.directoryName)"
+        for part in ["output", "files"] { rmdir("\(path)/\(part)") }
+        if rmdir(path) == 0 { state.groups.removeAll { $0 == group } }
+      }
+      return end
+    }
+    emptyTrash()
+    // The disk may have had no inode for the marker.
+    mark(marker, at: end)
+  }
+
+  private func mark(_ marker: String, at time: WallTime) {
+    try? Files.makeEmptyFile(marker)
+    let (seconds, micros) = Int(time.microseconds).quotientAndRemainder(dividingBy: 1_000_000)
+    let stamp = timespec(tv_sec: seconds, tv_nsec: micros * 1_000)
+    utimensat(AT_FDCWD, marker, [stamp, stamp], AT_SYMLINK_NOFOLLOW)
+  }
+
+  /// Deletes the markers of files that would have expired by now.
+  private func forgetEvictions(before time: WallTime) {
+    for name in (try? Files.list(root)) ?? [] where name.hasPrefix(Self.evictionMarker) {
+      guard let end = timeOfDeletion("\(root)/\(name)"), end < time else { continue }
+      for hasFailed in [false, true] {
+        state.withLock { recordRemoval(FileGroup(start: end, end: end, hasFailed: hasFailed), in: &$0) }
+      }
+      unlink("\(root)/\(name)")
+    }
+  }
+
   /// Why there is no output of an attempt.
   package enum Absence: Sendable {
     /// Its job's files were deleted.
     case deleted
-    /// Files from that time were removed, because they were old or space was low.
+    /// Files from that time were removed, because they were old.
     case removed
+    /// Its job's files were removed to make room.
+    case evicted
   }
 
   /// - Parameters:
@@ -71,6 +117,7 @@ extension AttemptArchive {
       for group in paths(with: job, in: &state) {
         if let deleted = timeOfDeletion("\(group)/output/\(job)"), ended <= deleted { return .deleted }
       }
+      if let end = timeOfDeletion("\(root)/\(Self.evictionMarker)\(job)"), ended <= end { return .evicted }
       guard let removed = state.removed[attempt.hasFailed], ended <= removed else {
         return nil
       }

@@ -30,7 +30,7 @@ package final class AttemptArchive: Sendable {
 
   let root: String
   let state: Mutex<State>
-  private let clock: @Sendable () -> WallTime
+  let clock: @Sendable () -> WallTime
 
   /// Opens the archive of a node, and closes the groups of earlier agents.
   /// - Parameters:

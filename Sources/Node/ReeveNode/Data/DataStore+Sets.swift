@@ -5,22 +5,21 @@ import Synchronization
 package struct WrittenSet: Sendable {
   package var job: JobID
   package var names: [DataName] = []
-  /// When the last file was modified.
-  package var modified = WallTime.none
 }
 
 extension DataStore {
-  /// All data that tasks have written, by job. The data that was modified first comes first.
+  /// All data that tasks have written, by job.
   package var writtenSets: [WrittenSet] {
-    var sets: [String: WrittenSet] = [:]
-    for row in rows where row.held.item.origin != .none {
-      let name = row.held.item.name
-      let modified = WallTime(microseconds: row.stamp.modifiedNanos / 1_000)
-      var set = sets.removeValue(forKey: name.set) ?? WrittenSet(job: JobID(name.set))
-      set.names.append(name)
-      set.modified = max(set.modified, modified)
-      sets[name.set] = set
-    }
-    return sets.values.sorted { ($0.modified, $0.job) < ($1.modified, $1.job) }
+    let names = rows.filter { $0.held.item.origin != .none }.map(\.held.item.name)
+    return Dictionary(grouping: names, by: \.set).map { WrittenSet(job: JobID($0.key), names: $0.value) }
+      .sorted { $0.job < $1.job }
+  }
+
+  /// The inodes of all files, except those in shared directories.
+  package var inodes: Set<UInt64> { Set(rows.filter { !$0.isShared(in: directory) }.map(\.stamp.inode)) }
+
+  /// A file that takes space in the store. `nil`: it is missing, or lies in a shared directory.
+  package func item(_ name: DataName) -> DataItem? {
+    row(name).flatMap { $0.isShared(in: directory) ? nil : $0.held.item }
   }
 }

@@ -10,6 +10,8 @@ package struct FileNeeds: Hashable, Sendable {
   package var inputs: [JobID]
   /// Jobs that the master doesn't know, for example because its journal was lost.
   package var unknown: [JobID]
+  /// Whether the master has jobs of more than one user.
+  package var hasSeveralUsers = false
 
   package init(
     keptFor: TimeSpan,

@@ -8,6 +8,7 @@ extension Reeve_V1_FileNeeds {
     recent = needs.recent.map(\.text)
     inputs = needs.inputs.map(\.text)
     unknown = needs.unknown.map(\.text)
+    severalUsers = needs.hasSeveralUsers
   }
 }
 
@@ -20,5 +21,6 @@ extension FileNeeds {
       inputs: wire.inputs.map { JobID($0) },
       unknown: wire.unknown.map { JobID($0) }
     )
+    hasSeveralUsers = wire.severalUsers
   }
 }

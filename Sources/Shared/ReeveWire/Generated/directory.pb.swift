@@ -322,6 +322,9 @@ package nonisolated struct Reeve_V1_FileNeeds: Sendable {
   /// jobs that the master does not know
   package var unknown: [String] = []
 
+  /// whether the master has jobs of more than one user
+  package var severalUsers: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -888,7 +891,7 @@ nonisolated extension Reeve_V1_FindFileNeedsRequest: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_V1_FileNeeds: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".FileNeeds"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}kept_for_micros\0\u{1}unfinished\0\u{1}recent\0\u{1}inputs\0\u{1}unknown\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}kept_for_micros\0\u{1}unfinished\0\u{1}recent\0\u{1}inputs\0\u{1}unknown\0\u{3}several_users\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -901,6 +904,7 @@ nonisolated extension Reeve_V1_FileNeeds: SwiftProtobuf.Message, SwiftProtobuf._
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.recent) }()
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.inputs) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.unknown) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.severalUsers) }()
       default: break
       }
     }
@@ -922,6 +926,9 @@ nonisolated extension Reeve_V1_FileNeeds: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.unknown.isEmpty {
       try visitor.visitRepeatedStringField(value: self.unknown, fieldNumber: 5)
     }
+    if self.severalUsers != false {
+      try visitor.visitSingularBoolField(value: self.severalUsers, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -931,6 +938,7 @@ nonisolated extension Reeve_V1_FileNeeds: SwiftProtobuf.Message, SwiftProtobuf._
     if lhs.recent != rhs.recent {return false}
     if lhs.inputs != rhs.inputs {return false}
     if lhs.unknown != rhs.unknown {return false}
+    if lhs.severalUsers != rhs.severalUsers {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -797,6 +797,9 @@ package nonisolated struct Reeve_V1_CopyCheckpointRequest: Sendable {
   /// of the agent that has it
   package var address: String = String()
 
+  /// the user of the task
+  package var owner: String = String()
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1044,6 +1047,9 @@ package nonisolated struct Reeve_V1_KeepDataRequest: Sendable {
   /// of the agent that has them
   package var address: String = String()
 
+  /// the user of each item
+  package var owners: [String] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1177,6 +1183,9 @@ package nonisolated struct Reeve_V1_WriteInputRequest: Sendable {
   package var hasUpload: Bool {self._upload != nil}
   /// Clears the value of `upload`. Subsequent reads from it will return its default value.
   package mutating func clearUpload() {self._upload = nil}
+
+  /// the user that sends the file
+  package var owner: String = String()
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2605,7 +2614,7 @@ nonisolated extension Reeve_V1_ListCheckpointsReply: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_V1_CopyCheckpointRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".CopyCheckpointRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}checkpoint\0\u{1}address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}checkpoint\0\u{1}address\0\u{1}owner\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2615,6 +2624,7 @@ nonisolated extension Reeve_V1_CopyCheckpointRequest: SwiftProtobuf.Message, Swi
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._checkpoint) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.owner) }()
       default: break
       }
     }
@@ -2631,12 +2641,16 @@ nonisolated extension Reeve_V1_CopyCheckpointRequest: SwiftProtobuf.Message, Swi
     if !self.address.isEmpty {
       try visitor.visitSingularStringField(value: self.address, fieldNumber: 2)
     }
+    if !self.owner.isEmpty {
+      try visitor.visitSingularStringField(value: self.owner, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_CopyCheckpointRequest, rhs: Reeve_V1_CopyCheckpointRequest) -> Bool {
     if lhs._checkpoint != rhs._checkpoint {return false}
     if lhs.address != rhs.address {return false}
+    if lhs.owner != rhs.owner {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3111,7 +3125,7 @@ nonisolated extension Reeve_V1_SaveFilesReply: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_V1_KeepDataRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".KeepDataRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}items\0\u{1}address\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}items\0\u{1}address\0\u{1}owners\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3121,6 +3135,7 @@ nonisolated extension Reeve_V1_KeepDataRequest: SwiftProtobuf.Message, SwiftProt
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._items) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.address) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.owners) }()
       default: break
       }
     }
@@ -3137,12 +3152,16 @@ nonisolated extension Reeve_V1_KeepDataRequest: SwiftProtobuf.Message, SwiftProt
     if !self.address.isEmpty {
       try visitor.visitSingularStringField(value: self.address, fieldNumber: 2)
     }
+    if !self.owners.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.owners, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_KeepDataRequest, rhs: Reeve_V1_KeepDataRequest) -> Bool {
     if lhs._items != rhs._items {return false}
     if lhs.address != rhs.address {return false}
+    if lhs.owners != rhs.owners {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3322,7 +3341,7 @@ nonisolated extension Reeve_V1_LogChunk: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_V1_WriteInputRequest: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".WriteInputRequest"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{3}attempt\0\u{1}offset\0\u{1}data\0\u{1}ends\0\u{2}@\u{1}upload\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\u{3}attempt\0\u{1}offset\0\u{1}data\0\u{1}ends\0\u{2}@\u{1}upload\0\u{1}owner\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3335,6 +3354,7 @@ nonisolated extension Reeve_V1_WriteInputRequest: SwiftProtobuf.Message, SwiftPr
       case 5: try { try decoder.decodeSingularBytesField(value: &self.data) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.ends) }()
       case 70: try { try decoder.decodeSingularMessageField(value: &self._upload) }()
+      case 71: try { try decoder.decodeSingularStringField(value: &self.owner) }()
       default: break
       }
     }
@@ -3360,6 +3380,9 @@ nonisolated extension Reeve_V1_WriteInputRequest: SwiftProtobuf.Message, SwiftPr
     try { if let v = self._upload {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
     } }()
+    if !self.owner.isEmpty {
+      try visitor.visitSingularStringField(value: self.owner, fieldNumber: 71)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3369,6 +3392,7 @@ nonisolated extension Reeve_V1_WriteInputRequest: SwiftProtobuf.Message, SwiftPr
     if lhs.data != rhs.data {return false}
     if lhs.ends != rhs.ends {return false}
     if lhs._upload != rhs._upload {return false}
+    if lhs.owner != rhs.owner {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -19,14 +19,12 @@ import Testing
   }
 
   /// A measurement in GiB, with a reserve of 8 GiB.
-  private func measured(free: Int64, _ uses: [AttemptID: Int64] = [:]) -> AgentEvent {
-    .diskMeasured(
-      DiskSample(
-        available: free << 30,
-        reserve: 8 << 30,
-        usageByAttempt: uses.mapValues { DiskUse(bytes: $0 << 30) }
-      )
-    )
+  private func measured(free: Int64, _ uses: [AttemptID: Int64] = [:], victims: [AttemptID] = [])
+    -> AgentEvent
+  {
+    var sample = DiskSample(free: DiskUse(bytes: free << 30, files: .max), reserve: DiskUse(bytes: 8 << 30))
+    (sample.usageByAttempt, sample.victims) = (uses.mapValues { DiskUse(bytes: $0 << 30) }, victims)
+    return .diskMeasured(sample)
   }
 
   private func kills(_ story: AgentStory) -> [AgentEffect] {
@@ -43,32 +41,12 @@ import Testing
     #expect(story.effects == [])
   }
 
-  @Test func `on a low disk, only the largest consumer beyond its request is stopped`() {
+  @Test func `an attempt that must make room is killed once, with a short grace period`() {
     var story = agent(requests: 100, 0, 0)
-    story.at(1, measured(free: 7, [1: 90, 2: 20, 3: 30]))
+    story.at(1, measured(free: 7, victims: [3]))
     #expect(kills(story) == [.kill(3, .outOfDisk, grace: .seconds(1))])
-    story.at(2, measured(free: 6, [1: 90, 2: 21, 3: 30]))
+    story.at(2, measured(free: 6, victims: [3]))
     #expect(kills(story) == [])
-    story.at(3, .ended(AttemptID(3).end(on: 7)), measured(free: 7, [1: 90, 2: 50]))
-    #expect(kills(story) == [.kill(2, .outOfDisk, grace: .seconds(1))])
-  }
-
-  @Test func `small consumers continue if another program fills the disk`() {
-    var story = agent(requests: 0)
-    story.at(
-      1,
-      .diskMeasured(
-        DiskSample(available: 0, reserve: 1 << 30, usageByAttempt: [1: DiskUse(bytes: 100 << 20)])
-      )
-    )
-    #expect(kills(story) == [])
-  }
-
-  @Test func `without inodes, the attempt with the most files is stopped`() {
-    var story = agent(requests: 0, 0)
-    let uses: [AttemptID: DiskUse] = [1: DiskUse(bytes: 1 << 40, files: 1), 2: DiskUse(bytes: 0, files: 900)]
-    story.at(1, .diskMeasured(DiskSample(available: 1 << 40, exhaustedInodes: 1_000, usageByAttempt: uses)))
-    #expect(kills(story) == [.kill(2, .outOfDisk, grace: .seconds(1))])
   }
 
   @Test func `the usable space follows the free space in steps, and is reported to each new scheduler`() {

@@ -29,6 +29,7 @@ extension UserCall {
     _ = try await runtime.access(.admitUpload(archive, caller.access), by: caller.user)
     let part = Reeve_V1_WriteInputRequest.with {
       ($0.upload, $0.offset, $0.data) = (Reeve_V1_Upload(archive), UInt64(request.offset), request.data)
+      $0.owner = caller.user
     }
     var replies: [Reeve_V1_WriteInputReply] = []
     var mismatches: [Refusal] = []

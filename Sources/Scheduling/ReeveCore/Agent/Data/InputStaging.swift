@@ -246,7 +246,8 @@ package struct InputStaging: Sendable {
   private static let missingUploadMessage =
     "The files from --upload or --stdin aren't on any node that is up. Submit the job again to send them."
   private static let missingInputAdvice =
-    "Check that a job of yours or a shared directory has this file, and that it wasn't deleted and hasn't expired."
+    "Check that a job of yours or a shared directory has this file, and that it wasn't deleted and hasn't expired. "
+    + "A node with a full disk also removes the files of its largest user."
 
   /// The time of the next request to the rack scheduler.
   package var nextQuestion: Instant? { fetches.values.lazy.filter(\.isWanted).map(\.nextLookupAt).min() }

@@ -6,17 +6,16 @@ extension AgentCore {
   private static let graceOnFullDisk = TimeSpan.seconds(1)
 
   mutating func measured(_ sample: DiskSample, at now: Now) {
-    var victims = sample.usageByAttempt.filter { attempt, usage in
+    let beyondRequest = sample.usageByAttempt.filter { attempt, usage in
       attempts[attempt].map { $0.resources.disk > 0 && usage.bytes > $0.resources.disk } ?? false
-    }.keys.sorted()
-    // An attempt stays the largest consumer until it has ended, so that only one at a time is stopped.
-    if let largest = sample.largestConsumer(request: { attempts[$0]?.resources.disk }) {
-      attempts.shortenGrace(of: largest, to: Self.graceOnFullDisk)
-      victims.append(largest)
-    }
-    for attempt in victims where attempts[attempt]?.kill == FailureReason.none {
+    }.keys
+    for attempt in sample.victims { attempts.shortenGrace(of: attempt, to: Self.graceOnFullDisk) }
+    for attempt in Set(beyondRequest).union(sample.victims).sorted()
+    where attempts[attempt]?.kill == FailureReason.none {
       turn.kills.append(KillCommand(attempt: attempt, reason: .outOfDisk))
     }
+    // Samples are more frequent than health checks, so the node returns soon after it has made room.
+    if isDiskFull, !sample.isLow { checked(.disk, nil) }
     files.disk.recordSample(sample, attempts)
     updateUsableDisk()
     startWaiting(at: now)

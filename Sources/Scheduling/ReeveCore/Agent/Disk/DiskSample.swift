@@ -2,47 +2,52 @@ package import ReeveModel
 
 /// One measurement of a node's disk.
 package struct DiskSample: Hashable, Sendable {
-  /// The free bytes.
-  package var available: Int64
-  /// The bytes that should stay free.
-  package var reserve: Int64
-  /// The number of files that the disk can have, if all are in use. `nil`: more can be created.
-  package var exhaustedInodes: Int64?
-  /// The attempts that were measured: those with a request, and all others while space is low.
+  package enum Pressure: Comparable, Sendable {
+    case normal
+    /// Less than twice the reserve is free.
+    case nearlyFull
+    /// Less than the reserve is free.
+    case low
+  }
+
+  package var free: DiskUse
+  /// The bytes and inodes that should stay free.
+  package var reserve: DiskUse
+  /// The attempts with a request, if they were measured.
   package var usageByAttempt: [AttemptID: DiskUse]
+  /// The attempts that `DiskEviction` has chosen.
+  package var victims: [AttemptID] = []
 
   /// Without a reserve, the disk is low when it is full.
-  private static let significantBytesMin: Int64 = 1 << 20
-  /// An attempt that has less than these parts of the reserve and of all inodes isn't blamed. Otherwise
-  /// another program that fills the disk would get all tasks stopped, one after the other.
-  private static let (reserveDivisor, inodesDivisor): (Int64, Int64) = (8, 16)
+  private static let significantMin = DiskUse(bytes: 1 << 20, files: 16)
+  /// A use below this part of the reserve is never blamed for a lack of space.
+  private static let reserveDivisor: Int64 = 8
 
-  package init(
-    available: Int64,
-    reserve: Int64 = 0,
-    exhaustedInodes: Int64? = nil,
-    usageByAttempt: [AttemptID: DiskUse] = [:]
-  ) {
-    (self.available, self.reserve) = (available, reserve)
-    (self.exhaustedInodes, self.usageByAttempt) = (exhaustedInodes, usageByAttempt)
+  package init(free: DiskUse, reserve: DiskUse = DiskUse(), usageByAttempt: [AttemptID: DiskUse] = [:]) {
+    (self.free, self.reserve, self.usageByAttempt) = (free, reserve, usageByAttempt)
   }
 
-  /// Whether an attempt should make room.
-  package var isLow: Bool { available < max(reserve, Self.significantBytesMin) || exhaustedInodes != nil }
+  package var pressure: Pressure { max(pressure(on: \.bytes), pressure(on: \.files)) }
 
-  /// How much an attempt contributes to the lack of space: its bytes beyond its request, or its files.
-  /// - Returns: `nil` if space isn't low, or if the attempt's part is too small to matter.
-  package func blame(for usage: DiskUse, requesting bytes: Int64) -> Int64? {
-    if let exhaustedInodes { return usage.files > exhaustedInodes / Self.inodesDivisor ? usage.files : nil }
-    let excess = usage.bytes - bytes
-    return isLow && excess >= max(reserve / Self.reserveDivisor, Self.significantBytesMin) ? excess : nil
+  package var isLow: Bool { pressure == .low }
+
+  /// Whether inodes are scarcer than bytes.
+  package var lacksInodes: Bool { pressure(on: \.files) > pressure(on: \.bytes) }
+
+  /// The smallest amount that can be blamed.
+  package var significantAmount: Int64 {
+    max(amount(of: reserve) / Self.reserveDivisor, amount(of: Self.significantMin))
   }
 
-  /// The attempt with the most blame. `request` returns its requested bytes, or `nil` if it has ended.
-  package func largestConsumer(request: (AttemptID) -> Int64?) -> AttemptID? {
-    let blamedAttempts = usageByAttempt.compactMap { attempt, usage in
-      request(attempt).flatMap { blame(for: usage, requesting: $0) }.map { ($0, attempt) }
-    }
-    return blamedAttempts.max { $0 < $1 }?.1
+  /// The bytes of a use, or its files if those are scarcer.
+  package func amount(of use: DiskUse) -> Int64 { lacksInodes ? use.files : use.bytes }
+
+  /// The pressure on the scarcer of both, if an amount of it became free.
+  func pressure(afterFreeing freed: Int64) -> Pressure { pressure(on: amount, freed: freed) }
+
+  private func pressure(on part: (DiskUse) -> Int64, freed: Int64 = 0) -> Pressure {
+    let left = part(free).saturatingAdd(freed)
+    if left < max(part(reserve), part(Self.significantMin)) { return .low }
+    return left / 2 < part(reserve) ? .nearlyFull : .normal
   }
 }

@@ -14,7 +14,7 @@ struct DiskTracker: Sendable {
   ///   - sample: the measurement.
   ///   - attempts: the attempts with their requests.
   mutating func recordSample(_ sample: DiskSample, _ attempts: AttemptTable) {
-    spareBytes = sample.available - sample.reserve
+    spareBytes = sample.free.bytes - sample.reserve.bytes
     for (attempt, usage) in sample.usageByAttempt {
       guard let request = attempts[attempt]?.resources.disk, request > 0 else { continue }
       usedBytesByAttempt[attempt] = min(request, usage.bytes)

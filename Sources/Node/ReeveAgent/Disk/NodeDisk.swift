@@ -6,19 +6,29 @@ import ReeveRuntime
 
 /// Measures the disk of a node and of its attempts, and explains the results that a lack of space has caused.
 struct NodeDisk: Sendable {
-  private let directory: NodeDirectory
+  /// The node's directory.
+  let path: String
+  let sandboxes: Sandboxes
+  let data: TaskData
+  let drivers: NodeDrivers
+  let listing: KeptFileListing
+  let runningAttempts: LockedDictionary<AttemptID, AttemptMetadata>
+  /// The attempts whose processes have ended, but whose files are still in their slots.
+  let endingAttempts = LockedDictionary<AttemptID, AttemptMetadata>()
+  /// The most that was free in the last minutes.
+  let recentlyFree = LatestValue<DiskUse>()
+  let log: Logger
   private let health: HealthOptions
-  private let sandboxes: Sandboxes
-  private let data: TaskData
-  private let drivers: NodeDrivers
-  private let runningAttempts: LockedDictionary<AttemptID, AttemptMetadata>
-  private let log: Logger
+  /// The attempts that are being stopped to make room, with their use at that time.
+  private let victims = LockedDictionary<AttemptID, DiskUse>()
   /// The last measurement of each running attempt. Files without a name are gone at its end.
   private let latestUseByAttempt = LockedDictionary<AttemptID, DiskUse>()
   private let largest = LatestValue<(attempt: AttemptID, words: String, seen: ContinuousClock.Instant)>()
 
   /// For this time, messages name the largest consumer. Other tasks may notice a failed write late.
   private static let largestConsumerLifetime = Duration.seconds(10)
+  /// This part of all inodes should stay free, unless the node has no reserve.
+  private static let inodeReserveDivisor: UInt64 = 40
 
   init(
     _ options: AgentOptions,
@@ -28,24 +38,33 @@ struct NodeDisk: Sendable {
     _ drivers: NodeDrivers,
     _ log: Logger
   ) {
-    (directory, health, runningAttempts) = (NodeDirectory(options.data), options.health, runningTasks.running)
+    listing = KeptFileListing(
+      directory: options.data,
+      sandboxes.archive,
+      data.store,
+      sharedCheckpoints: options.checkpoints
+    )
+    (path, health, runningAttempts) = (options.data, options.health, runningTasks.running)
     (self.sandboxes, self.data, self.drivers, self.log) = (sandboxes, data, drivers, log)
   }
 
   /// The free space now, without the uses of attempts. `nil`: unknown. The health checks report that.
   func sample() -> DiskSample? {
-    guard let room = try? directory.room(), room.total > 0 else { return nil }
+    guard let room = try? NodeDirectory(path).room(), room.total > 0 else { return nil }
+    let reserve = Int64(clamping: health.reserve(of: room))
     return DiskSample(
-      available: Int64(clamping: room.available),
-      reserve: Int64(clamping: health.reserve(of: room)),
-      exhaustedInodes: room.hasNoInodes ? Int64(clamping: room.inodes) : nil
+      free: DiskUse(
+        bytes: Int64(clamping: room.available),
+        files: room.inodes > 0 ? Int64(clamping: room.freeInodes) : .max
+      ),
+      reserve: DiskUse(bytes: reserve, files: reserve > 0 ? Int64(room.inodes / Self.inodeReserveDivisor) : 0)
     )
   }
 
   /// Measures running attempts. This reads all their directories.
   func measure(_ attempts: [AttemptID: AttemptMetadata]) -> [AttemptID: DiskUse] {
-    for attempt in latestUseByAttempt.all.keys where !sandboxes.isRunning(attempt) {
-      latestUseByAttempt.remove(attempt)
+    for uses in [latestUseByAttempt, victims] {
+      for attempt in uses.all.keys where !sandboxes.isRunning(attempt) { uses.remove(attempt) }
     }
     var usages: [AttemptID: DiskUse] = [:]
     for (attempt, tag) in attempts {
@@ -58,15 +77,30 @@ struct NodeDisk: Sendable {
     return usages
   }
 
-  private func diskUsage(of attempt: AttemptID, _ tag: AttemptMetadata, process: Int32?) -> DiskUse {
-    let inputs = tag.hasData ? data.inputInodes(of: attempt) : []
+  /// Measures an attempt without its inputs.
+  ///
+  /// With the inodes of the store in `stored`, it counts all other space that the attempt keeps from being freed.
+  func diskUsage(of attempt: AttemptID, _ tag: AttemptMetadata, process: Int32?, stored: Set<UInt64>? = nil)
+    -> DiskUse
+  {
     var usage = SandboxUse.measure(
       sandboxes.directory(of: attempt, name: tag.name),
-      except: inputs,
-      of: process
+      except: stored ?? (tag.hasData ? data.inputInodes(of: attempt) : []),
+      of: process,
+      countsReaders: stored != nil
     )
     if tag.image != nil { usage.bytes = usage.bytes.saturatingAdd(drivers.scratchBytes(of: attempt)) }
-    return usage
+    var paths = tag.hasStepServer ? [stepDirectory(of: attempt)] : []
+    if stored != nil { paths += drivers.attempts.paths(of: attempt) + ["\(path)/stopped/\(attempt)"] }
+    return usage + SandboxUse.measure(all: paths, on: SandboxUse.device(of: path))
+  }
+
+  private func stepDirectory(of attempt: AttemptID) -> String { "\(path)/steps/\(attempt)" }
+
+  /// Deletes the files of an ended attempt that has filled the disk.
+  func clear(_ attempt: AttemptID) {
+    sandboxes.clear(attempt)
+    sandboxes.archive.delete(stepDirectory(of: attempt))
   }
 
   // MARK: The largest consumer
@@ -83,20 +117,14 @@ struct NodeDisk: Sendable {
     return last.words
   }
 
-  func noteLargestConsumer(in sample: DiskSample) {
-    guard let attempt = sample.largestConsumer(request: { runningAttempts[$0]?.resources.disk }),
-      let tag = runningAttempts[attempt], let usage = sample.usageByAttempt[attempt]
-    else { return }
-    noteLargestConsumer(attempt, tag, usage, sample)
-  }
-
-  private func noteLargestConsumer(
+  func recordVictim(
     _ attempt: AttemptID,
     _ tag: AttemptMetadata,
     _ usage: DiskUse,
     _ sample: DiskSample
   ) {
-    if largest.value?.attempt != attempt {
+    if victims[attempt] == nil {
+      victims.insert(usage, for: attempt)
       log.warning(
         "task fills the disk",
         metadata: ["task": "\(tag.name)", "used": "\(usage.words(in: sample))"]
@@ -121,11 +149,17 @@ struct NodeDisk: Sendable {
     if needsReview(process, tag), let sample = sample() {
       var usage = diskUsage(of: end.attempt, tag, process: nil)
       let (request, wasStopped) = (tag.resources.disk, process.reason == FailureReason.outOfDisk.rawValue)
-      if wasStopped, let last = latestUseByAttempt[end.attempt], last.bytes > usage.bytes { usage = last }
+      if wasStopped, let last = victims[end.attempt] ?? latestUseByAttempt[end.attempt],
+        last.bytes > usage.bytes
+      {
+        usage = last
+      }
       let isBeyondRequest = request > 0 && usage.bytes > request
       let hasFailed = end.reason != .none || isBeyondRequest
-      mustGo = wasStopped && request == 0 || hasFailed && isLargest(end.attempt, usage, request, in: sample)
-      if mustGo { noteLargestConsumer(end.attempt, tag, usage, sample) }
+      mustGo =
+        wasStopped && (request == 0 || victims[end.attempt] != nil)
+        || hasFailed && isLargest(end.attempt, usage, request, in: sample)
+      if mustGo { recordVictim(end.attempt, tag, usage, sample) }
       // Any other reason of a kill command stays.
       let endedOnItsOwn = [.none, .exitCode, .signal].contains(end.reason)
       if wasStopped || endedOnItsOwn && (mustGo || isBeyondRequest)
@@ -145,15 +179,21 @@ struct NodeDisk: Sendable {
     return mustGo
   }
 
-  /// Whether an ended attempt has more blame than each running one.
+  /// Whether an ended attempt is the largest one of the largest user.
   private func isLargest(_ attempt: AttemptID, _ usage: DiskUse, _ request: Int64, in sample: DiskSample)
     -> Bool
   {
-    guard sample.blame(for: usage, requesting: request) != nil else { return false }
-    var sample = sample
-    sample.usageByAttempt = measure(runningAttempts.all)
-    sample.usageByAttempt[attempt] = usage
-    return sample.largestConsumer { $0 == attempt ? request : runningAttempts[$0]?.resources.disk } == attempt
+    guard sample.isLow, sample.amount(of: usage.beyond(request)) >= sample.significantAmount else {
+      return false
+    }
+    let eviction = DiskEviction(
+      holdings(),
+      sample,
+      recentlyFree: recentlyFree.value ?? sample.free,
+      isShared: true
+    )
+    guard case .attempt(let largest, _)? = eviction.largestAttempt?.item else { return false }
+    return largest == attempt
   }
 
   private static func explain(_ usedText: String, of tag: AttemptMetadata, mustGo: Bool) -> String {
@@ -162,15 +202,15 @@ struct NodeDisk: Sendable {
       return "The task used \(usedText) of disk space, but requested \(requested)."
     }
     return
-      "The node's disk was nearly full, and \(tag.name) was the largest consumer. It used \(usedText), and "
-      + "requested \(requested). Its files were removed."
+      "The node's disk was nearly full. Among the tasks of the user with the most space, \(tag.name) was "
+      + "the largest consumer. It used \(usedText), and requested \(requested). Its files were removed."
   }
 }
 
 extension DiskUse {
   /// The amount that the disk lacks: files, or bytes that are rounded up to whole MiB or KiB.
-  fileprivate func words(in sample: DiskSample) -> String {
-    guard sample.exhaustedInodes == nil else { return "\(files) files" }
+  func words(in sample: DiskSample) -> String {
+    guard !sample.lacksInodes else { return "\(files) files" }
     let unit: Int64 = bytes < 1 << 20 ? 1 << 10 : 1 << 20
     return Quantity.text(bytes: bytes.saturatingAdd(unit - 1) / unit * unit)
   }
