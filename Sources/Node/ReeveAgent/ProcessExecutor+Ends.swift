@@ -37,9 +37,7 @@ extension ProcessExecutor {
   /// - Returns: `nil` if the result is reported later.
   private func handleProcessEnd(_ process: ProcessEnd) -> TaskEnd? {
     let attempt = AttemptID(process.attempt)
-    let runningAttempt = live.running.remove(attempt)
-    live.inputs.ended(attempt)
-    live.requestHandler.ended(attempt)
+    let runningAttempt = live.remove(attempt)
     guard let tag = runningAttempt ?? AttemptMetadata(bytes: process.tag) else { return nil }
     live.supervision.ended(attempt)
     let verdict = tag.image.map {
@@ -157,8 +155,7 @@ extension ProcessExecutor {
   /// - Returns: `nil` if the result is reported later.
   private func handleProcessFailure(_ failure: ProcessFailure) -> TaskEnd? {
     let attempt = AttemptID(failure.attempt)
-    let tag = live.running.remove(attempt)
-    live.inputs.ended(attempt)
+    let tag = live.remove(attempt)
     guard let tag = tag ?? AttemptMetadata(bytes: failure.tag) else { return nil }
     guard tag.hasData else { return end(of: failure, tag) }
     // Deleting uploaded files may take long, and other attempts end meanwhile.

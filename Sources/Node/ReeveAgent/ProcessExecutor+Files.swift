@@ -142,8 +142,7 @@ extension ProcessExecutor {
     _ message: String
   ) {
     let name = spawn.keptAs
-    live.running.remove(spawn.attempt)
-    live.inputs.ended(spawn.attempt)
+    live.remove(spawn.attempt)
     drivers.attempts.discard(spawn.attempt)
     let work = sandboxes.workDirectory(of: spawn.attempt, name: name)
     _ = data.collect(spawn.attempt, in: work, publishing: false)

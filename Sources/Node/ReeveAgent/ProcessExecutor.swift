@@ -276,13 +276,11 @@ final class ProcessExecutor: Executor {
       name: spawn.keptAs
     )
     tag.user = account?.name ?? ""
+    tag.userID = account?.user ?? geteuid()
     tag.directory = directoryOnNode
     tag.image = spawn.image
     (tag.memberRank, tag.hasStepServer) = (spawn.member?.rank, spawn.needsStepServer)
     tag.locality = spawn.locality
-    if let imageUse = spawn.image, DriverSettings.usesEngine(imageUse.driver) {
-      tag.engineUser = account?.user ?? geteuid()
-    }
     tag.hasMemoryLimit = template.memoryLimit != nil
     tag.processors = live.pin(spawn.attempt, template.resources)
     live.running.insert(tag, for: spawn.attempt)

@@ -24,6 +24,7 @@ private func checkPrograms(of options: AgentOptions, log: Logger) throws(Refusal
   try checkPrograms(of: options, log: log)
   let (clock, startupEvents) = (BootClock(), StartupEventBuffer())
   let (supervisor, supervisorState) = try options.connectSupervisor(log: log) { startupEvents.handle($0) }
+  raiseFileLimit()
   let loop = CoreLoop<AgentCore>(clock: clock)
   let post: @Sendable (AgentEvent) -> Void = { loop.post($0) }
   let opened = try OpenedNode(options, supervisor, supervisorState, log: log, post: post)

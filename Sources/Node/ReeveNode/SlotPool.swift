@@ -80,7 +80,11 @@ package struct SlotPool {
   private mutating func prepare(_ slot: Slot, for user: UInt32, isOwn: Bool) throws(FileError) {
     guard lastUserBySlot[slot.number] == user else {
       try slot.replaceFiles(in: directory)
-      archive.discard("\(directory)/\(slot.temporary)")
+      let temporary = "\(directory)/\(slot.temporary)"
+      // On a full disk, the move can fail. The next user must not get the directory then.
+      guard archive.discard(temporary) != nil || rmdir(temporary) == 0 || errno == ENOENT else {
+        throw FileError(action: "remove \(slot.temporary)", errno: errno)
+      }
       lastUserBySlot[slot.number] = user
       return
     }

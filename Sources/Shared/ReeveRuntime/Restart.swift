@@ -16,6 +16,7 @@ package func restartProgram() -> Never {
   sigemptyset(&none)
   pthread_sigmask(SIG_SETMASK, &none, nil)
   let arguments = CommandLine.arguments.map { strdup($0) } + [nil]
+  restoreFileLimit()
   // This path leads to the running program, even if its file has been replaced.
   execv("/proc/self/exe", arguments)
   _exit(1)

@@ -8,6 +8,13 @@ package enum UnixSocket {
     package var description: String { String(cString: strerror(code)) }
   }
 
+  /// An accepted connection, with the process and the user that have opened it.
+  package struct Peer: Sendable {
+    package let descriptor: Int32
+    package let process: Int32
+    package let user: UInt32
+  }
+
   /// `O_PATH`, which the module Glibc lacks. This flag works without permission to read the directory.
   private static let pathOnly: Int32 = 0o10000000
   /// The size of `sun_path` without the final NUL.
@@ -28,6 +35,21 @@ package enum UnixSocket {
     return try open(next) {
       bind($0, $1, $2) == 0 && chmod(next, mode) == 0 && Glibc.listen($0, SOMAXCONN) == 0
         && rename(next, path) == 0
+    }
+  }
+
+  /// Waits for the next connection. The caller must close its descriptor.
+  package static func accept(from listener: Int32) -> Peer {
+    while true {
+      let file = Glibc.accept(listener, nil, nil)
+      // The layout of `struct ucred`.
+      var peer: (process: Int32, user: UInt32, group: UInt32) = (0, .max, .max)
+      var size = socklen_t(MemoryLayout.size(ofValue: peer))
+      if fcntl(file, F_SETFD, FD_CLOEXEC) == 0, getsockopt(file, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 {
+        return Peer(descriptor: file, process: peer.process, user: peer.user)
+      }
+      // Without free descriptors, the loop would use a whole CPU.
+      if file < 0 { usleep(10_000) } else { close(file) }
     }
   }
 

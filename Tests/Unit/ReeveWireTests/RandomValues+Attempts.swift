@@ -70,7 +70,7 @@ extension RandomValues {
     metadata.user = word()
     (metadata.memberRank, metadata.hasStepServer) = (some { $0.count(($0.isFull ? 1 : 0)...9) }, bool())
     metadata.image = pastAttempt().image
-    metadata.engineUser = some { $0.u32() }
+    metadata.userID = u32()
     metadata.locality = some { $0.locality() }
     return metadata
   }

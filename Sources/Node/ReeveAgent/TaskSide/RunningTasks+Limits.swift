@@ -9,6 +9,15 @@ extension RunningTasks {
     _ = running.change(attempt) { $0.pid = pid }
   }
 
+  /// Ends the input, the requests and the connections of an attempt. `nil`: it wasn't running.
+  @discardableResult func remove(_ attempt: AttemptID) -> AttemptMetadata? {
+    let metadata = running.remove(attempt)
+    inputs.ended(attempt)
+    requestHandler.ended(attempt)
+    requestHandler.callers.ended(attempt)
+    return metadata
+  }
+
   /// Chooses the processors to which an attempt is pinned. Empty: the kernel chooses them all the time.
   func pin(_ attempt: AttemptID, _ resources: Resources) -> [Int] {
     guard let pins else { return [] }

@@ -100,16 +100,12 @@ struct RunningTasks: Sendable {
   ///   - directories: The directories that get a socket for tasks.
   ///   - log: The agent's log.
   func runUntilCancelled(in directories: [String], log: Logger) async {
+    for directory in directories { TaskSocket(requestHandler: requestHandler).serve(in: directory, log: log) }
     await withDiscardingTaskGroup { group in
       group.addTask { await usageSampler.runUntilCancelled { !running.isEmpty } }
       group.addTask { await supervision.runUntilCancelled(running) }
       group.addTask { await interruptions.runUntilCancelled() }
       group.addTask(executorPreference: FileThreads.shared) { await limiter?.runUntilCancelled() }
-      for directory in directories {
-        group.addTask {
-          await TaskSocket(directory: directory, requestHandler: requestHandler, log: log).serve()
-        }
-      }
       group.addTask(executorPreference: FileThreads.shared) { await copies?.sweep() }
     }
   }

@@ -1,68 +1,118 @@
-import CoreFoundation
-import Glibc
+import Dispatch
+import ReeveCore
 import ReeveModel
 import ReeveNode
 import ReeveRuntime
 import Synchronization
 
-/// The process at the other end of a connection.
+/// The process that has opened a connection.
 struct TaskCaller: Sendable {
-  fileprivate let origin: ProcessOrigin
-  /// `.none`: the process is no task, or the supervisor hasn't reported its start yet.
-  fileprivate let attempt: AttemptID
-  /// The user of a process without an attempt. Otherwise any user could use up the connections of new tasks.
-  fileprivate let user: UInt32?
-
-  fileprivate var account: String { user.map { "user \($0)" } ?? "\(attempt)" }
+  fileprivate let connection: TaskConnectionTable.ID
+  fileprivate let process: Int32
 }
 
-/// Identifies the tasks that connect to the node's socket, and limits their connections.
+/// Binds each connection to the node's sockets to one attempt, and closes it when this attempt ends.
+///
+/// Process IDs, sessions and control groups pass to later tasks, even while a connection waits in the kernel.
+/// The user ID of a connection never changes. Therefore only the attempts of this user are compared.
 final class TaskCallers: Sendable {
-  private let runningAttempts: LockedDictionary<AttemptID, AttemptMetadata>
-  private let connections = Mutex<[String: Int]>([:])
+  private struct State {
+    var table = TaskConnectionTable(descriptors: fileLimit())
+    var handlers: [TaskConnectionTable.ID: Task<Void, Never>] = [:]
+    /// A task can make its identification slow. That must delay only its own user.
+    var queues: [UInt32?: DispatchQueue] = [:]
+  }
 
-  /// Connections per task. Each process of a parallel program may wait for a warning.
-  private static let taskMax = 128
-  /// Connections of all tasks. Many systems allow a process only 1,024 descriptors.
-  private static let nodeMax = 512
-  /// Connections that each task gets beyond `nodeMax`, so that a few tasks can't lock the others out.
-  private static let guaranteedConnections = 2
+  private let runningAttempts: LockedDictionary<AttemptID, AttemptMetadata>
+  private let state = Mutex(State())
+
+  /// The time in which a process without a task can send a request, and learn why it is rejected.
+  private static let strangerSeconds = 2.0
 
   init(_ running: LockedDictionary<AttemptID, AttemptMetadata>) { self.runningAttempts = running }
 
-  /// Counts a new connection of a process. Call `release` when it is closed.
-  /// - Returns: `nil` if there are too many connections.
-  func admit(_ pid: Int32) -> TaskCaller? {
-    let origin = ProcessOrigin(of: pid)
-    let attempt = origin.task(among: runningAttempts.all.compactMapValues(\.pid)) ?? AttemptID.none
-    let caller = TaskCaller(
-      origin: origin,
-      attempt: attempt,
-      user: attempt == .none ? Self.user(of: pid) : nil
-    )
-    return connections.withLock { counts in
-      let limit = counts.values.reduce(0, +) < Self.nodeMax ? Self.taskMax : Self.guaranteedConnections
-      guard counts[caller.account, default: 0] < limit else { return nil }
-      counts[caller.account, default: 0] += 1
-      return caller
+  /// Takes a new connection, without waiting.
+  /// - Parameters:
+  ///   - process: The process that has opened it.
+  ///   - user: The user of this process at that time.
+  ///   - reject: Called in place of `serve` if there are too many connections.
+  ///   - serve: Serves the connection. It is cancelled when the attempt ends.
+  func admit(
+    _ process: Int32,
+    of user: UInt32,
+    reject: @escaping @Sendable () -> Void,
+    serve: @escaping @Sendable (TaskCaller) async -> Void
+  ) {
+    let hasTasks = runningAttempts.all.values.contains { $0.admits(user) }
+    guard let id = state.withLock({ $0.table.open(for: hasTasks ? user : nil) }) else { return reject() }
+    let queue = queue(of: id.user)
+    queue.async { [self] in
+      let candidates = runningAttempts.all.filter { $0.value.admits(user) }
+      let found = hasTasks ? ProcessOrigin(of: process).task(among: candidates.compactMapValues(\.pid)) : nil
+      let attempts = found.map { [$0] } ?? candidates.filter { $0.value.hasUnknownProcesses }.map(\.key)
+      let caller = TaskCaller(connection: id, process: process)
+      if !startHandler(of: caller, among: attempts, found: found, on: queue, serve) { reject() }
     }
   }
 
-  func release(_ caller: TaskCaller) { connections.withLock { $0.decrement(caller.account) } }
+  private func queue(of user: UInt32?) -> DispatchQueue {
+    state.withLock { state in
+      let queue = state.queues[user] ?? FileThreads.newQueue()
+      state.queues[user] = queue
+      return queue
+    }
+  }
 
-  /// The user of a process. `nil`: the process has ended.
-  static func user(of pid: Int32) -> UInt32? {
-    var fileStatus = stat()
-    return stat("/proc/\(pid)", &fileStatus) == 0 ? fileStatus.st_uid : nil
+  /// - Returns: `false` if the attempts have too many connections.
+  private func startHandler(
+    of caller: TaskCaller,
+    among attempts: [AttemptID],
+    found: AttemptID?,
+    on queue: DispatchQueue,
+    _ serve: @escaping @Sendable (TaskCaller) async -> Void
+  ) -> Bool {
+    let id = caller.connection
+    return state.withLock { state in
+      // With the lock, `ended` can't miss this connection.
+      let attempts = Set(attempts.filter { runningAttempts[$0] != nil })
+      guard state.table.identify(id, among: attempts) else {
+        state.table.close(id)
+        return false
+      }
+      if let found { _ = state.table.bind(id, to: found) }
+      let handler = Task {
+        await serve(caller)
+        release(id)
+      }
+      state.handlers[id] = handler
+      if attempts.isEmpty { queue.asyncAfter(deadline: .now() + Self.strangerSeconds) { handler.cancel() } }
+      return true
+    }
+  }
+
+  private func release(_ id: TaskConnectionTable.ID) {
+    state.withLock { state in
+      state.table.close(id)
+      state.handlers[id] = nil
+    }
+  }
+
+  /// Closes the connections of an attempt that has left the running ones.
+  func ended(_ attempt: AttemptID) {
+    let handlers = state.withLock { state in state.table.end(attempt).compactMap { state.handlers[$0] } }
+    for handler in handlers { handler.cancel() }
+  }
+
+  /// - Returns: `false` if the requests of the caller's user would take too much memory.
+  func reserve(requestBytes: Int, for caller: TaskCaller) -> Bool {
+    state.withLock { $0.table.reserve(requestBytes: requestBytes, for: caller.connection) }
   }
 
   /// Checks that the caller is a process of the attempt that it names.
   /// - Throws: `notFound` if the attempt doesn't run here, `denied` if the caller doesn't belong to it.
   func verify(_ caller: TaskCaller, names name: String) async throws(Refusal) -> (AttemptID, AttemptMetadata)
   {
-    guard let attempt = AttemptID(text: name), let metadata = await waitForStart(attempt),
-      let pid = metadata.pid
-    else {
+    guard let attempt = AttemptID(text: name), let metadata = runningAttempts[attempt] else {
       throw Refusal(
         .notFound,
         field: "attempt",
@@ -71,35 +121,54 @@ final class TaskCallers: Sendable {
       )
     }
     // Without a control group of the attempt, only the user links a container of an engine to it.
-    let isInContainer = caller.user != nil && caller.user == metadata.engineUser
-    guard caller.attempt == attempt || isInContainer || caller.origin.task(among: [attempt: pid]) != nil
-    else {
-      throw Refusal(
-        .denied,
-        field: "attempt",
-        "this process doesn't belong to attempt \(attempt)",
-        hint: "send the request from the task's command, or from one of its child processes"
-      )
-    }
-    return (attempt, metadata)
+    if metadata.usesEngine, metadata.pid != nil, bind(caller, to: attempt) { return (attempt, metadata) }
+    if let task = await task(of: caller, named: attempt) { return task }
+    throw Refusal(
+      .denied,
+      field: "attempt",
+      "this process doesn't belong to attempt \(attempt)",
+      hint: "send the request from the task's command, or from one of its child processes"
+    )
   }
 
-  /// Finds the attempt of a caller. `nil`: the process belongs to none.
-  func task(of caller: TaskCaller) async -> (AttemptID, AttemptMetadata)? {
-    if let metadata = runningAttempts[caller.attempt] { return (caller.attempt, metadata) }
-    for attempt in runningAttempts.all.keys {
-      guard let metadata = await waitForStart(attempt), let pid = metadata.pid else { continue }
-      if caller.origin.task(among: [attempt: pid]) != nil { return (attempt, metadata) }
+  /// Finds the attempt of a caller. `nil`: the process belongs to none, or not to the named one.
+  func task(of caller: TaskCaller, named name: AttemptID? = nil) async -> (AttemptID, AttemptMetadata)? {
+    var waiting = state.withLock { $0.table.attempts(of: caller.connection) }
+    if let name { waiting.formIntersection([name]) }
+    while !waiting.isEmpty, !Task.isCancelled {
+      for attempt in waiting {
+        let metadata = runningAttempts[attempt]
+        if let metadata, metadata.pid == nil { continue }
+        waiting.remove(attempt)
+        guard let metadata, let pid = metadata.pid, await belongs(caller, toTask: pid) else { continue }
+        return bind(caller, to: attempt) ? (attempt, metadata) : nil
+      }
+      // The first request of an attempt can arrive before the report of its start.
+      if !waiting.isEmpty { try? await Task.sleep(for: .milliseconds(5)) }
     }
     return nil
   }
 
-  /// Waits for the report of an attempt's start, because its first request can arrive earlier.
-  private func waitForStart(_ attempt: AttemptID) async -> AttemptMetadata? {
-    while let metadata = runningAttempts[attempt], !Task.isCancelled {
-      if metadata.pid != nil { return metadata }
-      try? await Task.sleep(for: .milliseconds(5))
+  private func belongs(_ caller: TaskCaller, toTask first: Int32) async -> Bool {
+    if state.withLock({ $0.table.isBound(caller.connection) }) { return true }
+    return await withCheckedContinuation { answer in
+      queue(of: caller.connection.user).async {
+        answer.resume(returning: ProcessOrigin(of: caller.process).task(among: [first: first]) != nil)
+      }
     }
-    return nil
   }
+
+  private func bind(_ caller: TaskCaller, to attempt: AttemptID) -> Bool {
+    state.withLock { $0.table.bind(caller.connection, to: attempt) }
+  }
+}
+
+extension AttemptMetadata {
+  fileprivate var usesEngine: Bool { image.map { DriverSettings.usesEngine($0.driver) } ?? false }
+
+  /// Whether a process may belong to the attempt although its origin doesn't show that.
+  fileprivate var hasUnknownProcesses: Bool { pid == nil || usesEngine }
+
+  /// Whether the attempt can have processes of a user. Some drivers run as root.
+  fileprivate func admits(_ user: UInt32) -> Bool { user == userID || user == 0 }
 }

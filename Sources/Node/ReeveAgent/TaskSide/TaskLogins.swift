@@ -3,16 +3,23 @@ import Logging
 import ReeveModel
 import ReeveRuntime
 import ReeveWire
+import Synchronization
 
 /// The socket that lets `reeve` and the libraries work inside tasks. Its path is in `REEVE_LOGIN_SOCKET`.
 ///
 /// The kernel names the process, the agent finds its task, and a master makes a login for the task's owner.
-struct TaskLogins: Sendable {
-  let membership: AgentMembership
-  let callers: TaskCallers
+final class TaskLogins: Sendable {
+  private let membership: AgentMembership
+  private let callers: TaskCallers
+  /// The processes of an attempt share one call at a time. Otherwise they could use up the node's connections.
+  private let calls = Mutex<[AttemptID: Task<ClusterLogin, any Error>]>([:])
 
   /// The master may have to wait five seconds for the report of the task's start.
   fileprivate static let timeout = Duration.seconds(10)
+
+  init(membership: AgentMembership, callers: TaskCallers) {
+    (self.membership, self.callers) = (membership, callers)
+  }
 
   static func path(in directory: String) -> String { "\(directory)/\(LoginSocket.name)" }
 
@@ -22,32 +29,46 @@ struct TaskLogins: Sendable {
       at: Self.path(in: directory),
       isPublic: true,
       onFailure: { log.error("login socket for tasks failed", metadata: ["reason": "\($0)"]) },
-      handle: { request in
+      handle: { [self] request in
         // A task with too many connections gets no answer, and tries again.
-        guard let caller = callers.admit(request.process) else { return }
-        Task {
-          defer { callers.release(caller) }
-          do { request.answer(.success(try await login(of: caller, user: request.user))) } catch {
-            let refusal = MasterEndpoints.isGone(error) ? nil : Refusal(error)
-            if let refusal { request.answer(.failure(refusal)) }
-          }
-        }
+        callers.admit(
+          request.process,
+          of: request.user,
+          reject: {},
+          serve: { await self.answer(request, of: $0) }
+        )
       }
     )
   }
 
-  @concurrent private func login(of caller: TaskCaller, user: UInt32) async throws -> ClusterLogin {
-    // A caller could end after connecting, and another user's task could get its process ID.
-    guard let (attempt, metadata) = await callers.task(of: caller),
-      user == 0 || user == metadata.engineUser ?? metadata.pid.flatMap(TaskCallers.user)
-    else {
+  @concurrent private func answer(_ request: LoginSocket.LoginRequest, of caller: TaskCaller) async {
+    do {
+      let login = try await login(of: caller)
+      if !Task.isCancelled { request.answer(.success(login)) }
+    } catch {
+      let refusal = MasterEndpoints.isGone(error) ? nil : Refusal(error)
+      if let refusal { request.answer(.failure(refusal)) }
+    }
+  }
+
+  @concurrent private func login(of caller: TaskCaller) async throws -> ClusterLogin {
+    guard let (attempt, metadata) = await callers.task(of: caller) else {
       throw Refusal(
         .denied,
         "this process doesn't belong to a running task",
         hint: "unset REEVE_LOGIN_SOCKET"
       )
     }
-    return try await membership.login(of: attempt, metadata)
+    let call = calls.withLock { calls in
+      if let call = calls[attempt] { return call }
+      let call = Task {
+        defer { self.calls.withLock { $0[attempt] = nil } }
+        return try await membership.login(of: attempt, metadata)
+      }
+      calls[attempt] = call
+      return call
+    }
+    return try await call.value
   }
 }
 

@@ -1,3 +1,4 @@
+import Foundation
 import Glibc
 import Logging
 import NIOCore
@@ -10,38 +11,29 @@ import ReeveWire
 ///
 /// The kernel names the process at the other end, so that no task can speak for another one.
 struct TaskSocket: Sendable {
-  /// The node's directory.
-  let directory: String
   let requestHandler: TaskRequestHandler
-  let log: Logger
 
   private typealias Connection = NIOAsyncChannel<ByteBuffer, ByteBuffer>
 
+  /// The bytes of one read. Further requests wait in the kernel, where they count as memory of their task.
+  private static let readBytes = 4_096
+
   static func path(in directory: String) -> String { "\(directory)/task.sock" }
 
-  /// Serves requests until cancelled.
-  @concurrent func serve() async {
+  /// Serves the socket on a thread of its own until the process ends.
+  func serve(in directory: String, log: Logger) {
     do {
       // An agent of root runs the tasks of all users.
       let listener = try UnixSocket.listen(at: Self.path(in: directory), mode: geteuid() == 0 ? 0o666 : 0o600)
-      let server = try await ServerBootstrap(group: .singletonMultiThreadedEventLoopGroup).bind(listener) {
-        channel in
-        channel.eventLoop.makeCompletedFuture {
-          try channel.pipeline.syncOperations.addHandler(ByteToMessageHandler(TaskFrames.Reader()))
-          return try Connection(wrappingChannelSynchronously: channel)
-        }
-      }
-      try await server.executeThenClose { connections in
-        await withDiscardingTaskGroup { group in
-          do {
-            for try await connection in connections {
-              // This loop admits one at a time, so that further connections wait in the kernel.
-              guard let caller = await admit(connection) else { continue }
-              group.addTask { await answerRequests(on: connection, to: caller) }
-            }
-          } catch is CancellationError {
-            // The agent ends.
-          } catch { log.error("task socket failed", metadata: ["reason": "\(error)"]) }
+      Thread.detachNewThread {
+        while true {
+          let peer = UnixSocket.accept(from: listener)
+          requestHandler.callers.admit(
+            peer.process,
+            of: peer.user,
+            reject: { close(peer.descriptor) },
+            serve: { try? await serve($0, on: peer.descriptor) }
+          )
         }
       }
     } catch {
@@ -49,19 +41,28 @@ struct TaskSocket: Sendable {
     }
   }
 
-  /// - Returns: `nil` if the connection was closed, because its task has too many.
-  private func admit(_ connection: Connection) async -> TaskCaller? {
-    // The option is a `struct ucred`. Its first number is the process ID.
-    let option = ChannelOptions.socketOption(NIOBSDSocket.Option(rawValue: SO_PEERCRED))
-    let pid = try? await connection.channel.getOption(option).get()
-    if let pid, let caller = requestHandler.callers.admit(Int32(truncatingIfNeeded: pid)) { return caller }
-    try? await connection.executeThenClose { _, _ in }
-    return nil
+  @concurrent private func serve(_ caller: TaskCaller, on descriptor: Int32) async throws {
+    let reader = TaskFrames.Reader { requestHandler.callers.reserve(requestBytes: $0, for: caller) }
+    let connection = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
+      .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Self.readBytes))
+      .withConnectedSocket(descriptor) { channel in
+        channel.eventLoop.makeCompletedFuture {
+          try channel.pipeline.syncOperations.addHandler(ByteToMessageHandler(reader))
+          return try Connection(
+            wrappingChannelSynchronously: channel,
+            configuration: .init(backPressureStrategy: .init(lowWatermark: 1, highWatermark: 2))
+          )
+        }
+      }
+    await withTaskCancellationHandler {
+      await answerRequests(on: connection, to: caller)
+    } onCancel: {
+      connection.channel.close(promise: nil)
+    }
   }
 
   /// Answers requests one after the other. An invalid one ends the connection.
   @concurrent private func answerRequests(on connection: Connection, to caller: TaskCaller) async {
-    defer { requestHandler.callers.release(caller) }
     try? await connection.executeThenClose { requests, replies in
       for try await bytes in requests {
         let request = try Reeve_V1_TaskRequest(bytes: [UInt8](bytes.readableBytesView))
@@ -88,15 +89,18 @@ enum TaskFrames {
 
   struct TooLong: Error {}
 
-  struct Reader: ByteToMessageDecoder {
+  struct Reader: ByteToMessageDecoder, Sendable {
     typealias InboundOut = ByteBuffer
+
+    /// Whether there is memory for a request of this length.
+    let reserve: @Sendable (Int) -> Bool
 
     mutating func decode(context: ChannelHandlerContext, buffer: inout ByteBuffer) throws -> DecodingState {
       guard let length = buffer.getInteger(at: buffer.readerIndex, endianness: .little, as: UInt32.self)
       else {
         return .needMoreData
       }
-      guard length <= requestBytesMax else { throw TooLong() }
+      guard length <= requestBytesMax, reserve(Int(length)) else { throw TooLong() }
       guard buffer.readableBytes >= 4 + Int(length) else { return .needMoreData }
       buffer.moveReaderIndex(forwardBy: 4)
       if let message = buffer.readSlice(length: Int(length)) {

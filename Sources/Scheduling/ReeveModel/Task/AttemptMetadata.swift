@@ -32,10 +32,10 @@ package struct AttemptMetadata: Equatable, Sendable {
   package var name: String
   /// The name of the account with which the attempt runs. Empty: that of the agent.
   package var user = ""
+  /// The ID of this account.
+  package var userID: UInt32 = 0
   /// `nil`: the attempt has no driver.
   package var image: ImageUse?
-  /// The user ID of a container that an engine runs. Its processes don't descend from the attempt's first one.
-  package var engineUser: UInt32?
   /// The directory that the task has requested, for messages. It isn't stored. `nil`: unknown, or the
   /// sandbox.
   package var directory: String?

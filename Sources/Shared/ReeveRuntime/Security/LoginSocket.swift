@@ -22,17 +22,8 @@ package enum LoginSocket {
     package let user: UInt32
     private let descriptor: Int32
 
-    fileprivate init?(_ descriptor: Int32) {
-      // The layout of `struct ucred`.
-      var peer: (process: Int32, user: UInt32, group: UInt32) = (0, .max, .max)
-      var size = socklen_t(MemoryLayout.size(ofValue: peer))
-      guard fcntl(descriptor, F_SETFD, FD_CLOEXEC) == 0,
-        getsockopt(descriptor, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0
-      else {
-        close(descriptor)
-        return nil
-      }
-      (process, user, self.descriptor) = (peer.process, peer.user, descriptor)
+    fileprivate init(_ peer: UnixSocket.Peer) {
+      (process, user, descriptor) = (peer.process, peer.user, peer.descriptor)
     }
 
     deinit { close(descriptor) }
@@ -69,15 +60,7 @@ package enum LoginSocket {
         guard lock >= 0 else { throw UnixSocket.Failure() }
         while flock(lock, LOCK_EX) != 0 { guard errno == EINTR else { throw UnixSocket.Failure() } }
         let listener = try UnixSocket.listen(at: path, mode: isPublic ? 0o666 : 0o600)
-        while true {
-          let connection = accept(listener, nil, nil)
-          // Without free descriptors, the loop would use a whole CPU.
-          if connection < 0 {
-            usleep(10_000)
-          } else if let request = LoginRequest(connection) {
-            handle(request)
-          }
-        }
+        while true { handle(LoginRequest(UnixSocket.accept(from: listener))) }
       } catch { onFailure("\(path): \(error)") }
     }
     thread.name = "login socket"

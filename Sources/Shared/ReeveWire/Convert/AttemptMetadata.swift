@@ -24,7 +24,7 @@ extension Reeve_V1_AttemptMetadata {
     user = metadata.user
     if let imageUse = metadata.image { image = Reeve_V1_ImageUse(imageUse) }
     if let counts = metadata.locality { locality = Reeve_V1_LocalityCounts(counts) }
-    if let id = metadata.engineUser { engineUser = id }
+    userID = metadata.userID
   }
 }
 
@@ -52,7 +52,7 @@ extension AttemptMetadata {
     user = wire.user
     if wire.hasImage { image = ImageUse(wire: wire.image) }
     if wire.hasLocality { locality = try LocalityCounts("locality", wire: wire.locality) }
-    if wire.hasEngineUser { engineUser = wire.engineUser }
+    userID = wire.userID
   }
 
   /// The bytes that the supervisor stores. Encoding fails only for a message of more than 2 GiB.

@@ -160,15 +160,11 @@ package nonisolated struct Reeve_V1_AttemptMetadata: @unchecked Sendable {
   /// Clears the value of `image`. Subsequent reads from it will return its default value.
   package mutating func clearImage() {_uniqueStorage()._image = nil}
 
-  /// the user ID of a container that an engine runs
-  package var engineUser: UInt32 {
-    get {_storage._engineUser ?? 0}
-    set {_uniqueStorage()._engineUser = newValue}
+  /// the ID of the account
+  package var userID: UInt32 {
+    get {_storage._userID}
+    set {_uniqueStorage()._userID = newValue}
   }
-  /// Returns true if `engineUser` has been explicitly set.
-  package var hasEngineUser: Bool {_storage._engineUser != nil}
-  /// Clears the value of `engineUser`. Subsequent reads from it will return its default value.
-  package mutating func clearEngineUser() {_uniqueStorage()._engineUser = nil}
 
   /// absent: no inputs
   package var locality: Reeve_V1_LocalityCounts {
@@ -193,7 +189,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".AttemptMetadata"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}node\0\u{1}name\0\u{1}resources\0\u{3}memory_max\0\u{3}limits_memory\0\u{1}units\0\u{1}exclusive\0\u{3}anti_affinity\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}warning\0\u{3}uses_data\0\u{1}checkpoint\0\u{3}output_files\0\u{1}user\0\u{1}image\0\u{3}engine_user\0\u{1}locality\0\u{4}\u{b}member_rank\0\u{3}uses_step_server\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}node\0\u{1}name\0\u{1}resources\0\u{3}memory_max\0\u{3}limits_memory\0\u{1}units\0\u{1}exclusive\0\u{3}anti_affinity\0\u{3}time_limit_micros\0\u{3}grace_micros\0\u{1}warning\0\u{3}uses_data\0\u{1}checkpoint\0\u{3}output_files\0\u{1}user\0\u{1}image\0\u{3}user_id\0\u{1}locality\0\u{4}\u{b}member_rank\0\u{3}uses_step_server\0")
 
   fileprivate class _StorageClass {
     var _task: UInt64 = 0
@@ -215,7 +211,7 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
     var _outputFiles: Reeve_V1_OutputFiles? = nil
     var _user: String = String()
     var _image: Reeve_V1_ImageUse? = nil
-    var _engineUser: UInt32? = nil
+    var _userID: UInt32 = 0
     var _locality: Reeve_V1_LocalityCounts? = nil
 
       // This property is used as the initial default value for new instances of the type.
@@ -246,7 +242,7 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
       _outputFiles = source._outputFiles
       _user = source._user
       _image = source._image
-      _engineUser = source._engineUser
+      _userID = source._userID
       _locality = source._locality
     }
   }
@@ -283,7 +279,7 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
         case 15: try { try decoder.decodeSingularMessageField(value: &_storage._outputFiles) }()
         case 16: try { try decoder.decodeSingularStringField(value: &_storage._user) }()
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._image) }()
-        case 18: try { try decoder.decodeSingularUInt32Field(value: &_storage._engineUser) }()
+        case 18: try { try decoder.decodeSingularUInt32Field(value: &_storage._userID) }()
         case 19: try { try decoder.decodeSingularMessageField(value: &_storage._locality) }()
         case 30: try { try decoder.decodeSingularUInt32Field(value: &_storage._memberRank) }()
         case 31: try { try decoder.decodeSingularBoolField(value: &_storage._usesStepServer) }()
@@ -350,9 +346,9 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
       try { if let v = _storage._image {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 17)
       } }()
-      try { if let v = _storage._engineUser {
-        try visitor.visitSingularUInt32Field(value: v, fieldNumber: 18)
-      } }()
+      if _storage._userID != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._userID, fieldNumber: 18)
+      }
       try { if let v = _storage._locality {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
       } }()
@@ -390,7 +386,7 @@ nonisolated extension Reeve_V1_AttemptMetadata: SwiftProtobuf.Message, SwiftProt
         if _storage._outputFiles != rhs_storage._outputFiles {return false}
         if _storage._user != rhs_storage._user {return false}
         if _storage._image != rhs_storage._image {return false}
-        if _storage._engineUser != rhs_storage._engineUser {return false}
+        if _storage._userID != rhs_storage._userID {return false}
         if _storage._locality != rhs_storage._locality {return false}
         return true
       }
