@@ -10,8 +10,8 @@
 // Enough for a start with its child, and afterwards for a new agent and for reading /proc.
 #define RESERVE 32
 // Upper bounds for the descriptors of one task, and for all others, such as those of idle slots and spare groups.
-#define PER_TASK_MAX 24
-#define OTHERS_MAX 1536
+#define PER_TASK_MAX 26
+#define OTHERS_MAX 1792
 
 static bool is_reserve_free(void) {
   int files[RESERVE], count = 0;
@@ -24,7 +24,7 @@ bool descriptors_restore_reserve(void) {
   struct rlimit limit;
   if (getrlimit(RLIMIT_NOFILE, &limit) == 0 && limit.rlim_cur > OTHERS_MAX + (rlim_t)living.count * PER_TASK_MAX) return true;
   while (!is_reserve_free()) {
-    if (!slots_close_oldest()) return false;
+    if (!slots_close_oldest() && !namespaces_close_oldest()) return false;
   }
   return true;
 }

@@ -183,10 +183,10 @@ static void look_for_killing(struct task *task) {
   task->tell_at_ms = 0;
 }
 
-/// Stores the last output, and frees the files in /dev/shm. False: call again.
+/// Stores the last output, and frees the shared memory. False: call again.
 static bool settle(struct task *task) {
   enum output_state state = output_finish(&task->output);
-  if (!shared_memory_give_back(&task->shm) || state == OUTPUT_COPYING) return false;
+  if (!namespaces_give_back(&task->namespaces) || state == OUTPUT_COPYING) return false;
   if (state == OUTPUT_STORED || task->reason != 0) return true;
   if (task->output_due_ms == 0) task->output_due_ms = boot_ms() + OUTPUT_PATIENCE_MS;
   if (boot_ms() < task->output_due_ms && tasks_shutting_down() == 0) return false;

@@ -54,7 +54,7 @@ static const char *obstacle(const struct task *task, const struct command *comma
 
 static struct launch_result start(struct guest *guest, struct command *command, int stream) {
   struct task *task = guest->task;
-  struct surroundings around = {.is_guest = true, .input = stream, .output = stream, .error = guest->errors, .namespace = -1};
+  struct surroundings around = {.is_guest = true, .input = stream, .output = stream, .error = guest->errors};
   around.account = command->account;
   around.birth = &guest->pid;
   // The task may have been resized since its SPAWN.
@@ -64,9 +64,10 @@ static struct launch_result start(struct guest *guest, struct command *command, 
     char path[40];
     snprintf(path, sizeof path, "/proc/%d/ns/mnt", (int)task->pid);
     if ((around.namespace = open(path, O_RDONLY | O_CLOEXEC)) < 0) return (struct launch_result){.error = errno};
-  } else if (task->shm != NULL) {
-    around.namespace = shared_memory_namespace(task->shm);
+  } else {
+    around.namespace = namespaces_mount(task->namespaces);
   }
+  around.ipc = namespaces_ipc(task->namespaces);
   around.has_group = task->group != NULL;
   bool can_join = !around.has_group || group_files_open_doors(group_files_of(task->group), around.doors);
   struct launch_result result = can_join ? launch(command, &around, &guest->launch) : (struct launch_result){.error = errno};

@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/futex.h>
+#include <linux/keyctl.h>
 #include <linux/mount.h>
 #include <sched.h>
 #include <signal.h>
@@ -200,9 +201,12 @@ static void child_hide_tmp(struct launch *l) {
 /// Switches to the task's user permanently. Setuid programs such as sudo can't raise its rights again.
 static void child_become(struct launch *l, const struct account *who) {
   long group = who->groups[0], user = who->user;
+  // Otherwise all users would share the supervisor's session keyring. The new one counts towards the quota of root.
+  bool has_keyring = bare_call(SYS_keyctl, KEYCTL_JOIN_SESSION_KEYRING, 0, 0, 0, 0) >= 0;
   child_fail(l, bare_call(SYS_setgroups, who->group_count, (long)who->groups, 0, 0, 0), STEP_FORK);
   child_fail(l, bare_call(SYS_setresgid, group, group, group, 0, 0), STEP_FORK);
   child_fail(l, bare_call(SYS_setresuid, user, user, user, 0, 0), STEP_FORK);
+  if (has_keyring) bare_call(SYS_keyctl, KEYCTL_LINK, KEY_SPEC_USER_KEYRING, KEY_SPEC_SESSION_KEYRING, 0, 0);
   child_fail(l, bare_call(SYS_prctl, PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0), STEP_FORK);
 }
 
@@ -278,6 +282,7 @@ static int child_run(void *pointer) {
   child_fail(l, bare_call(SYS_dup3, l->around.input < 0 ? null_file : l->around.input, 0, 0, 0, 0), STEP_EXEC);
   child_fail(l, bare_call(SYS_dup3, l->around.output, 1, 0, 0, 0), STEP_EXEC);
   child_fail(l, bare_call(SYS_dup3, l->around.error, 2, 0, 0, 0), STEP_EXEC);
+  if (l->around.ipc >= 0) child_fail(l, bare_call(SYS_setns, l->around.ipc, CLONE_NEWIPC, 0, 0, 0), STEP_FORK);
   child_enter_slot(l);
   // The next steps may wait for a file system. The child must not keep other tasks' pipes open, or ignore a kill command.
   child_join(l);

@@ -57,6 +57,7 @@ void launch_prepare(bool fork_plainly);
 struct surroundings {
   int work, input, output, error;  // no input: -1
   int namespace;     // its mount namespace; -1: that of the supervisor
+  int ipc;           // its IPC namespace; -1: that of the supervisor
   bool is_guest;     // it needs no `work`, and shares no memory with the supervisor. See guests.h
   bool has_group;
   int doors[HIERARCHIES_MAX];  // see `hierarchy_door`

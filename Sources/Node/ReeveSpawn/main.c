@@ -27,10 +27,10 @@
 #include "ledger.h"
 #include "loans.h"
 #include "log.h"
+#include "namespaces.h"
 #include "outputs.h"
 #include "protocol.h"
 #include "senders.h"
-#include "shared_memory.h"
 #include "strays.h"
 #include "tasks.h"
 #include "victims.h"
@@ -135,7 +135,7 @@ static void start(void) {
   watch(listener = listen_for_agents());
   watch(guard_file());
   watch(outputs = outputs_prepare());
-  if ((mounts = shared_memory_prepare()) >= 0) watch_for(EPOLLPRI, mounts);
+  if ((mounts = namespaces_prepare()) >= 0) watch_for(EPOLLPRI, mounts);
   guard_note_ready();
   report_ready();
   idle_since_ms = boot_ms();
@@ -227,7 +227,7 @@ static bool turn(void) {
     else if (file == timer) take_timer();
     else if (file == guard_file()) endings_take_reaped(&agent_out);
     else if (file == outputs) outputs_serve();
-    else if (file == mounts) shared_memory_drop_outdated();
+    else if (file == mounts) namespaces_drop_outdated();
     else if (file == listener) connecting = true;
     else readable |= (events[i].events & ~(uint32_t)EPOLLOUT) != 0;
   }

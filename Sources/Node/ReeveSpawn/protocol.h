@@ -48,7 +48,7 @@
 //             u64 cpu µs, u64 peak memory, u64 read, u64 written, u64 stdout size, u64 stderr size (bytes),
 //             u8 bits: the sandbox was touched (1), the slot's `tmp` has files (2); string tag, string slot,
 //             string name of a process that the OOM killer killed (empty: none, or unknown).
-//             Sent when none of the attempt's processes is left, its output is in the slot, and its /dev/shm is freed.
+//             Sent when none of the attempt's processes is left, its output is in the slot, and its shared memory is freed.
 //   FAILED    u64 attempt, i32 errno, u8 step, string tag, string slot. The program never ran. Counts as a result.
 //   USAGE     list of u64 attempt (the running ones), then six columns with one u64 per attempt:
 //             cpu µs, memory, peak memory, read, written (bytes), processes.

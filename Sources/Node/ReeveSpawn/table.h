@@ -7,8 +7,8 @@
 
 #include "groups.h"
 #include "launch.h"
+#include "namespaces.h"
 #include "outputs.h"
-#include "shared_memory.h"
 #include "slots.h"
 
 enum task_state { TASK_RUNNING, TASK_DRAINING, TASK_ENDED };
@@ -57,7 +57,7 @@ struct task {
   int input;                     // write end that keeps its standard input open; -1: closed, or not a pipe
   struct output output;
   uint64_t output_due_ms;        // its last output counts as lost after this time; 0: no write has failed
-  struct shared_memory *shm;     // NULL: it has none of its own, or an earlier supervisor has provided it
+  struct namespaces *namespaces; // NULL: it has none of its own, or an earlier supervisor has provided them
   struct text spawn;             // a copy of its SPAWN frame while it runs; never on disk, because it has secrets
   uint32_t guest_count;          // see guests.h
   struct launch *launch;

@@ -79,7 +79,7 @@ static struct launch_result start_limited(struct task *task, const struct comman
 }
 
 static struct launch_result start(struct task *task, const struct command *command) {
-  struct surroundings around = {.work = task->slot->work, .input = -1, .namespace = -1};
+  struct surroundings around = {.work = task->slot->work, .input = -1};
   around.account = command->account;
   around.own_tmp = command->own_tmp;
   around.pins = command->pins;
@@ -90,8 +90,9 @@ static struct launch_result start(struct task *task, const struct command *comma
   }
   around.output = pipes[0];
   around.error = pipes[1];
-  if (command->own_shm) task->shm = shared_memory_take();
-  if (task->shm != NULL) around.namespace = shared_memory_namespace(task->shm);
+  task->namespaces = namespaces_take(owner, command->own_shm);
+  around.namespace = namespaces_mount(task->namespaces);
+  around.ipc = namespaces_ipc(task->namespaces);
   if (command->input != INPUT_NONE) around.input = input_open(task->attempt, command->input, &task->input);
   struct launch_result result = {.error = errno, .step = STEP_SLOT};
   if (command->input == INPUT_NONE || around.input >= 0) result = start_limited(task, command, around);
@@ -172,7 +173,7 @@ void tasks_spawn(const struct command *command, const uint8_t *kill_reason, stru
   if (result.pid == 0) {
     input_end(task->attempt, &task->input);
     output_close(&task->output);
-    shared_memory_give_back(&task->shm);
+    namespaces_give_back(&task->namespaces);
     slot_release(task->slot, true);
     report_failure(task, result.error, result.step, command->slot, out);
     return;
