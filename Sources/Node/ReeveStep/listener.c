@@ -34,6 +34,14 @@ static struct link *remove_pending(int index) {
   return link;
 }
 
+/// The oldest connection that hasn't shown the key. A client that has shown it wouldn't connect again.
+static int oldest_stranger(void) {
+  for (int index = 0; index < pending_count; index++) {
+    if (!pending[index]->is_established) return index;
+  }
+  return 0;
+}
+
 void listener_serve(void (*handle)(struct link *, struct frame)) {
   for (int index = 0; index < pending_count;) {
     struct frame frame;
@@ -45,7 +53,7 @@ void listener_serve(void (*handle)(struct link *, struct frame)) {
   for (int turn = 0; turn < ACCEPTS_PER_TURN && is_ready(listener); turn++) {
     int socket = accept4(listener, NULL, NULL, SOCK_CLOEXEC);
     if (socket < 0) break;
-    if (pending_count == gang.count + SPARE_HANDSHAKES) link_free(remove_pending(0));
+    if (pending_count == gang.count + SPARE_HANDSHAKES) link_free(remove_pending(oldest_stranger()));
     pending[pending_count++] = link_open(socket, LINK_SERVER);
   }
 }

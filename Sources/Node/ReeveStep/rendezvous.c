@@ -74,11 +74,15 @@ static void probe_member(int rank) {
 }
 
 static int find_free_port(void) {
-  for (int tries = 0; tries < PORT_COUNT; tries++) {
-    int port = PORT_FIRST + (int)(random_number() % PORT_COUNT), socket = network_listen("0.0.0.0", port);
-    if (socket >= 0 && close(socket) == 0) return port;
+  // Another user may have taken the whole range. In the last try, the kernel chooses.
+  for (int tries = PORT_COUNT; tries >= 0; tries--) {
+    int socket = network_listen("0.0.0.0", tries == 0 ? 0 : PORT_FIRST + (int)(random_number() % PORT_COUNT));
+    if (socket < 0) continue;
+    int port = network_port_of(socket);
+    close(socket);
+    return port;
   }
-  fail("no port from %d to %d is free: %m", PORT_FIRST, PORT_FIRST + PORT_COUNT - 1);
+  fail("no port is free: %m");
 }
 
 static int gather_members(void) {
