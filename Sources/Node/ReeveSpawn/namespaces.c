@@ -23,6 +23,8 @@
 #define IDLE_MAX 128
 // Limits the wait for freed memory, because the removal of a namespace can also wait for a dead file server.
 #define FREEING_MAX_MS 30000
+// A busy node looks at its idle namespaces only this often.
+#define REFILL_LOOK_MS 20
 
 struct descriptors {
   int namespace, root, mounts;  // `root` is its /dev/shm, and `mounts` its list of mounts
@@ -141,9 +143,24 @@ static struct namespaces *take_idle(int index) {
   return set;
 }
 
-static void drop_oldest(void) {
-  start_removal(idle[0], NULL);
-  free(take_idle(0));
+static void drop_idle(int index) {
+  start_removal(idle[index], NULL);
+  free(take_idle(index));
+}
+
+static bool has_files(const struct namespaces *set) {
+  struct statvfs found;
+  return set->open.root >= 0 && (fstatvfs(set->open.root, &found) != 0 || found.f_files - found.f_ffree != 1);
+}
+
+/// Frees the files that a task has put into an idle /dev/shm, through a kept descriptor.
+static void drop_refilled(void) {
+  static uint64_t next_ms;
+  if (boot_ms() < next_ms) return;
+  next_ms = boot_ms() + REFILL_LOOK_MS;
+  for (int i = idle_count - 1; i >= 0; i--) {
+    if (has_files(idle[i])) drop_idle(i);
+  }
 }
 
 bool namespaces_close_oldest(void) {
@@ -157,13 +174,14 @@ bool namespaces_close_oldest(void) {
 void namespaces_drop_outdated(void) {
   if (machine_mounts < 0 || !have_changed(machine_mounts)) return;
   generation++;
-  while (idle_count > 0) drop_oldest();
+  while (idle_count > 0) drop_idle(0);
 }
 
 struct namespaces *namespaces_take(uint32_t user, bool own_shm) {
   own_shm = own_shm && can_mount;
   if (!own_shm && !can_separate_ipc) return NULL;
   namespaces_drop_outdated();
+  drop_refilled();
   for (int i = idle_count - 1; i >= 0; i--) {
     if (idle[i]->user == user && idle[i]->own_shm == own_shm) return take_idle(i);
   }
@@ -178,12 +196,6 @@ struct namespaces *namespaces_take(uint32_t user, bool own_shm) {
 int namespaces_mount(const struct namespaces *set) { return set == NULL ? -1 : set->open.namespace; }
 int namespaces_ipc(const struct namespaces *set) { return set == NULL ? -1 : set->open.ipc.namespace; }
 
-static bool is_empty(const struct namespaces *set) {
-  struct statvfs found;
-  bool has_files = set->open.root >= 0 && (fstatvfs(set->open.root, &found) != 0 || found.f_files - found.f_ffree != 1);
-  return !has_files && ipc_is_empty(&set->open.ipc);
-}
-
 /// Whether new namespaces would be like these empty ones.
 static bool is_reusable(const struct namespaces *set) {
   if (can_separate_ipc && set->open.ipc.queues < 0) return false;
@@ -193,18 +205,19 @@ static bool is_reusable(const struct namespaces *set) {
 bool namespaces_give_back(struct namespaces **owner) {
   struct namespaces *set = *owner;
   if (set == NULL) return true;
+  drop_refilled();
   if (set->freed_by_ms != 0) {
     if (pthread_tryjoin_np(set->remover, NULL) != 0) {
       if (boot_ms() < set->freed_by_ms) return false;
       pthread_detach(set->remover);
     }
-  } else if (!is_empty(set)) {
+  } else if (has_files(set) || !ipc_is_empty(&set->open.ipc)) {
     set->freed_by_ms = boot_ms() + FREEING_MAX_MS;
     if (start_removal(set, &set->remover)) return false;
   } else if (!is_reusable(set)) {
     start_removal(set, NULL);
   } else {
-    if (idle_count == IDLE_MAX) drop_oldest();
+    if (idle_count == IDLE_MAX) drop_idle(0);
     idle[idle_count++] = set;
     set = NULL;
   }

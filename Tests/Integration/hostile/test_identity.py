@@ -139,6 +139,18 @@ def test_no_kept_descriptor_leads_to_a_task_of_another_user(site):
             assert [each for each, file in zip(expressions, kept) if os.path.sameopenfile(file, task.open(each))] == []
 
 
+def test_files_in_the_shared_memory_of_an_ended_task_are_dropped(site):
+    with Lender(site.eve) as task:
+        directory = task.open("os.open('/dev/shm', os.O_RDONLY)")
+    os.mkdir("late", dir_fd=directory)
+
+    def is_unmounted():
+        site.bob.reeve("run", "--", "true")
+        return os.readlink(f"/proc/self/fd/{directory}") == "/"
+
+    support.wait_for("the removal", is_unmounted)
+
+
 @pytest.mark.parametrize("call", OBJECTS, ids=["memory", "messages", "semaphores", "posix-queue"])
 def test_ipc_objects_end_with_their_task(site, call):
     assert [site.eve.reeve("run", "--", *PYTHON, CALL, call, flags) for flags in ["1777", "0"]] == ["True\n", "False\n"]
