@@ -162,7 +162,7 @@ let package = Package(
     .target(
       name: "ReeveRuntime",
       dependencies: [
-        "ReeveModel", log, metrics, orderedCollections,
+        "ReeveModel", log, metrics, deque, orderedCollections,
         .product(name: "NIOHTTP2", package: "swift-nio-http2"),
         .product(name: "NIOTLS", package: "swift-nio"),
       ] + grpc + protobuf + nio + tls,

@@ -144,7 +144,7 @@ package final class ReeveClient: Sendable {
   ) async throws -> R {
     let connection = try await connection(outage)
     let address = connection.peer.address
-    do { return try await body(connection) } catch {
+    do { return try await withinRate(outage) { try await body(connection) } } catch {
       try Task.checkCancellation()
       guard let refusal = Refusal(error) else { throw noMaster(error, at: address) ?? error }
       guard MasterEndpoints.isGone(error) else { throw refusal }
@@ -157,6 +157,19 @@ package final class ReeveClient: Sendable {
         failure.message,
         hint: "the command may have succeeded, so check before you repeat it"
       )
+    }
+  }
+
+  /// Repeats `body` while the master rejects it for the user's rate. The rejected call has had no effect.
+  private func withinRate<R>(_ outage: Outage, _ body: () async throws -> R) async throws -> R {
+    // The pauses grow, because `body` may make several calls.
+    var backoff = Backoff()
+    while true {
+      do { return try await body() } catch {
+        guard let refusal = Refusal(error), refusal.code == .rateLimited else { throw error }
+        outage.end()
+        try await Task.sleep(for: .milliseconds(refusal.retryMillis) + backoff.delay())
+      }
     }
   }
 

@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "stream.h"
@@ -21,6 +22,8 @@
 #define PING_DOUBLINGS_MAX 6
 /// A result of `call_once`: no master has answered.
 #define AWAY 1
+/// The master has rejected the call for the user's rate, and the time that it named has passed.
+#define REPEAT 2
 
 int client_fail(reeve_client *client, int status, const char *format, ...) {
   va_list arguments;
@@ -77,9 +80,13 @@ static int take_response(reeve_client *client, struct call *call, struct stream 
   return status;
 }
 
-/// Converts the end of a stream into a status or `AWAY`.
+/// Converts the end of a stream into a status, `AWAY` or `REPEAT`.
 static int judge_end(reeve_client *client, const struct call *call, const struct stream *stream, const char *address) {
   if (call->is_complete) return 0;
+  if (strcmp(stream->code, "rate-limited") == 0) {
+    gpr_sleep_until(gpr_time_add(gpr_now(GPR_CLOCK_MONOTONIC), gpr_time_from_millis(atoi(stream->retry_millis), GPR_TIMESPAN)));
+    return REPEAT;
+  }
   char *reason = stream_explain_end(stream, address);
   bool is_denied = stream->status == GRPC_STATUS_UNAUTHENTICATED || stream->status == GRPC_STATUS_PERMISSION_DENIED;
   int status = is_denied ? REEVE_DENIED : strcmp(stream->code, "unavailable") == 0 ? REEVE_UNAVAILABLE : REEVE_REJECTED;
@@ -139,8 +146,9 @@ int client_call(reeve_client *client, struct call *call) {
     if (client->cluster.login_socket != NULL) cluster_renew_token(&client->cluster, ignored, sizeof ignored);
     bool was_heard = false;
     status = call_once(client, call, request, length, &was_heard);
+    if (was_heard || status == REPEAT) since = now_micros();
+    if (status == REPEAT) continue;
     if (status != AWAY) break;
-    if (was_heard) since = now_micros();
     int64_t outage = now_micros() - since;
     if (outage >= client->outage_micros) break;
     client->address = (client->address + 1) % client->cluster.address_count;

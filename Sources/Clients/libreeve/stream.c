@@ -129,6 +129,7 @@ static void copy_trailer(const struct stream *s, const char *key, char *value, s
 static void close_call(struct stream *s) {
   copy_trailer(s, "reeve-code", s->code, sizeof s->code);
   copy_trailer(s, "reeve-field", s->field, sizeof s->field);
+  copy_trailer(s, "reeve-retry-ms", s->retry_millis, sizeof s->retry_millis);
   grpc_call_unref(s->call);
   grpc_channel_destroy(s->channel);
   grpc_metadata_array_destroy(&s->initial_metadata);

@@ -33,6 +33,7 @@ struct stream {
   grpc_slice details;
   char *reason;  // the reason why the last call ended. Valid until the next call ends
   char code[32], field[512];  // from the master's error that ended the last call. Empty: none
+  char retry_millis[12];      // from the same error: the time after which to repeat the call
   int ping_millis;            // the time for answers to HTTP/2 pings. 0: no pings
 };
 

@@ -62,7 +62,9 @@ extension ClusterClient {
     try await call(once: once) { services -> Result<Response, Refusal> in
       do { return .success(try await body(services)) } catch let error as RPCError {
         let isAnswered = error.metadata.contains { $0.key == "reeve-answered" }
-        guard let refusal = Refusal(status: error), isAnswered || refusal.code != .unavailable else {
+        guard let refusal = Refusal(status: error), refusal.code != .rateLimited,
+          isAnswered || refusal.code != .unavailable
+        else {
           throw error
         }
         return .failure(ClusterClient.namingArgument(refusal.withField(from: fields)))

@@ -25,6 +25,7 @@ struct APIFailure: Error {
         return
       }
       self.init(refusal, status: refusal.code.httpStatus)
+      if refusal.retryMillis > 0 { headers[.retryAfter] = "\((refusal.retryMillis + 999) / 1_000)" }
     }
   }
 
@@ -67,6 +68,7 @@ extension Refusal.Code {
     case .notFound: .notFound
     case .tooLarge: .contentTooLarge
     case .denied: .forbidden
+    case .rateLimited: .tooManyRequests
     case .unavailable: .serviceUnavailable
     }
   }

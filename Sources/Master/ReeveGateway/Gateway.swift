@@ -17,7 +17,7 @@ package struct Gateway: Sendable {
   private let settings: WebSettings
   private let publicAPI: [String: PublicHandler]
   private let authenticator: RequestAuthenticator
-  private let connections = WebConnections()
+  private let connections: WebConnections
   private let log: Logger
 
   /// Idle and very slow connections are closed after this time. Browsers keep theirs open for a while.
@@ -29,6 +29,7 @@ package struct Gateway: Sendable {
   ///   - cluster: the master that runs this gateway.
   ///   - feed: publishes that master's events.
   ///   - gate: authorizes requests, and records them.
+  ///   - budgets: limits the requests of users.
   ///   - sessions: the browsers that are logged in.
   ///   - settings: host names and certificate.
   ///   - publicAPI: the methods under `/v1/`, by their names in gRPC.
@@ -37,12 +38,14 @@ package struct Gateway: Sendable {
     cluster: any ClusterAPI,
     feed: EventHub,
     gate: Gate,
+    budgets: UserBudgets,
     sessions: WebSessions,
     settings: WebSettings,
     publicAPI: [String: PublicHandler],
     log: Logger
   ) {
     self.publicAPI = publicAPI
+    connections = WebConnections(budgets)
     (self.cluster, self.feed, self.gate, self.settings, self.log) = (cluster, feed, gate, settings, log)
     authenticator = RequestAuthenticator(sessions, settings: settings)
   }
@@ -91,11 +94,11 @@ package struct Gateway: Sendable {
     )
     router.add(middleware: OriginMiddleware(authenticator: authenticator))
     router.add(middleware: PublicRoutes(handlers: publicAPI, gate: webGate))
-    Login(authenticator: authenticator, gate: gate).add(to: router)
+    Login(authenticator: authenticator, gate: gate, connections: connections).add(to: router)
     Pages().add(to: router)
     router.get("metrics") { request, context in
-      _ = try webGate.admit(request, context, for: .view)
-      return await metrics.text().response
+      let admission = try await webGate.admit(request, context, for: .view)
+      return try await admission.respond { await metrics.text().response }
     }
     return router
   }

@@ -9,6 +9,7 @@ import ReeveRuntime
 struct Login: Sendable {
   let authenticator: RequestAuthenticator
   let gate: Gate
+  let connections: WebConnections
 
   private static let bodyMax = 4_096
   private static let bodyTime = Duration.seconds(10)
@@ -51,8 +52,10 @@ struct Login: Sendable {
 
   /// - Returns: the cookie of the new session, and the key for its page.
   private func logIn(_ user: UserToken, _ context: WebContext) async throws -> (cookie: String, key: String) {
+    let budget = connections.budget(of: user.caller, on: context.channel)
+    try await budget?.admitCall(waits: true)
     try record("login", user, context)
-    let session = await onThread { authenticator.sessions.begin(for: user) }
+    let session = try await withBudget(budget) { await onThread { authenticator.sessions.begin(for: user) } }
     let key = authenticator.sessions.pageKey(ofSession: session.secret)
     return (authenticator.cookie(session.secret, seconds: session.seconds), key)
   }

@@ -20,6 +20,18 @@ final class WebConnections: Sendable {
   }
 
   private let state = Mutex(State())
+  private let budgets: UserBudgets
+
+  init(_ budgets: UserBudgets) { self.budgets = budgets }
+
+  /// Finds the budget of a request, and charges the next answer to it. A proxy uses one connection for several users.
+  func budget(of caller: Caller, on channel: any NIOCore.Channel) -> ConnectionBudget? {
+    let budget = budgets.budget(of: caller, on: channel)
+    channel.eventLoop.execute {
+      (try? channel.pipeline.syncOperations.handler(type: SocketCharge.self))?.budget = budget
+    }
+    return budget
+  }
 
   /// Counts a connection for its first user.
   /// - Throws: If the user has too many. The connection then still counts as one without a login.
@@ -67,6 +79,19 @@ final class WebConnections: Sendable {
 
     init(_ connections: WebConnections) { self.connections = connections }
 
-    func handlerAdded(context: ChannelHandlerContext) { connections.add(context.channel) }
+    func handlerAdded(context: ChannelHandlerContext) {
+      connections.add(context.channel)
+      try? context.pipeline.syncOperations.addHandler(SocketCharge(), position: .first)
+    }
+  }
+
+  /// Counts the bytes that wait for the socket towards a budget.
+  private final class SocketCharge: ChannelOutboundHandler {
+    typealias OutboundIn = IOData
+    var budget: ConnectionBudget?
+
+    func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+      context.write(data, promise: promise, holding: budget?.holdAnswer(unwrapOutboundIn(data).readableBytes))
+    }
   }
 }

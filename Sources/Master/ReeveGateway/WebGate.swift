@@ -24,18 +24,24 @@ struct WebGate: Sendable {
   }
 
   /// Admits a request if its user is logged in, and the user's level allows the action.
-  /// - Throws: `APIFailure.loginRequired`, or a `Refusal` if the level is too low.
-  func admit(_ request: Request, _ context: WebContext, for action: AccessAction) throws -> Admission {
+  /// - Throws: `APIFailure.loginRequired`, or a `Refusal` if the level is too low or the rate too high.
+  func admit(_ request: Request, _ context: WebContext, for action: AccessAction) async throws -> Admission {
     let (headers, key) = (request.headers, RequestAuthenticator.pageKey(in: request))
     let user: UserToken
     do { user = try authenticator.user(of: headers, key: key) } catch {
       gate.recordRejection(of: request.uri.path, from: context.peer)
       throw APIFailure.loginRequired(error)
     }
-    try connections.logIn(context.connection, as: user.caller)
+    try connections.logIn(ObjectIdentifier(context.channel), as: user.caller)
+    let budget = connections.budget(of: user.caller, on: context.channel)
+    // Browsers don't tell a page the status of an event stream.
+    try await budget?.admitCall(waits: headers[.accept] == ResponseStream.Framing.events.rawValue)
     let permit = try gate.authorize(user.caller, at: context.peer, action, object: request.uri.path)
     let token = RequestAuthenticator.bearer(in: headers) == nil ? nil : user
-    return Admission(cluster: GuardedCluster(cluster, feed: feed, permit: permit, token: token)) {
+    return Admission(
+      cluster: GuardedCluster(cluster, feed: feed, permit: permit, token: token),
+      budget: budget
+    ) {
       _ = try authenticator.user(of: headers, key: key)
     }
   }
@@ -44,20 +50,42 @@ struct WebGate: Sendable {
 /// An HTTP request that has passed the gate.
 struct Admission: Sendable {
   let cluster: GuardedCluster
+  let budget: ConnectionBudget?
   /// Throws if the user has logged out, or the token has expired or was revoked. Streams call it before each
   /// write.
   let checkLogin: @Sendable () throws -> Void
+
+  /// Runs a handler within the budget, when it is the request's turn.
+  func run<Result: Sendable>(_ handler: @Sendable () async throws -> Result) async throws -> Result {
+    try await withBudget(budget) {
+      try await budget?.admitMessage()
+      return try await handler()
+    }
+  }
+
+  /// Like `run`. The body counts while it waits behind an unread response.
+  func respond(_ handler: @Sendable () async throws -> Response) async throws -> Response {
+    var response = try await run(handler)
+    guard let length = response.body.contentLength, length > 0, let held = budget?.holdAnswer(length) else {
+      return response
+    }
+    response.body = ResponseBody(contentLength: length) { [body = response.body] writer in
+      defer { withExtendedLifetime(held) {} }
+      try await body.write(writer)
+    }
+    return response
+  }
 }
 
 /// The context of a request, with the client's address for the audit file.
 struct WebContext: RequestContext {
   var coreContext: CoreRequestContextStorage
   let peer: String
-  let connection: ObjectIdentifier
+  let channel: any NIOCore.Channel
 
   init(source: ApplicationRequestContextSource) {
     coreContext = CoreRequestContextStorage(source: source)
-    connection = ObjectIdentifier(source.channel)
+    channel = source.channel
     let remote = source.channel.remoteAddress
     peer = Address(host: remote?.ipAddress ?? "", port: remote?.port ?? 0).description
   }

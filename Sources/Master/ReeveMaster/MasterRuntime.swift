@@ -16,6 +16,7 @@ final class MasterRuntime: Sendable {
   let logins: LoginIssuer
   let certificate: ProcessCertificate
   let activeCredentials = ActiveCredentials()
+  let budgets: UserBudgets
   let requests = SequenceGenerator()
   let sessions = SequenceGenerator()
   let racks = LockedDictionary<SessionNumber, Outbox<RackMessage>>()
@@ -50,7 +51,7 @@ final class MasterRuntime: Sendable {
   private let refusalCounter = Metric.refused.counter
   private let room: JournalCapacity
   private let clock: BootClock
-  private let loop: CoreLoop<MasterCore>
+  let loop: CoreLoop<MasterCore>
 
   /// A message to a rack. The stream's task encodes it.
   enum RackMessage: Sendable {
@@ -64,6 +65,8 @@ final class MasterRuntime: Sendable {
   enum WatchMessage: Sendable {
     case progress(JobProgress)
     case ended(Refusal?)
+
+    var job: JobNumber? { if case .progress(let progress) = self { progress.number } else { nil } }
   }
 
   enum FollowMessage: Sendable {
@@ -131,6 +134,7 @@ final class MasterRuntime: Sendable {
     log: Logger
   ) {
     self.log = log
+    budgets = UserBudgets(log: log)
     self.cluster = cluster
     self.token = token
     self.room = room
@@ -172,6 +176,7 @@ final class MasterRuntime: Sendable {
       log.warning("clock behind journal", metadata: ["reason": "\(warning)"])
     }
     activeCredentials.replace(with: Set(core.state.credentials.records.keys))
+    for record in core.state.userRecords.values { budgets.apply(record) }
     let term = try files.nextTerm(after: core.state.term, knownTerm)
     Metric.term.meter.set(term.rawValue)
     Metric.storeFull.meter.set(0)
@@ -215,8 +220,6 @@ final class MasterRuntime: Sendable {
 
   func stop() { loop.stop() }
   func countTurns() -> Int { loop.countTurns() }
-  func post(_ event: MasterEvent) { loop.post(event) }
-  func post(_ events: [MasterEvent]) { loop.post(events) }
 
   /// Validates a job that the permit has admitted, and passes it to the core. The result is recorded.
   func submit(_ spec: JobSpec, by permit: Permit) -> Promise<Result<Submission, Refusal>> {
@@ -286,60 +289,12 @@ final class MasterRuntime: Sendable {
     submission.finish(result)
   }
 
-  /// Sends a query to the core. It is answered before all waiting events.
-  func queryCore<Value: Sendable>(
-    _ waiting: LockedDictionary<RequestNumber, Promise<Value>>,
-    _ event: (RequestNumber) -> MasterEvent
-  ) -> Promise<Value> { ask(waiting, event) { loop.ask($0) } }
-
-  /// Sends a request to the core under a new number.
-  /// - Parameters:
-  ///   - waiting: The requests that wait for answers of this type. The new one is added.
-  ///   - event: Creates the event from the number.
-  /// - Returns: The future answer.
-  func ask<Value: Sendable>(
-    _ waiting: LockedDictionary<RequestNumber, Promise<Value>>,
-    _ event: (RequestNumber) -> MasterEvent
-  ) -> Promise<Value> { ask(waiting, event) { loop.post($0) } }
-
-  private func ask<Value: Sendable>(
-    _ waiting: LockedDictionary<RequestNumber, Promise<Value>>,
-    _ event: (RequestNumber) -> MasterEvent,
-    post: (MasterEvent) -> Void
-  ) -> Promise<Value> {
-    let number = nextRequest()
-    let reply = Promise<Value>()
-    waiting.insert(reply, for: number)
-    post(event(number))
-    return reply
-  }
-
-  /// Subscribes to messages of the core under a new number, until `leave`.
-  func listen<Message: Sendable>(
-    _ listeners: LockedDictionary<RequestNumber, Outbox<Message>>,
-    _ event: (RequestNumber) -> MasterEvent
-  ) -> (number: RequestNumber, outbox: Outbox<Message>) {
-    let (number, outbox) = (nextRequest(), Outbox<Message>())
-    listeners.insert(outbox, for: number)
-    post(event(number))
-    return (number, outbox)
-  }
-
-  func leave<Message: Sendable>(
-    _ listeners: LockedDictionary<RequestNumber, Outbox<Message>>,
-    _ number: RequestNumber
-  ) {
-    listeners.remove(number)
-    post(.closed(number))
-  }
-
-  private func nextRequest() -> RequestNumber { RequestNumber(requests.next()) }
-
   private func perform(_ effect: MasterEffect) {
     switch effect {
     // The entries of a turn are performed before its answers, so a new credential works at once.
     case .record(.accessChanged(.recorded(let record))): activeCredentials.insert(record.id)
     case .record(.accessChanged(.dropped(let ids))): activeCredentials.remove(ids)
+    case .record(.limitChanged(.user(let record))): budgets.apply(record)
     case .record(let entry):
       commitTimes.recordEntry(entry)
       applyToArchive(entry)
@@ -368,7 +323,7 @@ final class MasterRuntime: Sendable {
     case .accessAnswered(let request, let result): accessRequests.remove(request)?.fulfill(result)
     case .answered(let request, let answer): answers.remove(request)?.fulfill(answer)
     case .copied(let request, let jobCopies): copies.remove(request)?.fulfill(jobCopies)
-    case .progress(let request, let progress): watches[request]?.post(.progress(progress))
+    case .progress(let request, let progress): watches[request]?.post(.progress(progress)) { $0.job }
     case .welcomed(let session, let welcome):
       subscribers.remove(session)?.record(nil)
       frameworks[session]?.post(.welcome(welcome))
@@ -384,7 +339,7 @@ final class MasterRuntime: Sendable {
       subscribers.remove(session)?.record(refusal)
       frameworks[session]?.post(.refused(refusal))
     case .watchEnded(let request, let refusal): watches[request]?.post(.ended(refusal))
-    case .followed(let request, let task): follows[request]?.post(.changed(task))
+    case .followed(let request, let task): follows[request]?.post(.changed(task)) { _ in request }
     case .followRefused(let request, let refusal): follows[request]?.post(.refused(refusal))
     }
   }

@@ -83,7 +83,8 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
       // An empty part says that all output is new. The reader shows only the last lines of existing output.
       if request.follow, size == 0 { try await response.write(Reeve_V1_LogChunk()) }
     }
-    guard request.follow else { return try await send(source, request, to: response, from: &offset) }
+    var room = request.limit == 0 ? Int.max : Int(request.limit)
+    guard request.follow else { return try await send(source, to: response, from: &offset, room: &room) }
     let changes = Outbox<Bool>()
     sandboxes.follow(attempt, changes)
     let clock = Task {
@@ -99,35 +100,35 @@ struct NodeFilesService: Reeve_V1_NodeFiles.SimpleServiceProtocol {
     changes.post(false)
     while let change = await changes.next() {
       let hasEnded = change.contains(true)
-      do { try await send(source, request, to: response, from: &offset) } catch is PathThreads.Timeout
+      do { try await send(source, to: response, from: &offset, room: &room) } catch is PathThreads.Timeout
         where !hasEnded
       {
         // The task waits for the same file system.
       }
-      if hasEnded { return }
+      if hasEnded || room == 0 { return }
     }
   }
 
-  /// Sends the available output from `offset` on.
+  /// Sends the available output from `offset` on, up to `room` bytes.
   @concurrent private func send(
     _ source: AttemptStream,
-    _ request: Reeve_V1_ReadLogRequest,
     to response: RPCWriter<Reeve_V1_LogChunk>,
-    from offset: inout UInt64
+    from offset: inout UInt64,
+    room: inout Int
   ) async throws {
-    let count = request.limit == 0 ? chunkBytesMax : min(chunkBytesMax, Int(request.limit))
-    while true {
+    while room > 0 {
+      let count = min(chunkBytesMax, room)
       let (piece, size) = try await sandboxes.access(source) { [offset] in
         let piece = try sandboxes.read(source, from: offset, count: count)
-        return (piece, piece.bytes.isEmpty && request.limit == 0 ? 0 : sandboxes.size(of: source))
+        return (piece, piece.bytes.isEmpty ? 0 : sandboxes.size(of: source))
       }
-      guard !piece.bytes.isEmpty || request.limit > 0 else { return }
+      guard !piece.bytes.isEmpty else { return }
       var chunk = Reeve_V1_LogChunk()
       chunk.offset = piece.offset
       chunk.data = Data(piece.bytes)
       chunk.size = size
       try await response.write(chunk)
-      if request.limit > 0 { return }
+      room -= piece.bytes.count
       offset = piece.offset + UInt64(piece.bytes.count)
     }
   }

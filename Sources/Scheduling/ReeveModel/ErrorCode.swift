@@ -14,9 +14,12 @@ package struct Refusal: Error, Hashable, Sendable, CustomStringConvertible {
     case tooLarge = "too-large"
     case denied
     case unavailable
+    case rateLimited = "rate-limited"
   }
 
   package var code: Code
+  /// For `rateLimited`: the time after which the client should repeat its request.
+  package var retryMillis: Int32 = 0
   /// Path of the wrong field, such as `tasks[4].memory`. Empty: the error concerns the whole input.
   package var field: String
   /// The problem with its value, in lower case and without a final period: `job "nightly" not found`.

@@ -25,7 +25,7 @@ package enum ExitStatus {
     case .syntax: usage
     case .notFound: notFound
     case .denied: denied
-    case .unavailable: unavailable
+    case .unavailable, .rateLimited: unavailable
     }
   }
 

@@ -14,18 +14,23 @@ extension RPCError {
   /// be opened again, for example.
   package init(_ refusal: Refusal, as code: Code) {
     let metadata = ["field": refusal.field, "hint": refusal.hint].filter { !$0.value.isEmpty }
+    let retry: [ErrorDetails] =
+      refusal.retryMillis > 0 ? [.retryInfo(delay: .milliseconds(refusal.retryMillis))] : []
     self.init(
       GoogleRPCStatus(
         code: code,
         message: refusal.text,
-        details: [.errorInfo(reason: refusal.code.rawValue, domain: "reeve", metadata: metadata)]
+        details: [.errorInfo(reason: refusal.code.rawValue, domain: "reeve", metadata: metadata)] + retry
       )
     )
     // Clients can read trailers without the messages of google.rpc.
     for (name, value) in [("code", refusal.code.rawValue), ("field", refusal.field), ("hint", refusal.hint)] {
       if !value.isEmpty { self.metadata.addString(Self.trailer(value), forKey: "reeve-\(name)") }
     }
+    if !retry.isEmpty { self.metadata.addString("\(refusal.retryMillis)", forKey: Self.retryTrailer) }
   }
+
+  fileprivate static let retryTrailer = "reeve-retry-ms"
 
   /// Clients reject responses with more than 8 KB of trailers.
   private static let trailerBytesMax = 500
@@ -76,6 +81,7 @@ extension Refusal {
       let message =
         error.message.hasSuffix(suffix) ? String(error.message.dropLast(suffix.count)) : error.message
       self.init(code, field: info.metadata["field"] ?? "", message, hint: hint)
+      for text in error.metadata[stringValues: RPCError.retryTrailer] { retryMillis = Int32(text) ?? 0 }
     } else {
       guard let code = Code(error.code) else { return nil }
       let isAway = code == .unavailable
@@ -91,7 +97,7 @@ extension Refusal.Code {
     case .exceedsLargestNode, .noMatchingNode: .failedPrecondition
     case .conflict: .alreadyExists
     case .notFound: .notFound
-    case .tooLarge: .resourceExhausted
+    case .tooLarge, .rateLimited: .resourceExhausted
     case .denied: .permissionDenied
     case .unavailable: .unavailable
     }

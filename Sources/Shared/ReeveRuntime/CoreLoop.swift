@@ -7,8 +7,15 @@ public import Synchronization
 ///
 /// The core is a local variable of the loop, so no other thread can access it.
 @usableFromInline package final class CoreLoop<C: Core>: Sendable {
+  /// Events of one user. `finish` gets those that are left after a turn, and the time that the others took.
+  @usableFromInline typealias UserStep = (
+    events: ArraySlice<C.Event>, finish: @Sendable (ArraySlice<C.Event>, TimeSpan) -> Void
+  )
+
   @usableFromInline package let mailbox = Mailbox<C.Event>()
   @usableFromInline let questions = Mutex<[C.Event]>([])
+  /// At most one step of each user.
+  @usableFromInline let steps = Mutex<[UserStep]>([])
   @usableFromInline let stopping = Atomic<Bool>(false)
   @usableFromInline let turns = Atomic<Int>(0)
   @usableFromInline let clock: BootClock
@@ -43,6 +50,20 @@ public import Synchronization
 
   @inlinable package func post(_ event: C.Event) { mailbox.post(event) }
   @inlinable package func post(_ events: [C.Event]) { mailbox.post(events) }
+
+  /// Posts the events of a user, in their order and at the pace of the user's worker.
+  package func post(_ events: [C.Event], by worker: UserWorker) {
+    if let step = step(with: events[...], of: worker) { worker.add(step) }
+  }
+
+  private func step(with events: ArraySlice<C.Event>, of worker: UserWorker) -> UserWorker.Step? {
+    guard !events.isEmpty else { return nil }
+    return { [self] in
+      let next: UserStep = (events, { worker.finishStep(after: $1, rest: self.step(with: $0, of: worker)) })
+      steps.withLock { $0.append(next) }
+      mailbox.wake()
+    }
+  }
 
   /// Posts a query, which changes nothing. The next turn answers it before all other events.
   @inlinable package func ask(_ question: C.Event) {
@@ -79,6 +100,7 @@ public import Synchronization
           // The time is checked after each event, because one page of a list can take a large part of a turn.
           if BootClock.boot() > end { break }
         }
+        handleSteps(core: &core, at: now, into: &effects)
         core.decide(at: now, into: &effects)
         times.recordTurn(since: now.boot)
         if !effects.isEmpty {
@@ -92,6 +114,19 @@ public import Synchronization
 }
 
 extension CoreLoop {
+  /// Handles the events of each user for at most the time of a turn.
+  @inlinable func handleSteps(core: inout C, at now: Now, into effects: inout [C.Effect]) {
+    for step in steps.withLock({ exchange(&$0, with: []) }) {
+      var events = step.events
+      let start = BootClock.boot()
+      while let event = events.popFirst() {
+        core.handle(event, at: now, into: &effects)
+        if BootClock.boot() > start + Self.turnMax { break }
+      }
+      step.finish(events, BootClock.boot() - start)
+    }
+  }
+
   /// Answers waiting queries for at most the time of a turn.
   @inlinable func answer(
     _ queries: inout ArraySlice<C.Event>,

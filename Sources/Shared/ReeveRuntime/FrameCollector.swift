@@ -13,7 +13,7 @@ final class FrameCollector {
 
   /// The context of the connection's `FrameAligner`. `nil`: the connection is closed.
   var context: ChannelHandlerContext?
-  private var pausedStreams: Set<Int32> = []
+  private var pausedStreams: [Int32: PauseDetector] = [:]
   private var batches: [Int32: ByteBuffer] = [:]
 
   /// Takes whole frames.
@@ -22,12 +22,13 @@ final class FrameCollector {
     var (rest, offset) = (frames, 0)
     while let header = FrameHeader(in: rest, at: offset) {
       let (stream, size) = (header.stream, FrameAligner.frameBytes(in: rest, at: offset))
-      guard header.needsContinuation || pausedStreams.contains(stream) || batches[stream] != nil else {
+      guard header.needsContinuation || pausedStreams[stream] != nil || batches[stream] != nil else {
         offset += size
         continue
       }
       pass(rest.readSlice(length: offset))
-      if header.isInnerData, header.length < Self.batchBytes, pausedStreams.contains(stream),
+      pausedStreams[stream]?.queuedBytes += size
+      if header.isInnerData, header.length < Self.batchBytes, pausedStreams[stream] != nil,
         batches[stream] != nil || batches.count < Self.batchesMax, let frame = rest.readSlice(length: size)
       {
         batches[stream, default: ByteBuffer()].writeImmutableBuffer(frame)
@@ -44,11 +45,11 @@ final class FrameCollector {
     pass(rest)
   }
 
-  fileprivate func pause(_ stream: Int32) { pausedStreams.insert(stream) }
+  fileprivate func pause(_ stream: Int32, by detector: PauseDetector) { pausedStreams[stream] = detector }
 
   /// Also call it for a closed stream, because its frames count for the window of the connection.
   fileprivate func resume(_ stream: Int32) {
-    pausedStreams.remove(stream)
+    pausedStreams[stream] = nil
     guard batches[stream] != nil else { return }
     // The parser may be running now.
     context?.eventLoop.assumeIsolated().execute {
@@ -60,7 +61,7 @@ final class FrameCollector {
 
   /// Call it before a stream is reset. Frames that come more than 32 resets later would close the connection.
   fileprivate func prepareReset(of stream: Int32) {
-    pausedStreams.remove(stream)
+    pausedStreams[stream] = nil
     if context?.channel.isActive == true { release(stream) }
   }
 
@@ -99,6 +100,11 @@ final class PauseDetector: ChannelDuplexHandler {
 
   private var collector: FrameCollector?
   private var stream: Int32 = 0
+  private var held: HeldBytes?
+  /// The bytes that have arrived since the stream was last read.
+  fileprivate var queuedBytes = 0 { didSet { held?.add(queuedBytes - oldValue) } }
+
+  func charge(_ budget: ConnectionBudget) { held = budget.hold(queuedBytes) }
 
   /// Call it on the stream's event loop.
   static func add(to stream: any NIOCore.Channel) throws {
@@ -112,12 +118,13 @@ final class PauseDetector: ChannelDuplexHandler {
       collector = try? context.channel.parent?.pipeline.syncOperations.handler(type: FrameAligner.self)
         .collector
     }
-    collector?.pause(stream)
+    collector?.pause(stream, by: self)
     context.fireChannelReadComplete()
   }
 
   func read(context: ChannelHandlerContext) {
     collector?.resume(stream)
+    queuedBytes = 0
     context.read()
   }
 

@@ -29,6 +29,17 @@ public import Synchronization
     sleeper?.resume()
   }
 
+  /// Posts a state that makes earlier ones with the same key obsolete. A slow reader then skips those.
+  package func post<Key: Hashable>(_ message: Message, replacingSame key: (Message) -> Key) {
+    state.withLock { state in
+      guard state.waiting.count > 1, state.waiting.count == state.waiting.capacity else { return }
+      var keys = Set<Key>()
+      state.waiting = state.waiting.reversed().filter { keys.insert(key($0)).inserted }.reversed()
+      state.waiting.reserveCapacity(2 * keys.count)
+    }
+    post(message)
+  }
+
   /// Posts a heartbeat, unless another message was sent within the last 0.5 s.
   ///
   /// Every third one is sent in any case, because heartbeats carry the list of masters.

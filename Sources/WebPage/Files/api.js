@@ -115,6 +115,10 @@ async function send({ url, ...options }) {
     if (error.name === 'AbortError') throw error;
     throw new Refusal(0, { message: "The cluster doesn't answer. Check that it is running." });
   }
+  if (response.status === 429) {
+    await new Promise((resolve) => setTimeout(resolve, 1000 * (Number(response.headers.get('Retry-After')) || 1)));
+    return send({ url, ...options });
+  }
   if (response.headers.has(keyName)) localStorage.setItem(keyName, response.headers.get(keyName));
   if (response.ok) return response.status === 204 ? null : response.json();
   if (response.status === 401) document.dispatchEvent(new Event('denied'));

@@ -13,7 +13,7 @@ import Testing
       case .syntax: 2
       case .notFound: 4
       case .denied: 5
-      case .unavailable: 6
+      case .unavailable, .rateLimited: 6
       default: 3
       }
     #expect(ExitStatus.of(Refusal(code, "")) == expected)

@@ -18,6 +18,7 @@ extension RandomValues {
     record.limits.archivedBytes = amount()
     (record.limits.defaultMicros, record.limits.longestMicros) = (amount(), amount())
     record.limits.defaultMemory = amount()
+    record.limits.requestsPerSecond = amount()
     return record
   }
 

@@ -1119,6 +1119,16 @@ public nonisolated struct Reeve_Api_V1_UserLimits: Sendable {
   /// Clears the value of `defaultMemoryBytes`. Subsequent reads from it will return its default value.
   public mutating func clearDefaultMemoryBytes() {self._defaultMemoryBytes = nil}
 
+  /// The most calls per second over gRPC and HTTP, from 1 to 100,000. -1: no limit. Default: 200.
+  public var maxRequestsPerSecond: Int64 {
+    get {_maxRequestsPerSecond ?? 0}
+    set {_maxRequestsPerSecond = newValue}
+  }
+  /// Returns true if `maxRequestsPerSecond` has been explicitly set.
+  public var hasMaxRequestsPerSecond: Bool {self._maxRequestsPerSecond != nil}
+  /// Clears the value of `maxRequestsPerSecond`. Subsequent reads from it will return its default value.
+  public mutating func clearMaxRequestsPerSecond() {self._maxRequestsPerSecond = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1131,6 +1141,7 @@ public nonisolated struct Reeve_Api_V1_UserLimits: Sendable {
   fileprivate var _maxTimeLimit: SwiftProtobuf.Google_Protobuf_Duration? = nil
   fileprivate var _maxPriority: Int32? = nil
   fileprivate var _defaultMemoryBytes: Int64? = nil
+  fileprivate var _maxRequestsPerSecond: Int64? = nil
 }
 
 /// An external scheduler, or the built-in queue. To write one, see `FrameworkService`.
@@ -2454,7 +2465,7 @@ nonisolated extension Reeve_Api_V1_User: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".UserLimits"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}resources\0\u{3}max_pending_tasks\0\u{3}max_stored_bytes\0\u{3}default_time_limit\0\u{3}max_time_limit\0\u{3}max_priority\0\u{1}roles\0\u{3}default_memory_bytes\0\u{4}\u{2}max_archived_bytes\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}resources\0\u{3}max_pending_tasks\0\u{3}max_stored_bytes\0\u{3}default_time_limit\0\u{3}max_time_limit\0\u{3}max_priority\0\u{1}roles\0\u{3}default_memory_bytes\0\u{3}max_requests_per_second\0\u{3}max_archived_bytes\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2470,6 +2481,7 @@ nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProto
       case 6: try { try decoder.decodeSingularInt32Field(value: &self._maxPriority) }()
       case 7: try { try decoder.decodeRepeatedStringField(value: &self.roles) }()
       case 8: try { try decoder.decodeSingularInt64Field(value: &self._defaultMemoryBytes) }()
+      case 9: try { try decoder.decodeSingularInt64Field(value: &self._maxRequestsPerSecond) }()
       case 10: try { try decoder.decodeSingularInt64Field(value: &self._maxArchivedBytes) }()
       default: break
       }
@@ -2505,6 +2517,9 @@ nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._defaultMemoryBytes {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 8)
     } }()
+    try { if let v = self._maxRequestsPerSecond {
+      try visitor.visitSingularInt64Field(value: v, fieldNumber: 9)
+    } }()
     try { if let v = self._maxArchivedBytes {
       try visitor.visitSingularInt64Field(value: v, fieldNumber: 10)
     } }()
@@ -2521,6 +2536,7 @@ nonisolated extension Reeve_Api_V1_UserLimits: SwiftProtobuf.Message, SwiftProto
     if lhs._maxPriority != rhs._maxPriority {return false}
     if lhs.roles != rhs.roles {return false}
     if lhs._defaultMemoryBytes != rhs._defaultMemoryBytes {return false}
+    if lhs._maxRequestsPerSecond != rhs._maxRequestsPerSecond {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -102,7 +102,8 @@ public nonisolated struct Reeve_Api_V1_ApiError: Sendable {
   // methods supported on all messages.
 
   /// The kind of problem, for programs: `invalid`, `unknown-key`, `syntax`, `cycle`, `unknown-dependency`, `duplicate`,
-  /// `exceeds-largest-node`, `no-matching-node`, `conflict`, `not-found`, `too-large`, `denied` or `unavailable`.
+  /// `exceeds-largest-node`, `no-matching-node`, `conflict`, `not-found`, `too-large`, `denied`, `unavailable` or
+  /// `rate-limited`.
   /// Later versions may add codes.
   public var code: String = String()
 

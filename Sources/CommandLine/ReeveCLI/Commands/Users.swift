@@ -121,6 +121,8 @@ struct SetUser: Command {
     help: ArgumentHelp("Comma-separated roles for frameworks, or `*` (default: default)", valueName: "names")
   )
   var roles: String?
+  @Option(help: ArgumentHelp("Most requests per second (default: 200)", valueName: "count"))
+  var maxRequests: String?
   @Flag(help: "First return all limits to their defaults") var reset = false
   @Flag(help: "Reject new work, and start no pending tasks") var disable = false
   @Flag(help: "Undo --disable") var enable = false
@@ -167,6 +169,10 @@ struct SetUser: Command {
     if let maxPriority {
       limits.maxPriority =
         try Self.number(maxPriority, in: Limits.priority, "--max-priority") ?? Limits.priority.upperBound
+    }
+    if let maxRequests {
+      limits.maxRequestsPerSecond =
+        try Self.number(maxRequests, in: UserLimits.requestRates, "--max-requests") ?? -1
     }
     guard roles != "none" else {
       throw UsageError("invalid role \"none\"", hint: "name roles, or use '*' for all")

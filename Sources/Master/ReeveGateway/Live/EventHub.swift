@@ -77,7 +77,8 @@ package final class EventHub: Sendable {
         state.sources[topic, default: TopicSource()].listeners[ObjectIdentifier(listener)] = listener
         if let event = state.sources[topic]?.last { listener.notify(topic, event) }
         guard state.sources[topic]?.task == nil else { continue }
-        state.sources[topic]?.task = Task { @concurrent [self] in
+        // All users share the source, so it must not inherit the budget of the first one.
+        state.sources[topic]?.task = Task.detached { @concurrent [self] in
           await sources.run(topic) { [self] in publish($0, about: topic) }
         }
       }

@@ -20,6 +20,7 @@ struct OpenAPIDescription {
     (.contentTooLarge, "The request exceeds a limit."),
     (.unsupportedMediaType, "The body isn't JSON."),
     (.unprocessableContent, "No node can run a task."),
+    (.tooManyRequests, "You have sent too many requests. Wait for the seconds in `Retry-After`."),
     (.internalServerError, "The master has a defect."),
     (.serviceUnavailable, "The master or a node is unavailable. Try again."),
   ]

@@ -56,30 +56,38 @@ struct PublicRoutes: RouterMiddleware {
 
   private func answer(_ request: Request, _ context: WebContext) async throws -> Response {
     if request.uri.path == Self.descriptionPath, request.method == .get {
-      _ = try gate.admit(request, context, for: .view)
+      let admission = try await gate.admit(request, context, for: .view)
       var json = description.value ?? []
       if json.isEmpty {
         JSON.write(try OpenAPIDescription(schema: .shared, handlers: handlers).value, into: &json)
         description.value = json
       }
-      return Content(bytes: json).response(from: request, context: context)
+      return try await admission.respond { [json] in
+        Content(bytes: json).response(from: request, context: context)
+      }
     }
     let match = try find(request)
-    let admission = try gate.admit(request, context, for: match.handler.action)
-    let bytes = try await read(request, for: match, by: admission.cluster)
+    let admission = try await gate.admit(request, context, for: match.handler.action)
+    let held = admission.budget?.hold()
+    let bytes = try await withBudget(admission.budget) {
+      try await read(request, for: match, by: admission.cluster, into: held)
+    }
     let run: @Sendable (@escaping PublicHandler.Send) async throws -> Void = { [handler = match.handler] in
+      defer { withExtendedLifetime(held) {} }
       try await handler.run(bytes, admission.cluster, $0)
     }
     if match.method.isServerStream {
       return try await ResponseStream(request, admission, of: match.method).start(
-        run,
+        { send in try await admission.run { try await run(send) } },
         watchesConnection: match.route.body.isEmpty
       )
     }
-    let result = LatestValue<[UInt8]>()
-    try await run { result.value = try $0.first?.json }
-    guard let json = result.value else { throw CancellationError() }
-    return Content(bytes: json).response(from: request, context: context)
+    return try await admission.respond {
+      let result = LatestValue<[UInt8]>()
+      try await run { result.value = try $0.first?.json }
+      guard let json = result.value else { throw CancellationError() }
+      return Content(bytes: json).response(from: request, context: context)
+    }
   }
 
   private func find(_ request: Request) throws(APIFailure) -> Match {
@@ -100,7 +108,8 @@ struct PublicRoutes: RouterMiddleware {
   }
 
   /// Reads the whole request, and returns it in the binary encoding.
-  private func read(_ request: Request, for match: Match, by cluster: GuardedCluster) async throws
+  private func read(_ request: Request, for match: Match, by cluster: GuardedCluster, into held: HeldBytes?)
+    async throws
     -> [UInt8]
   {
     let binding = RequestBinding(schema: .shared, route: match.route, type: match.handler.requestType)
@@ -115,7 +124,7 @@ struct PublicRoutes: RouterMiddleware {
     let bodyLimit = match.handler.action == .submit ? messageBytesMax : Self.smallBodyMax
     let pass = min(length, bodyLimit) > Self.smallBodyMax ? await cluster.admitLargeJob() : nil
     defer { pass?.release() }
-    let body = try await readBody(of: request, upTo: bodyLimit, within: Self.bodyTime)
+    let body = try await readBody(of: request, upTo: bodyLimit, within: Self.bodyTime, into: held)
     // A large body takes seconds, and the pool for Swift tasks has few threads.
     return try await onThread {
       Result { () throws(Refusal) in try binding.bind(path: path, query: query, body: body) }

@@ -1,6 +1,8 @@
 import GRPCCore
+import ReeveAPI
 import ReeveGateway
 import ReeveModel
+import ReeveRuntime
 import ReeveWire
 import SwiftProtobuf
 
@@ -87,9 +89,27 @@ struct PublicMethod: Sendable {
 private struct ResponseSender<Element: Message>: RPCWriterProtocol {
   let send: PublicHandler.Send
 
-  @concurrent func write(_ element: Element) async throws { try await send([PublicResponse(element)]) }
+  /// The memory of a response per encoded byte. Tasks consist of many small objects.
+  private static var expansion: Int {
+    Element.self == Reeve_Api_V1_ListTasksResponse.self
+      || Element.self == Reeve_Api_V1_WatchTasksResponse.self ? 12 : 1
+  }
+
+  @concurrent func write(_ element: Element) async throws { try await write(contentsOf: [element]) }
 
   @concurrent func write(contentsOf elements: some Sequence<Element>) async throws {
-    try await send(elements.map { PublicResponse($0) })
+    let responses = elements.map { PublicResponse($0) }
+    let held = try ConnectionBudget.current?.hold(responses, expansion: Self.expansion)
+    defer { withExtendedLifetime(held) {} }
+    try await send(responses)
+  }
+}
+
+extension ConnectionBudget {
+  /// Counts the responses of a stream while they wait for their client.
+  func hold(_ responses: [PublicResponse], expansion: Int = 1) throws -> HeldBytes {
+    holdAnswer(
+      try expansion * responses.reduce(0) { try $0 + ($1.message.serializedBytes() as [UInt8]).count }
+    )
   }
 }

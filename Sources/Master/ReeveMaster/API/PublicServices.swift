@@ -14,7 +14,7 @@ struct PublicServices: RegistrableRPCService {
       router.registerHandler(
         forMethod: method.descriptor,
         deserializer: RequestBytes(),
-        serializer: ResponseEncoder()
+        serializer: ResponseBytes()
       ) {
         do { return try await answer($0, $1, with: method) } catch let refusal as Refusal {
           throw Self.status(of: refusal, isCreation: method.descriptor.method.hasPrefix("Create"))
@@ -67,16 +67,16 @@ struct PublicServices: RegistrableRPCService {
     _ request: StreamingServerRequest<[UInt8]>,
     _ context: ServerContext,
     with method: PublicMethod
-  ) async throws -> StreamingServerResponse<any Message> {
+  ) async throws -> StreamingServerResponse<[UInt8]> {
     let call = try gate.enter(context, for: method.action)
     switch method.handler {
     case .unary(let body):
       let bytes = try await ServerRequest(stream: request).message
       let response = try await gate.runHandler { try await body(bytes, call) }
-      return StreamingServerResponse(single: ServerResponse(message: response))
+      return try Self.single(response)
     case .clientStream(let body):
       let response = try await gate.runHandler { try await body(request.messages, call) }
-      return StreamingServerResponse(single: ServerResponse(message: response))
+      return try Self.single(response)
     case .serverStream(let body):
       let bytes = try await ServerRequest(stream: request).message
       return stream(context) {
@@ -92,16 +92,29 @@ struct PublicServices: RegistrableRPCService {
     }
   }
 
+  /// Encodes a response at once, because it waits in memory while its connection is blocked.
+  private static func single(_ response: any Message) throws -> StreamingServerResponse<[UInt8]> {
+    let bytes: [UInt8] = try response.serializedBytes()
+    let held = ConnectionBudget.current?.holdAnswer(bytes.count)
+    return StreamingServerResponse { writer in
+      defer { withExtendedLifetime(held) {} }
+      try await writer.write(bytes)
+      return [:]
+    }
+  }
+
   /// Cancels `body` when the call ends. gRPC itself would let it wait until its next write.
   private func stream(
     _ context: ServerContext,
     _ body: @escaping @Sendable (@escaping PublicHandler.Send) async throws -> Void
-  ) -> StreamingServerResponse<any Message> {
+  ) -> StreamingServerResponse<[UInt8]> {
     StreamingServerResponse { writer in
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
           try await gate.runHandler {
-            try await body { try await writer.write(contentsOf: $0.map(\.message)) }
+            try await body {
+              try await writer.write(contentsOf: $0.map { try $0.message.serializedBytes() as [UInt8] })
+            }
           }
         }
         group.addTask {
@@ -123,8 +136,6 @@ private struct RequestBytes: MessageDeserializer {
   }
 }
 
-private struct ResponseEncoder: MessageSerializer {
-  func serialize<Bytes: GRPCContiguousBytes>(_ message: any SwiftProtobuf.Message) throws -> Bytes {
-    Bytes(try message.serializedBytes() as [UInt8])
-  }
+private struct ResponseBytes: MessageSerializer {
+  func serialize<Bytes: GRPCContiguousBytes>(_ message: [UInt8]) -> Bytes { Bytes(message) }
 }

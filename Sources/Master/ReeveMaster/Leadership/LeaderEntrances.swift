@@ -32,6 +32,7 @@ struct LeaderEntrances: Sendable {
       cluster: leader,
       feed: feed,
       gate: gate,
+      budgets: runtime.budgets,
       sessions: sessions,
       settings: web,
       publicAPI: publicServices.httpHandlers,
@@ -56,6 +57,7 @@ struct LeaderEntrances: Sendable {
     let check = PeerCheck(
       tokens: tokens,
       active: runtime.activeCredentials,
+      budgets: runtime.budgets,
       masters: runtime.masterList,
       log: runtime.log,
       onRejection: { [gate] in gate.record($0) },

@@ -58,11 +58,23 @@ extension MasterRuntime {
   private func read(_ request: Reeve_V1_ReadLogRequest, on node: String, _ handle: @escaping ChunkHandler)
     async throws
   {
-    try await nodes.withChannel(to: node, awaitsRestart: true) { channel in
-      try await Reeve_V1_NodeFiles.Client(wrapping: channel).readLog(request, options: callOptions) {
-        answer in
-        for try await chunk in answer.messages { try await handle(chunk) }
+    var request = request
+    // Otherwise each slow reader would hold a whole window of the tunnel, and `reeve logs` follows up to a hundred.
+    if ConnectionBudget.current != nil { request.limit = UInt32((request.follow ? 1 : 4) * chunkBytesMax) }
+    while true {
+      let (count, end) = try await nodes.withChannel(to: node, awaitsRestart: true) { [request] channel in
+        try await Reeve_V1_NodeFiles.Client(wrapping: channel).readLog(request, options: callOptions) {
+          answer in
+          var (count, end) = (0, request.offset)
+          for try await chunk in answer.messages {
+            try await handle(chunk)
+            (count, end) = (count + chunk.data.count, chunk.offset + UInt64(chunk.data.count))
+          }
+          return (count, end)
+        }
       }
+      guard request.limit > 0, count >= request.limit else { return }
+      (request.offset, request.last, request.lastLines) = (end, 0, 0)
     }
   }
 }

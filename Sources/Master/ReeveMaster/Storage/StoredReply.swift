@@ -62,15 +62,13 @@ struct StoredReply {
     if request.lastLines > 0 {
       offset = max(offset, try await reader.start(ofLast: Int(clamping: request.lastLines), in: content))
     }
-    let count = request.limit == 0 ? chunkBytesMax : min(chunkBytesMax, Int(request.limit))
     while true {
-      let piece = try await reader.read(content, from: offset, atMost: count)
+      let piece = try await reader.read(content, from: offset, atMost: chunkBytesMax)
       if piece.bytes.isEmpty, !content.problem.isEmpty { throw missing(content.problem) }
-      guard !piece.bytes.isEmpty || request.limit > 0 else { return }
+      guard !piece.bytes.isEmpty else { return }
       var chunk = Reeve_V1_LogChunk()
       (chunk.offset, chunk.data, chunk.size) = (UInt64(piece.offset), Data(piece.bytes), UInt64(content.size))
       try await write(chunk)
-      if request.limit > 0 { return }
       offset = piece.offset + Int64(piece.bytes.count)
     }
   }

@@ -17,11 +17,15 @@ package struct UserLimits: Hashable, Sendable {
   package var priority: Int32?
   /// The roles that the user's frameworks may have. `anyRole` stands for all that an operator has set.
   package var roles: [String]?
+  /// The calls per second over gRPC and HTTP, at least 1.
+  package var requestsPerSecond: Int64?
 
   package static let anyRole = "*"
   /// Ten users fit into a master with 2 GiB.
   package static let builtInStoredBytes: Int64 = 64 << 20
   package static let builtInDiskBytes: Int64 = 1 << 30
+  /// The master counts the time between two requests in microseconds.
+  package static let requestRates: ClosedRange<Int64> = 1...100_000
 
   package init() {}
 
@@ -31,6 +35,7 @@ package struct UserLimits: Hashable, Sendable {
     (limits.pendingTasks, limits.storedBytes) = (2 * Int64(Limits.tasks), builtInStoredBytes)
     limits.archivedBytes = builtInDiskBytes
     (limits.priority, limits.roles) = (0, [Role.defaultName])
+    limits.requestsPerSecond = 200
     return limits
   }()
 
@@ -55,6 +60,7 @@ package struct UserLimits: Hashable, Sendable {
     limits.longestMicros = longestMicros ?? defaults.longestMicros
     limits.priority = priority ?? defaults.priority
     limits.roles = roles ?? defaults.roles
+    limits.requestsPerSecond = requestsPerSecond ?? defaults.requestsPerSecond
     return limits
   }
 }

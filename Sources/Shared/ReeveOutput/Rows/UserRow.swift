@@ -33,6 +33,7 @@ package struct UserRow: Row {
       Field("defaultMemory", limits.hasDefaultMemoryBytes ? .integer(limits.defaultMemoryBytes) : .null),
       Field("maxPriority", limits.hasMaxPriority ? .integer(limits.maxPriority) : .null),
       Field("roles", .strings(roles)),
+      Field("maxRequests", limits.hasMaxRequestsPerSecond ? .integer(limits.maxRequestsPerSecond) : .null),
     ]
     return fields + Share.fields(of: user.history)
   }
@@ -65,6 +66,7 @@ package struct UserRow: Row {
       limits.hasDefaultMemoryBytes ? Amounts.size(limits.defaultMemoryBytes) : "none",
       limits.hasMaxPriority ? "\(limits.maxPriority)" : "none",
       roles.joined(separator: ","),
+      limits.hasMaxRequestsPerSecond ? "\(limits.maxRequestsPerSecond)/s" : "none",
     ]
   }
 
@@ -82,6 +84,7 @@ package struct UserRow: Row {
   private static let limitNames = [
     "limit", "max pending", "max stored", "max archived", "default time", "max time", "task memory",
     "max priority", "roles",
+    "max requests",
   ]
   private var limits: Reeve_Api_V1_UserLimits { user.limits }
   private var roles: [String] { limits.roles.isEmpty ? [UserLimits.anyRole] : limits.roles }

@@ -7,6 +7,8 @@ struct MessageCounter {
 
   /// The number of complete messages.
   private(set) var count = 0
+  /// The size of all frames.
+  private(set) var bytes = 0
   /// The length of the current message.
   private(set) var length = 0
   /// The missing bytes of the current message, once its prefix is complete.
@@ -16,6 +18,7 @@ struct MessageCounter {
   var isAtBoundary: Bool { missingBytes == 0 && receivedPrefixBytes == 0 }
 
   mutating func add(_ frame: ByteBuffer) {
+    bytes += frame.readableBytes
     var rest = frame
     while rest.readableBytes > 0 {
       if missingBytes > 0 {

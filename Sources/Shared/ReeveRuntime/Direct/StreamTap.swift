@@ -16,7 +16,7 @@ final class StreamTap: ChannelInboundHandler {
   private static let frameBytesMax = 32 << 10
 
   private let number = numbers.next()
-  private var passed = MessageCounter()
+  private(set) var passed = MessageCounter()
   /// `nil`: the stream is closed.
   private(set) var context: ChannelHandlerContext?
   /// Takes an encoded message instead of gRPC.

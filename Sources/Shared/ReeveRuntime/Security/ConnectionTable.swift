@@ -46,7 +46,7 @@ final class ConnectionTable: Sendable {
   static let connectionsMax = 2_000
   /// Calls of one ordinary user or joined node.
   static let callsMax = 10_000
-  /// Bytes of the large messages that one ordinary user or joined node is sending.
+  /// Bytes of the large messages that one joined node is sending. Users have a `UserBudget` instead.
   static let incompleteBytesMax = 4 * messageBytesMax
   /// Calls without a login from one machine.
   static let anonymousCallsMax = 64
@@ -99,6 +99,11 @@ final class ConnectionTable: Sendable {
     channel.closeFuture.whenComplete { _ in timer.cancel() }
   }
 
+  func channel(of number: UInt64) throws(Refusal) -> any NIOCore.Channel {
+    guard let channel = state.withLock({ $0.entries[number]?.channel }) else { throw Self.closed }
+    return channel
+  }
+
   /// Sends heartbeats on a connection from now on. Its client may be silent, because users suspend commands.
   func sendHeartbeats(on number: UInt64) {
     guard let socket = state.withLock({ $0.entries[number]?.channel }) else { return }
@@ -135,7 +140,8 @@ final class ConnectionTable: Sendable {
   func reserve(_ bytes: Int, on number: UInt64) throws(Refusal) -> LimitTicket? {
     let trackedConnection = state.withLock {
       state -> (client: String, total: Int, channel: any NIOCore.Channel)? in
-      guard let entry = state.entries[number], entry.isLimited, let client = entry.client else { return nil }
+      guard let entry = state.entries[number], entry.isLimited, !entry.isUser, let client = entry.client
+      else { return nil }
       state.bytes[client, default: 0] += bytes
       return (client, state.bytes[client, default: 0], entry.channel)
     }
@@ -146,7 +152,7 @@ final class ConnectionTable: Sendable {
     throw Self.closed
   }
 
-  private static let closed = Refusal(.unavailable, "the connection was closed")
+  static let closed = Refusal(.unavailable, "the connection was closed")
 
   /// The number of a call's connection.
   func number(in metadata: Metadata) throws(Refusal) -> UInt64 {

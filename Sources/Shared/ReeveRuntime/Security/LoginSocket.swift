@@ -60,21 +60,45 @@ package enum LoginSocket {
         guard lock >= 0 else { throw UnixSocket.Failure() }
         while flock(lock, LOCK_EX) != 0 { guard errno == EINTR else { throw UnixSocket.Failure() } }
         let listener = try UnixSocket.listen(at: path, mode: isPublic ? 0o666 : 0o600)
-        while true { handle(LoginRequest(UnixSocket.accept(from: listener))) }
+        var rates: [UInt32: RateLimit] = [:]
+        while true {
+          let request = LoginRequest(UnixSocket.accept(from: listener))
+          if admit(request.user, &rates) { handle(request) }
+        }
       } catch { onFailure("\(path): \(error)") }
     }
     thread.name = "login socket"
     thread.start()
   }
 
+  /// Each account gets 50 logins per second. On a node, each of them costs the master a handshake.
+  private static let loginCost = TimeSpan.milliseconds(20)
+  /// A user with subordinate IDs has many of them.
+  private static let accountsMax = 10_000
+
+  private static func admit(_ user: UInt32, _ rates: inout [UInt32: RateLimit]) -> Bool {
+    guard user != 0, user != geteuid() else { return true }
+    if rates.count > accountsMax { rates = [:] }
+    return rates[user, default: RateLimit(burst: .seconds(2))].admit(loginCost, at: BootClock.boot()) == nil
+  }
+
   /// An agent first waits for a master, and the master for the report of the task's start.
   private static let timeoutSeconds = 15
+  /// The time for further tries after an empty answer, such as beyond the rate.
+  private static let retryTime = TimeSpan.seconds(2)
 
   /// Requests a login for this process. Blocks until the answer comes.
   /// - Throws: `denied` if the user or the process gets none, `unavailable` if another try can help.
   package static func request(at path: String) throws(Refusal) -> ClusterLogin {
-    let text: String
-    do { text = try read(path) } catch {
+    var text: String
+    let end = BootClock.boot() + retryTime
+    do {
+      text = try read(path)
+      while text.isEmpty, BootClock.boot() < end {
+        usleep(.random(in: 20_000...200_000))
+        text = try read(path)
+      }
+    } catch {
       guard error.code == EACCES else { throw noAnswer(from: path, ": \(error)") }
       throw Refusal(
         .denied,

@@ -15,6 +15,7 @@ package final class PeerCheck: ServerInterceptor {
   let connections = ConnectionTable()
   private let tokens: TokenVerifier?
   private let active: ActiveCredentials?
+  private let budgets: UserBudgets?
   private let allowed: @Sendable (MethodDescriptor) -> Set<Peer.Category>
   private let onRejection: @Sendable (Rejection) -> Void
   private let log: Logger
@@ -28,6 +29,7 @@ package final class PeerCheck: ServerInterceptor {
   /// - Parameters:
   ///   - tokens: Verifies the tokens of users. `nil`: the server has no methods for users.
   ///   - active: The valid tokens and certificates. `nil`: the server doesn't know of revocations.
+  ///   - budgets: Limits the calls of users.
   ///   - masters: The addresses of the current masters, for a header of each answer to a known client.
   ///   - log: Gets a line about rejected calls, at most every ten seconds.
   ///   - onRejection: Gets each rejected call.
@@ -35,6 +37,7 @@ package final class PeerCheck: ServerInterceptor {
   package init(
     tokens: TokenVerifier? = nil,
     active: ActiveCredentials? = nil,
+    budgets: UserBudgets? = nil,
     masters: LatestValue<String>? = nil,
     log: Logger,
     onRejection: @escaping @Sendable (Rejection) -> Void = { _ in },
@@ -42,6 +45,7 @@ package final class PeerCheck: ServerInterceptor {
   ) {
     self.tokens = tokens
     self.active = active
+    self.budgets = budgets
     self.log = log
     self.masters = masters
     self.onRejection = onRejection
@@ -58,6 +62,7 @@ package final class PeerCheck: ServerInterceptor {
   ) async throws -> StreamingServerResponse<Output> {
     var peer = Peer(.anonymous, address: String(context.remotePeer.drop { $0 != ":" }.dropFirst()))
     let call: ConnectionTable.LimitTicket
+    var budget: ConnectionBudget?
     do throws(Refusal) {
       let connection = try connections.number(in: request.metadata)
       let allowed = allowed(context.descriptor)
@@ -66,6 +71,9 @@ package final class PeerCheck: ServerInterceptor {
       call = try connections.begin(on: connection, by: peer)
       // A revocation during `identify` hasn't found this connection yet.
       try checkIsActive(peer)
+      if let caller = peer.caller {
+        budget = budgets?.budget(of: caller, on: try connections.channel(of: connection))
+      }
       if request.metadata.contains(where: { $0.key == SilenceDetector.header }) {
         connections.sendHeartbeats(on: connection)
       }
@@ -78,7 +86,10 @@ package final class PeerCheck: ServerInterceptor {
     }
     var context = context
     context.transportSpecific = ServerContext.Admission(peer: peer, metadata: request.metadata)
-    var response = try await next(request, context)
+    var response =
+      if let budget { try await budget.serve(request, context, handler: next) } else {
+        try await next(request, context)
+      }
     response.accepted = response.accepted.map { contents in
       var contents = contents
       if peer.identity != .anonymous, let list = masters?.value {

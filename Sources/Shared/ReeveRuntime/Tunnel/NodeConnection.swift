@@ -22,7 +22,10 @@ package final class NodeConnection: Sendable {
     config.http2.targetWindowSize = 8 << 20
     config.http2.maxFrameSize = FrameAligner.payloadBytesMax
     config.channelDebuggingCallbacks.onCreateHTTP2Stream = { stream in
-      stream.eventLoop.makeCompletedFuture { try PauseDetector.add(to: stream) }
+      stream.eventLoop.makeCompletedFuture {
+        try stream.pipeline.syncOperations.addHandler(StreamCharge(), position: .first)
+        try PauseDetector.add(to: stream)
+      }
     }
     let transport = try await NodeTransport.wrapping(config: config) { try await $0(socket).get() }
     let channel = GRPCClient(transport: transport, interceptors: [RelayHeader(node: node)])
@@ -43,7 +46,10 @@ package final class NodeConnection: Sendable {
   }
 }
 
+/// Names the node of a call, and counts its answers towards the budget of the user for which it is made.
 private struct RelayHeader: ClientInterceptor {
+  private static let numbers = SequenceGenerator()
+
   let node: String
 
   @concurrent func intercept<Input: Sendable, Output: Sendable>(
@@ -55,6 +61,19 @@ private struct RelayHeader: ClientInterceptor {
   ) async throws -> StreamingClientResponse<Output> {
     var request = request
     request.metadata.addString(node, forKey: NodeConnection.relayHeader)
-    return try await next(request, context)
+    guard let budget = ConnectionBudget.current else { return try await next(request, context) }
+    let (key, received) = ("\(Self.numbers.next())", ReceivedMessages(budget))
+    request.metadata.addString(key, forKey: StreamCharge.header)
+    StreamCharge.relays.insert(received, for: key)
+    defer { StreamCharge.relays.remove(key) }
+    var response = try await next(request, context)
+    response.accepted = response.accepted.map { contents in
+      let parts = contents.bodyParts.map { part in
+        received.takeMessage()
+        return part
+      }
+      return .init(metadata: contents.metadata, bodyParts: RPCAsyncSequence(wrapping: parts))
+    }
+    return response
   }
 }

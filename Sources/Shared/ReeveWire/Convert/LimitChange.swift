@@ -16,6 +16,7 @@ extension Reeve_V1_LimitChange {
       if let micros = record.limits.defaultMicros { user.defaultMicros = micros }
       if let bytes = record.limits.defaultMemory { user.defaultMemory = bytes }
       if let micros = record.limits.longestMicros { user.longestMicros = micros }
+      if let rate = record.limits.requestsPerSecond { user.requestsPerSecond = rate }
       if let priority = record.limits.priority { user.priority = priority }
     }
   }
@@ -37,6 +38,7 @@ extension LimitChange {
       if user.hasDefaultMicros { record.limits.defaultMicros = user.defaultMicros }
       if user.hasDefaultMemory { record.limits.defaultMemory = user.defaultMemory }
       if user.hasLongestMicros { record.limits.longestMicros = user.longestMicros }
+      if user.hasRequestsPerSecond { record.limits.requestsPerSecond = user.requestsPerSecond }
       if user.hasPriority { record.limits.priority = user.priority }
       if !user.roles.isEmpty { record.limits.roles = user.roles }
       self = .user(record)

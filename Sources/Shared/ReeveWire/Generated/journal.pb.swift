@@ -667,45 +667,39 @@ package nonisolated struct Reeve_V1_CommandRecord: Sendable {
   fileprivate var _cancelled: Reeve_V1_TaskRuns? = nil
 }
 
-package nonisolated struct Reeve_V1_LimitChange: @unchecked Sendable {
+package nonisolated struct Reeve_V1_LimitChange: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var change: OneOf_Change? {
-    get {return _storage._change}
-    set {_uniqueStorage()._change = newValue}
-  }
+  package var change: Reeve_V1_LimitChange.OneOf_Change? = nil
 
   package var user: Reeve_V1_UserRecord {
     get {
-      if case .user(let v)? = _storage._change {return v}
+      if case .user(let v)? = change {return v}
       return Reeve_V1_UserRecord()
     }
-    set {_uniqueStorage()._change = .user(newValue)}
+    set {change = .user(newValue)}
   }
 
   package var operatorHold: Reeve_V1_TaskRuns {
     get {
-      if case .operatorHold(let v)? = _storage._change {return v}
+      if case .operatorHold(let v)? = change {return v}
       return Reeve_V1_TaskRuns()
     }
-    set {_uniqueStorage()._change = .operatorHold(newValue)}
+    set {change = .operatorHold(newValue)}
   }
 
   package var growth: Reeve_V1_Resources {
     get {
-      if case .growth(let v)? = _storage._change {return v}
+      if case .growth(let v)? = change {return v}
       return Reeve_V1_Resources()
     }
-    set {_uniqueStorage()._change = .growth(newValue)}
+    set {change = .growth(newValue)}
   }
 
   /// only with `growth`
-  package var task: UInt64 {
-    get {_storage._task}
-    set {_uniqueStorage()._task = newValue}
-  }
+  package var task: UInt64 = 0
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -717,110 +711,125 @@ package nonisolated struct Reeve_V1_LimitChange: @unchecked Sendable {
   }
 
   package init() {}
-
-  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// For an absent limit, the default applies. The largest number means no limit.
-package nonisolated struct Reeve_V1_UserRecord: Sendable {
+package nonisolated struct Reeve_V1_UserRecord: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  package var name: String = String()
+  package var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
-  package var disabled: Bool = false
+  package var disabled: Bool {
+    get {_storage._disabled}
+    set {_uniqueStorage()._disabled = newValue}
+  }
 
-  package var ordinary: Bool = false
+  package var ordinary: Bool {
+    get {_storage._ordinary}
+    set {_uniqueStorage()._ordinary = newValue}
+  }
 
-  package var revokedMicros: Int64 = 0
+  package var revokedMicros: Int64 {
+    get {_storage._revokedMicros}
+    set {_uniqueStorage()._revokedMicros = newValue}
+  }
 
   package var resources: Reeve_V1_ResourceSet {
-    get {_resources ?? Reeve_V1_ResourceSet()}
-    set {_resources = newValue}
+    get {_storage._resources ?? Reeve_V1_ResourceSet()}
+    set {_uniqueStorage()._resources = newValue}
   }
   /// Returns true if `resources` has been explicitly set.
-  package var hasResources: Bool {self._resources != nil}
+  package var hasResources: Bool {_storage._resources != nil}
   /// Clears the value of `resources`. Subsequent reads from it will return its default value.
-  package mutating func clearResources() {self._resources = nil}
+  package mutating func clearResources() {_uniqueStorage()._resources = nil}
 
   package var pendingTasks: Int64 {
-    get {_pendingTasks ?? 0}
-    set {_pendingTasks = newValue}
+    get {_storage._pendingTasks ?? 0}
+    set {_uniqueStorage()._pendingTasks = newValue}
   }
   /// Returns true if `pendingTasks` has been explicitly set.
-  package var hasPendingTasks: Bool {self._pendingTasks != nil}
+  package var hasPendingTasks: Bool {_storage._pendingTasks != nil}
   /// Clears the value of `pendingTasks`. Subsequent reads from it will return its default value.
-  package mutating func clearPendingTasks() {self._pendingTasks = nil}
+  package mutating func clearPendingTasks() {_uniqueStorage()._pendingTasks = nil}
 
   package var storedBytes: Int64 {
-    get {_storedBytes ?? 0}
-    set {_storedBytes = newValue}
+    get {_storage._storedBytes ?? 0}
+    set {_uniqueStorage()._storedBytes = newValue}
   }
   /// Returns true if `storedBytes` has been explicitly set.
-  package var hasStoredBytes: Bool {self._storedBytes != nil}
+  package var hasStoredBytes: Bool {_storage._storedBytes != nil}
   /// Clears the value of `storedBytes`. Subsequent reads from it will return its default value.
-  package mutating func clearStoredBytes() {self._storedBytes = nil}
+  package mutating func clearStoredBytes() {_uniqueStorage()._storedBytes = nil}
 
   package var archivedBytes: Int64 {
-    get {_archivedBytes ?? 0}
-    set {_archivedBytes = newValue}
+    get {_storage._archivedBytes ?? 0}
+    set {_uniqueStorage()._archivedBytes = newValue}
   }
   /// Returns true if `archivedBytes` has been explicitly set.
-  package var hasArchivedBytes: Bool {self._archivedBytes != nil}
+  package var hasArchivedBytes: Bool {_storage._archivedBytes != nil}
   /// Clears the value of `archivedBytes`. Subsequent reads from it will return its default value.
-  package mutating func clearArchivedBytes() {self._archivedBytes = nil}
+  package mutating func clearArchivedBytes() {_uniqueStorage()._archivedBytes = nil}
 
   package var defaultMicros: Int64 {
-    get {_defaultMicros ?? 0}
-    set {_defaultMicros = newValue}
+    get {_storage._defaultMicros ?? 0}
+    set {_uniqueStorage()._defaultMicros = newValue}
   }
   /// Returns true if `defaultMicros` has been explicitly set.
-  package var hasDefaultMicros: Bool {self._defaultMicros != nil}
+  package var hasDefaultMicros: Bool {_storage._defaultMicros != nil}
   /// Clears the value of `defaultMicros`. Subsequent reads from it will return its default value.
-  package mutating func clearDefaultMicros() {self._defaultMicros = nil}
+  package mutating func clearDefaultMicros() {_uniqueStorage()._defaultMicros = nil}
 
   package var longestMicros: Int64 {
-    get {_longestMicros ?? 0}
-    set {_longestMicros = newValue}
+    get {_storage._longestMicros ?? 0}
+    set {_uniqueStorage()._longestMicros = newValue}
   }
   /// Returns true if `longestMicros` has been explicitly set.
-  package var hasLongestMicros: Bool {self._longestMicros != nil}
+  package var hasLongestMicros: Bool {_storage._longestMicros != nil}
   /// Clears the value of `longestMicros`. Subsequent reads from it will return its default value.
-  package mutating func clearLongestMicros() {self._longestMicros = nil}
+  package mutating func clearLongestMicros() {_uniqueStorage()._longestMicros = nil}
 
   package var priority: Int32 {
-    get {_priority ?? 0}
-    set {_priority = newValue}
+    get {_storage._priority ?? 0}
+    set {_uniqueStorage()._priority = newValue}
   }
   /// Returns true if `priority` has been explicitly set.
-  package var hasPriority: Bool {self._priority != nil}
+  package var hasPriority: Bool {_storage._priority != nil}
   /// Clears the value of `priority`. Subsequent reads from it will return its default value.
-  package mutating func clearPriority() {self._priority = nil}
+  package mutating func clearPriority() {_uniqueStorage()._priority = nil}
 
-  package var roles: [String] = []
+  package var roles: [String] {
+    get {_storage._roles}
+    set {_uniqueStorage()._roles = newValue}
+  }
 
   package var defaultMemory: Int64 {
-    get {_defaultMemory ?? 0}
-    set {_defaultMemory = newValue}
+    get {_storage._defaultMemory ?? 0}
+    set {_uniqueStorage()._defaultMemory = newValue}
   }
   /// Returns true if `defaultMemory` has been explicitly set.
-  package var hasDefaultMemory: Bool {self._defaultMemory != nil}
+  package var hasDefaultMemory: Bool {_storage._defaultMemory != nil}
   /// Clears the value of `defaultMemory`. Subsequent reads from it will return its default value.
-  package mutating func clearDefaultMemory() {self._defaultMemory = nil}
+  package mutating func clearDefaultMemory() {_uniqueStorage()._defaultMemory = nil}
+
+  package var requestsPerSecond: Int64 {
+    get {_storage._requestsPerSecond ?? 0}
+    set {_uniqueStorage()._requestsPerSecond = newValue}
+  }
+  /// Returns true if `requestsPerSecond` has been explicitly set.
+  package var hasRequestsPerSecond: Bool {_storage._requestsPerSecond != nil}
+  /// Clears the value of `requestsPerSecond`. Subsequent reads from it will return its default value.
+  package mutating func clearRequestsPerSecond() {_uniqueStorage()._requestsPerSecond = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _resources: Reeve_V1_ResourceSet? = nil
-  fileprivate var _pendingTasks: Int64? = nil
-  fileprivate var _storedBytes: Int64? = nil
-  fileprivate var _archivedBytes: Int64? = nil
-  fileprivate var _defaultMicros: Int64? = nil
-  fileprivate var _longestMicros: Int64? = nil
-  fileprivate var _priority: Int32? = nil
-  fileprivate var _defaultMemory: Int64? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 package nonisolated struct Reeve_V1_TermBegan: Sendable {
@@ -2660,9 +2669,110 @@ nonisolated extension Reeve_V1_LimitChange: SwiftProtobuf.Message, SwiftProtobuf
   package static let protoMessageName: String = _protobuf_package + ".LimitChange"
   package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}user\0\u{3}operator_hold\0\u{1}growth\0\u{1}task\0")
 
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try {
+        var v: Reeve_V1_UserRecord?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .user(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .user(v)
+        }
+      }()
+      case 2: try {
+        var v: Reeve_V1_TaskRuns?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .operatorHold(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .operatorHold(v)
+        }
+      }()
+      case 3: try {
+        var v: Reeve_V1_Resources?
+        var hadOneofValue = false
+        if let current = self.change {
+          hadOneofValue = true
+          if case .growth(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.change = .growth(v)
+        }
+      }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    switch self.change {
+    case .user?: try {
+      guard case .user(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    }()
+    case .operatorHold?: try {
+      guard case .operatorHold(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    }()
+    case .growth?: try {
+      guard case .growth(let v)? = self.change else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case nil: break
+    }
+    if self.task != 0 {
+      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_LimitChange, rhs: Reeve_V1_LimitChange) -> Bool {
+    if lhs.change != rhs.change {return false}
+    if lhs.task != rhs.task {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".UserRecord"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}disabled\0\u{1}ordinary\0\u{3}revoked_micros\0\u{1}resources\0\u{3}pending_tasks\0\u{3}stored_bytes\0\u{3}default_micros\0\u{3}longest_micros\0\u{1}priority\0\u{1}roles\0\u{3}default_memory\0\u{3}requests_per_second\0\u{3}archived_bytes\0")
+
   fileprivate class _StorageClass {
-    var _change: Reeve_V1_LimitChange.OneOf_Change?
-    var _task: UInt64 = 0
+    var _name: String = String()
+    var _disabled: Bool = false
+    var _ordinary: Bool = false
+    var _revokedMicros: Int64 = 0
+    var _resources: Reeve_V1_ResourceSet? = nil
+    var _pendingTasks: Int64? = nil
+    var _storedBytes: Int64? = nil
+    var _archivedBytes: Int64? = nil
+    var _defaultMicros: Int64? = nil
+    var _longestMicros: Int64? = nil
+    var _priority: Int32? = nil
+    var _roles: [String] = []
+    var _defaultMemory: Int64? = nil
+    var _requestsPerSecond: Int64? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2673,8 +2783,20 @@ nonisolated extension Reeve_V1_LimitChange: SwiftProtobuf.Message, SwiftProtobuf
     private init() {}
 
     init(copying source: _StorageClass) {
-      _change = source._change
-      _task = source._task
+      _name = source._name
+      _disabled = source._disabled
+      _ordinary = source._ordinary
+      _revokedMicros = source._revokedMicros
+      _resources = source._resources
+      _pendingTasks = source._pendingTasks
+      _storedBytes = source._storedBytes
+      _archivedBytes = source._archivedBytes
+      _defaultMicros = source._defaultMicros
+      _longestMicros = source._longestMicros
+      _priority = source._priority
+      _roles = source._roles
+      _defaultMemory = source._defaultMemory
+      _requestsPerSecond = source._requestsPerSecond
     }
   }
 
@@ -2693,46 +2815,20 @@ nonisolated extension Reeve_V1_LimitChange: SwiftProtobuf.Message, SwiftProtobuf
         // allocates stack space for every case branch when no optimizations are
         // enabled. https://github.com/apple/swift-protobuf/issues/1034
         switch fieldNumber {
-        case 1: try {
-          var v: Reeve_V1_UserRecord?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .user(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .user(v)
-          }
-        }()
-        case 2: try {
-          var v: Reeve_V1_TaskRuns?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .operatorHold(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .operatorHold(v)
-          }
-        }()
-        case 3: try {
-          var v: Reeve_V1_Resources?
-          var hadOneofValue = false
-          if let current = _storage._change {
-            hadOneofValue = true
-            if case .growth(let m) = current {v = m}
-          }
-          try decoder.decodeSingularMessageField(value: &v)
-          if let v = v {
-            if hadOneofValue {try decoder.handleConflictingOneOf()}
-            _storage._change = .growth(v)
-          }
-        }()
-        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._task) }()
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularBoolField(value: &_storage._disabled) }()
+        case 3: try { try decoder.decodeSingularBoolField(value: &_storage._ordinary) }()
+        case 4: try { try decoder.decodeSingularInt64Field(value: &_storage._revokedMicros) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._resources) }()
+        case 6: try { try decoder.decodeSingularInt64Field(value: &_storage._pendingTasks) }()
+        case 7: try { try decoder.decodeSingularInt64Field(value: &_storage._storedBytes) }()
+        case 8: try { try decoder.decodeSingularInt64Field(value: &_storage._defaultMicros) }()
+        case 9: try { try decoder.decodeSingularInt64Field(value: &_storage._longestMicros) }()
+        case 10: try { try decoder.decodeSingularSInt32Field(value: &_storage._priority) }()
+        case 11: try { try decoder.decodeRepeatedStringField(value: &_storage._roles) }()
+        case 12: try { try decoder.decodeSingularInt64Field(value: &_storage._defaultMemory) }()
+        case 13: try { try decoder.decodeSingularInt64Field(value: &_storage._requestsPerSecond) }()
+        case 14: try { try decoder.decodeSingularInt64Field(value: &_storage._archivedBytes) }()
         default: break
         }
       }
@@ -2745,133 +2841,75 @@ nonisolated extension Reeve_V1_LimitChange: SwiftProtobuf.Message, SwiftProtobuf
       // allocates stack space for every if/case branch local when no optimizations
       // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
       // https://github.com/apple/swift-protobuf/issues/1182
-      switch _storage._change {
-      case .user?: try {
-        guard case .user(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      }()
-      case .operatorHold?: try {
-        guard case .operatorHold(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      }()
-      case .growth?: try {
-        guard case .growth(let v)? = _storage._change else { preconditionFailure() }
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      }()
-      case nil: break
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
       }
-      if _storage._task != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._task, fieldNumber: 4)
+      if _storage._disabled != false {
+        try visitor.visitSingularBoolField(value: _storage._disabled, fieldNumber: 2)
       }
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  package static func ==(lhs: Reeve_V1_LimitChange, rhs: Reeve_V1_LimitChange) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._change != rhs_storage._change {return false}
-        if _storage._task != rhs_storage._task {return false}
-        return true
+      if _storage._ordinary != false {
+        try visitor.visitSingularBoolField(value: _storage._ordinary, fieldNumber: 3)
       }
-      if !storagesAreEqual {return false}
-    }
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension Reeve_V1_UserRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".UserRecord"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}disabled\0\u{1}ordinary\0\u{3}revoked_micros\0\u{1}resources\0\u{3}pending_tasks\0\u{3}stored_bytes\0\u{3}default_micros\0\u{3}longest_micros\0\u{1}priority\0\u{1}roles\0\u{3}default_memory\0\u{4}\u{2}archived_bytes\0")
-
-  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularBoolField(value: &self.disabled) }()
-      case 3: try { try decoder.decodeSingularBoolField(value: &self.ordinary) }()
-      case 4: try { try decoder.decodeSingularInt64Field(value: &self.revokedMicros) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._resources) }()
-      case 6: try { try decoder.decodeSingularInt64Field(value: &self._pendingTasks) }()
-      case 7: try { try decoder.decodeSingularInt64Field(value: &self._storedBytes) }()
-      case 8: try { try decoder.decodeSingularInt64Field(value: &self._defaultMicros) }()
-      case 9: try { try decoder.decodeSingularInt64Field(value: &self._longestMicros) }()
-      case 10: try { try decoder.decodeSingularSInt32Field(value: &self._priority) }()
-      case 11: try { try decoder.decodeRepeatedStringField(value: &self.roles) }()
-      case 12: try { try decoder.decodeSingularInt64Field(value: &self._defaultMemory) }()
-      case 14: try { try decoder.decodeSingularInt64Field(value: &self._archivedBytes) }()
-      default: break
+      if _storage._revokedMicros != 0 {
+        try visitor.visitSingularInt64Field(value: _storage._revokedMicros, fieldNumber: 4)
       }
+      try { if let v = _storage._resources {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      try { if let v = _storage._pendingTasks {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
+      } }()
+      try { if let v = _storage._storedBytes {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 7)
+      } }()
+      try { if let v = _storage._defaultMicros {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 8)
+      } }()
+      try { if let v = _storage._longestMicros {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 9)
+      } }()
+      try { if let v = _storage._priority {
+        try visitor.visitSingularSInt32Field(value: v, fieldNumber: 10)
+      } }()
+      if !_storage._roles.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._roles, fieldNumber: 11)
+      }
+      try { if let v = _storage._defaultMemory {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 12)
+      } }()
+      try { if let v = _storage._requestsPerSecond {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 13)
+      } }()
+      try { if let v = _storage._archivedBytes {
+        try visitor.visitSingularInt64Field(value: v, fieldNumber: 14)
+      } }()
     }
-  }
-
-  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
-    }
-    if self.disabled != false {
-      try visitor.visitSingularBoolField(value: self.disabled, fieldNumber: 2)
-    }
-    if self.ordinary != false {
-      try visitor.visitSingularBoolField(value: self.ordinary, fieldNumber: 3)
-    }
-    if self.revokedMicros != 0 {
-      try visitor.visitSingularInt64Field(value: self.revokedMicros, fieldNumber: 4)
-    }
-    try { if let v = self._resources {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
-    try { if let v = self._pendingTasks {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 6)
-    } }()
-    try { if let v = self._storedBytes {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 7)
-    } }()
-    try { if let v = self._defaultMicros {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 8)
-    } }()
-    try { if let v = self._longestMicros {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 9)
-    } }()
-    try { if let v = self._priority {
-      try visitor.visitSingularSInt32Field(value: v, fieldNumber: 10)
-    } }()
-    if !self.roles.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.roles, fieldNumber: 11)
-    }
-    try { if let v = self._defaultMemory {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 12)
-    } }()
-    try { if let v = self._archivedBytes {
-      try visitor.visitSingularInt64Field(value: v, fieldNumber: 14)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_UserRecord, rhs: Reeve_V1_UserRecord) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.disabled != rhs.disabled {return false}
-    if lhs.ordinary != rhs.ordinary {return false}
-    if lhs.revokedMicros != rhs.revokedMicros {return false}
-    if lhs._resources != rhs._resources {return false}
-    if lhs._pendingTasks != rhs._pendingTasks {return false}
-    if lhs._storedBytes != rhs._storedBytes {return false}
-    if lhs._archivedBytes != rhs._archivedBytes {return false}
-    if lhs._defaultMicros != rhs._defaultMicros {return false}
-    if lhs._longestMicros != rhs._longestMicros {return false}
-    if lhs._priority != rhs._priority {return false}
-    if lhs.roles != rhs.roles {return false}
-    if lhs._defaultMemory != rhs._defaultMemory {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._disabled != rhs_storage._disabled {return false}
+        if _storage._ordinary != rhs_storage._ordinary {return false}
+        if _storage._revokedMicros != rhs_storage._revokedMicros {return false}
+        if _storage._resources != rhs_storage._resources {return false}
+        if _storage._pendingTasks != rhs_storage._pendingTasks {return false}
+        if _storage._storedBytes != rhs_storage._storedBytes {return false}
+        if _storage._archivedBytes != rhs_storage._archivedBytes {return false}
+        if _storage._defaultMicros != rhs_storage._defaultMicros {return false}
+        if _storage._longestMicros != rhs_storage._longestMicros {return false}
+        if _storage._priority != rhs_storage._priority {return false}
+        if _storage._roles != rhs_storage._roles {return false}
+        if _storage._defaultMemory != rhs_storage._defaultMemory {return false}
+        if _storage._requestsPerSecond != rhs_storage._requestsPerSecond {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

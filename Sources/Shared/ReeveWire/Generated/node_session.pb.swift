@@ -1090,7 +1090,7 @@ package nonisolated struct Reeve_V1_ReadLogRequest: Sendable {
   /// not 0: start this many bytes before the end, but not before `offset`
   package var last: UInt64 = 0
 
-  /// not 0: send exactly one chunk, of at most this many bytes
+  /// not 0: end the call after this many bytes of output
   package var limit: UInt32 = 0
 
   /// not 0: start this many lines before the end, but not before `offset`

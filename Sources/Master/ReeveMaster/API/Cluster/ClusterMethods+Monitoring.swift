@@ -2,6 +2,7 @@ import GRPCCore
 import ReeveAPI
 import ReeveGateway
 import ReeveModel
+import ReeveRuntime
 import SwiftProtobuf
 
 // The usage history, and the stream of topics.
@@ -22,6 +23,9 @@ extension ClusterMethods {
     ]
   }
 
+  /// The memory of the tasks that poll a topic, roughly. It also bounds the polls for one user.
+  private static var topicBytes: Int { 32 << 10 }
+
   private static func watchTopics(
     _ request: Reeve_Api_V1_WatchTopicsRequest,
     _ call: UserCall,
@@ -36,10 +40,15 @@ extension ClusterMethods {
     do throws(Refusal) { try EventHub.validate(topics) } catch {
       throw error.renaming(["job": "job_ids", "task": "tasks"])
     }
+    let heldTopics = ConnectionBudget.current?.hold(topics.count * topicBytes)
+    defer { withExtendedLifetime(heldTopics) {} }
     let (listener, names) = try await call.cluster.listen(to: topics)
     defer { call.cluster.leave(listener) }
     while !Task.isCancelled {
-      try await send(await call.cluster.events(for: listener, names: names).map(\.response))
+      let responses = await call.cluster.events(for: listener, names: names).map(\.response)
+      let held = try ConnectionBudget.current?.hold(responses)
+      defer { withExtendedLifetime(held) {} }
+      try await send(responses)
     }
   }
 }

@@ -16,6 +16,7 @@ extension Reeve_Api_V1_UserLimits {
     if longest != .max { maxTimeLimit = Google_Protobuf_Duration(TimeSpan(microseconds: longest)) }
     if let priority = limits.priority, priority < Limits.priority.upperBound { maxPriority = priority }
     roles = limits.roles ?? []
+    if let rate = limits.requestsPerSecond, rate != .max { maxRequestsPerSecond = rate }
   }
 }
 
@@ -84,6 +85,11 @@ extension UserLimits {
     if message.hasMaxTimeLimit { longestMicros = try micros(message.maxTimeLimit, "max_time_limit") }
     if message.hasMaxPriority {
       priority = try Refusal.check(message.maxPriority, in: Limits.priority, field: "max_priority")
+    }
+    if message.hasMaxRequestsPerSecond {
+      let rate = message.maxRequestsPerSecond
+      requestsPerSecond =
+        rate == -1 ? .max : try Refusal.check(rate, in: Self.requestRates, field: "max_requests_per_second")
     }
     try Refusal.check(count: message.roles.count, of: "entries", atMost: Self.rolesMax, field: "roles")
     for role in message.roles { try TaskName.validate(role, of: "role", field: "roles") }

@@ -46,6 +46,8 @@ extension UserCall {
       attemptID: request.attemptID,
       for: self
     )
+    let pass = await ConnectionBudget.current?.downloads.pass()
+    defer { pass?.release() }
     let position = LatestValue<(file: Int, offset: Int64)>()
     try await sandbox.relay(.with { ($0.paths, $0.content) = (paths, true) }) { reply in
       let (file, offset) = position.value ?? (0, 0)

@@ -12,6 +12,8 @@ final class PublicFrameworkSession: Sendable {
   typealias Request = Reeve_Api_V1_OpenSessionRequest
   typealias Response = Reeve_Api_V1_OpenSessionResponse
 
+  private typealias OpenRequest = (serial: UInt64, field: String, held: HeldBytes?)
+
   static let methods: [PublicMethod] = [
     .bidirectional(Reeve_Api_V1_FrameworkService.Method.OpenSession.descriptor, .submit) {
       try await PublicFrameworkSession($1).run($0, $2)
@@ -22,6 +24,8 @@ final class PublicFrameworkSession: Sendable {
   private static let heartbeatTimeout = TimeSpan.seconds(10)
   /// The unanswered requests to reconcile all tasks. Each takes four bytes, but makes the core visit every task.
   private static let fullReconcilesMax = 4
+  /// The memory of an unanswered request, and of each task in its reply, roughly.
+  private static let replyBytes = 256
 
   private let runtime: MasterRuntime
   private let permit: Permit
@@ -29,7 +33,7 @@ final class PublicFrameworkSession: Sendable {
   private let outbox = Outbox<MasterRuntime.FrameworkMessage>()
   private let subscription = LatestValue<(framework: JobID, takesBatches: Bool)>()
   /// The unanswered requests under numbers of this session, because a framework's serials needn't be unique.
-  private let unansweredRequests = Mutex<(last: UInt64, requests: [UInt64: (serial: UInt64, field: String)])>(
+  private let unansweredRequests = Mutex<(last: UInt64, requests: [UInt64: OpenRequest])>(
     (0, [:])
   )
   private let openFullReconciles = Mutex<Set<UInt64>>([])
@@ -103,9 +107,10 @@ final class PublicFrameworkSession: Sendable {
   /// - Returns: The event for the core. `nil`: the request is invalid, or a heartbeat.
   private func event(for message: Request, of framework: JobID) -> MasterEvent? {
     if case .heartbeat? = message.request { return nil }
+    let held = ConnectionBudget.current?.holdAnswer(Self.replyBytes * (1 + message.reconcile.taskIds.count))
     let number = unansweredRequests.withLock { open in
       open.last += 1
-      open.requests[open.last] = (message.serial, message.fieldName)
+      open.requests[open.last] = (message.serial, message.fieldName, held)
       return open.last
     }
     do throws(Refusal) {

@@ -24,11 +24,11 @@ struct LimitTable: Equatable, Sendable {
 
   subscript(user: String) -> UserRecord { records[user] ?? UserRecord(name: user) }
 
-  /// The limits that apply to a user. For operators, only their own settings limit priorities and roles.
+  /// The limits that apply to a user. For operators, only their own settings limit priorities, roles and requests.
   func limits(of record: UserRecord) -> UserLimits {
     var defaults = self[UserRecord.defaultName].limits
     if record.isOrdinary { return record.limits.completed(by: defaults).completed(by: .builtIn) }
-    (defaults.priority, defaults.roles) = (nil, nil)
+    (defaults.priority, defaults.roles, defaults.requestsPerSecond) = (nil, nil, nil)
     return record.limits.completed(by: defaults)
   }
 

@@ -3,6 +3,8 @@ package import ReeveModel
 extension ClusterState {
   package var firstFreeAttempt: AttemptID { AttemptID(term: term, number: nextAttempt) }
 
+  package var userRecords: [String: UserRecord] { limits.records }
+
   /// Number of the next template. The first is 0.
   package var nextTemplate: TemplateNumber { TemplateNumber(UInt32(templates.end)) }
 

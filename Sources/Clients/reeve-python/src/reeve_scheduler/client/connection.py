@@ -79,6 +79,12 @@ class _Outage:
         return self._pause * random.uniform(0.5, 1)
 
 
+def _retry_seconds(failure: Any) -> float:
+    """The pause that the master has named. Jitter spreads the clients of one user."""
+    millis = int(dict(failure.trailing_metadata()).get("reeve-retry-ms", 1_000))
+    return millis / 1_000 * random.uniform(1, 1.5)
+
+
 class Connection:
     """A channel to one master at a time. Threads can share it. A request may arrive twice, so it must be idempotent."""
 
@@ -140,6 +146,9 @@ class Connection:
                     return
             except grpc.RpcError as failure:
                 status, error = failure.code(), parse_status(failure)
+                if error.code == "rate-limited":
+                    outage = None
+                    cancellation.requested.wait(min(_retry_seconds(failure), end - time.monotonic()))
             finally:
                 if call:
                     call.cancel()
@@ -147,6 +156,8 @@ class Connection:
                 break
             if time.monotonic() >= end or status is grpc.StatusCode.DEADLINE_EXCEEDED:
                 raise TimeoutError(f"timed out after {timeout:g}s")
+            if error.code == "rate-limited":
+                continue
             if status is grpc.StatusCode.UNAUTHENTICATED and self._cluster.login_socket and may_renew:
                 # Tokens from sockets last an hour.
                 self._token, may_renew = Login.ask(self._cluster.login_socket).token, False

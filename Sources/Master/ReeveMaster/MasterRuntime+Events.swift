@@ -1,0 +1,67 @@
+import ReeveCore
+import ReeveModel
+import ReeveRuntime
+
+// Passes events to the core. Those of a user with a budget go through the user's worker.
+extension MasterRuntime {
+  func post(_ event: MasterEvent) {
+    if ConnectionBudget.current == nil { loop.post(event) } else { post([event]) }
+  }
+
+  func post(_ events: [MasterEvent]) {
+    if let budget = ConnectionBudget.current {
+      loop.post(events, by: budget.worker)
+    } else {
+      loop.post(events)
+    }
+  }
+
+  /// Sends a query to the core. Without a budget, it is answered before all waiting events.
+  func queryCore<Value: Sendable>(
+    _ waiting: LockedDictionary<RequestNumber, Promise<Value>>,
+    _ event: (RequestNumber) -> MasterEvent
+  ) -> Promise<Value> { ask(waiting, event) { ConnectionBudget.current == nil ? loop.ask($0) : post($0) } }
+
+  /// Sends a request to the core under a new number.
+  /// - Parameters:
+  ///   - waiting: The requests that wait for answers of this type. The new one is added.
+  ///   - event: Creates the event from the number.
+  /// - Returns: The future answer.
+  func ask<Value: Sendable>(
+    _ waiting: LockedDictionary<RequestNumber, Promise<Value>>,
+    _ event: (RequestNumber) -> MasterEvent
+  ) -> Promise<Value> { ask(waiting, event) { post($0) } }
+
+  private func ask<Value: Sendable>(
+    _ waiting: LockedDictionary<RequestNumber, Promise<Value>>,
+    _ event: (RequestNumber) -> MasterEvent,
+    post: (MasterEvent) -> Void
+  ) -> Promise<Value> {
+    let number = nextRequest()
+    let reply = Promise<Value>()
+    waiting.insert(reply, for: number)
+    post(event(number))
+    return reply
+  }
+
+  /// Subscribes to messages of the core under a new number, until `leave`.
+  func listen<Message: Sendable>(
+    _ listeners: LockedDictionary<RequestNumber, Outbox<Message>>,
+    _ event: (RequestNumber) -> MasterEvent
+  ) -> (number: RequestNumber, outbox: Outbox<Message>) {
+    let (number, outbox) = (nextRequest(), Outbox<Message>())
+    listeners.insert(outbox, for: number)
+    post(event(number))
+    return (number, outbox)
+  }
+
+  func leave<Message: Sendable>(
+    _ listeners: LockedDictionary<RequestNumber, Outbox<Message>>,
+    _ number: RequestNumber
+  ) {
+    listeners.remove(number)
+    post(.closed(number))
+  }
+
+  func nextRequest() -> RequestNumber { RequestNumber(requests.next()) }
+}

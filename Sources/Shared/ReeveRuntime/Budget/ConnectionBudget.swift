@@ -1,0 +1,72 @@
+import NIOCore
+import ReeveModel
+import Synchronization
+
+/// The budget of a user, as the calls on one connection use it.
+package final class ConnectionBudget: Sendable {
+  /// The budget of the call that the current task serves. `nil`: it has no limits.
+  @TaskLocal package static var current: ConnectionBudget?
+
+  let user: UserBudget
+  let channel: any NIOCore.Channel
+
+  init(of user: UserBudget, on channel: any NIOCore.Channel) { (self.user, self.channel) = (user, channel) }
+
+  package var worker: UserWorker { user.worker }
+  package var downloads: AsyncSemaphore { user.downloads }
+
+  /// Counts a call towards the user's rate.
+  /// - Parameter waits: Whether the call waits instead of being rejected, because its client can't repeat it.
+  /// - Throws: `rate-limited` with the time to retry.
+  package func admitCall(waits: Bool) async throws {
+    while let (refusal, delay) = user.countCall(at: BootClock.boot()) {
+      if delay > .zero { try await Task.sleep(delay) }
+      guard waits, channel.isActive else { throw refusal }
+      try await Task.sleep(for: .milliseconds(refusal.retryMillis))
+    }
+  }
+
+  /// Waits until the rate and the user's earlier work allow the next message.
+  package func admitMessage() async throws {
+    let delay = user.countMessage(at: BootClock.boot())
+    if delay > .zero { try await Task.sleep(delay) }
+    await worker.awaitTurn()
+    guard channel.isActive else { throw ConnectionTable.closed }
+  }
+
+  package func hold(_ bytes: Int = 0) -> HeldBytes {
+    let held = HeldBytes(on: self)
+    held.add(bytes)
+    return held
+  }
+
+  /// An answer can count twice for a moment. One answer alone must never close its connection.
+  package func holdAnswer(_ bytes: Int) -> HeldBytes { hold(min(bytes, messageBytesMax / 2)) }
+}
+
+/// Runs a handler on the worker of its user, and lets the code below it find the budget.
+package func withBudget<Result: Sendable>(
+  _ budget: ConnectionBudget?,
+  _ body: @Sendable () async throws -> Result
+) async throws -> Result {
+  guard let budget else { return try await body() }
+  return try await ConnectionBudget.$current.withValue(budget) {
+    try await withTaskExecutorPreference(budget.worker) { try await body() }
+  }
+}
+
+/// Bytes that count towards a user's budget as long as this object exists.
+package final class HeldBytes: Sendable {
+  private let connection: ConnectionBudget
+  private let count = Atomic(0)
+
+  fileprivate init(on connection: ConnectionBudget) { self.connection = connection }
+  deinit { add(-count.load(ordering: .relaxed)) }
+
+  /// A negative number subtracts.
+  package func add(_ bytes: Int) {
+    guard bytes != 0 else { return }
+    count.add(bytes, ordering: .relaxed)
+    connection.user.count(bytes, on: connection)
+  }
+}

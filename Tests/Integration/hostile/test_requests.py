@@ -1,0 +1,262 @@
+"""Eve sends too many requests, or doesn't read the answers."""
+
+import contextlib
+import itertools
+import json
+import os
+import re
+import socket
+import ssl
+import struct
+import sys
+import threading
+import time
+from concurrent.futures import ThreadPoolExecutor
+from http.client import HTTPConnection
+from pathlib import Path
+
+import grpc
+import pytest
+from api.reflected import Client, Session, methods, reason
+from google.protobuf import json_format, message_factory
+from support import PATIENCE_SECONDS, REPOSITORY, wait_for
+
+pytestmark = [pytest.mark.hostile, pytest.mark.isolated]
+
+DATA, HEADERS, SETTINGS, WINDOW_UPDATE = 0, 1, 4, 8
+END_STREAM, END_HEADERS, INITIAL_WINDOW = 1, 4, 4
+FLOOD_SECONDS = 8
+# The budget of 128 MiB, and memory that the allocator hasn't returned yet.
+GROWTH_MIB_MAX = 320
+OUTPUT_BYTES = 12_000_000
+PAGE = {"job_id": "wide", "page_size": 10_000}
+
+
+def open_socket(address):
+    host, port = address.removeprefix("http://").split(":")
+    return socket.create_connection((host, int(port)), PATIENCE_SECONDS)
+
+
+def is_closed(line):
+    return line.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) != b"\x01"
+
+
+def encode(name, fields):
+    data = json_format.ParseDict(fields, message_factory.GetMessageClass(methods()[name].input_type)()).SerializeToString()
+    return struct.pack(">BI", 0, len(data)) + data
+
+
+class DeafClient:
+    """A gRPC client that never reads. With a large window, the master's socket blocks instead of its streams."""
+
+    def __init__(self, token, window=0):
+        tls = ssl.create_default_context(cafile=os.environ["API_CA_FILE"])
+        tls.set_alpn_protocols(["h2"])
+        self.line = tls.wrap_socket(open_socket(os.environ["API_ADDRESS"]), server_hostname="reeve")
+        self.token, self.streams = token, itertools.count(1, 2)
+        self.line.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+        self.send(SETTINGS, 0, 0, struct.pack(">HI", INITIAL_WINDOW, window))
+        self.send(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30))
+
+    def send(self, kind, flags, stream, payload):
+        self.line.sendall(struct.pack(">IBI", len(payload) << 8 | kind, flags, stream) + payload)
+
+    def call(self, name, fields):
+        stream, path = next(self.streams), f"/{methods()[name].containing_service.full_name}/{name}"
+        headers = {":method": "POST", ":scheme": "https", ":path": path, ":authority": "reeve", "te": "trailers"}
+        headers |= {"content-type": "application/grpc", "authorization": f"Bearer {self.token}"}
+        block = b"".join(b"\0%c%s%c%s" % (len(key), key.encode(), len(text), text.encode()) for key, text in headers.items())
+        self.send(HEADERS, END_HEADERS, stream, block)
+        self.send(DATA, END_STREAM, stream, encode(name, fields))
+
+    def is_closed(self):
+        """The end of the connection waits behind the unread bytes, so only a write finds it."""
+        with contextlib.suppress(OSError):
+            self.send(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1))
+        return is_closed(self.line)
+
+
+@contextlib.contextmanager
+def bounded_memory(site):
+    def mebibytes(name):
+        return sum(int(re.search(rf"{name}:\s+(\d+)", (each / "status").read_text())[1]) for each in masters) >> 10
+
+    masters = [Path(f"/proc/{pid}") for pid in site.masters()]
+    for master in masters:
+        (master / "clear_refs").write_text("5")
+    before = mebibytes("VmRSS")
+    yield
+    print(f"the master grew from {before} to {mebibytes('VmHWM')} MiB")
+    assert mebibytes("VmHWM") - before < GROWTH_MIB_MAX
+
+
+def get(path, token):
+    with contextlib.closing(HTTPConnection(os.environ["API_URL"].removeprefix("http://"), timeout=PATIENCE_SECONDS)) as web:
+        web.request("GET", path, headers={"Authorization": f"Bearer {token}"})
+        response = web.getresponse()
+        return response.status, response.getheader("Retry-After"), json.load(response).get("code")
+
+
+def rejection(client):
+    """Calls until the rate is used up."""
+    with pytest.raises(grpc.RpcError) as caught:
+        for _ in range(1_000):
+            client.GetVersion()
+    return caught.value
+
+
+@pytest.fixture
+def limited(site):
+    site.reeve("users", "set", site.eve.name, "--max-requests", "3")
+    yield Client(site.eve.token())
+    site.reeve("users", "set", site.eve.name, "--reset")
+
+
+@pytest.fixture(scope="module")
+def jobs(site):
+    """Jobs of Eve with a large definition, with many tasks, and with much output."""
+    site.eve.submit("--id", "fat", "--hold", "--", "true", *["x" * 100_000] * 15)
+    site.eve.submit("--id", "wide", "--hold", "--array", "1-100000", "--", "true")
+    site.eve.reeve("wait", site.eve.submit("--id", "loud", "--", "head", "-c", "2000000", "/dev/zero"))
+
+
+def test_requests_beyond_the_rate_get_a_time_to_retry(site, limited):
+    error = rejection(limited)
+    assert reason(error) == ("RESOURCE_EXHAUSTED", "rate-limited", "")
+    assert 0 < int(dict(error.trailing_metadata())["reeve-retry-ms"]) <= 334
+    wait_for("status 429", lambda: get("/v1/jobs", limited.token) == (429, "1", "rate-limited"), pause=0)
+    assert get("/v1/jobs", site.bob.token())[0] == 200
+
+
+def test_commands_and_frameworks_wait_and_continue(site, limited):
+    rejection(limited)
+    assert site.eve.reeve("run", "--", "echo", "late") == "late\n"
+    rejection(limited)
+    with contextlib.closing(Session(limited, framework_id="late")) as session:
+        assert session.ask(reconcile={}) == {}
+
+
+@pytest.mark.long
+def test_python_and_exec_wait_and_continue(site, limited):
+    script = "from reeve_scheduler import Client\nwith Client() as client: [list(client.jobs()) for _ in range(25)]"
+    login = site.directory / "eve.login"
+    login.touch(0o600)
+    login.write_text(site.reeve("token", "create", "--user", site.eve.name))
+    variables = {"REEVE_TOKEN_FILE": login, "PYTHONPATH": REPOSITORY / "Sources/Clients/reeve-python/src"}
+    site.output(sys.executable, "-c", script, env=os.environ | variables)
+    job = site.eve.submit("--", "sleep", "600")
+    wait_for("the task", lambda: site.try_reeve("exec", job, "--", "true").returncode == 0)
+    rejection(limited)
+    assert site.eve.reeve("exec", job, "--", "echo", "in") == "in\n"
+    rejection(limited)
+    site.eve.reeve("cancel", job)
+
+
+@pytest.mark.parametrize("window", [0, pytest.param(1 << 30, marks=pytest.mark.long)])
+@pytest.mark.parametrize(
+    ("name", "fields"),
+    [
+        ("GetJobSpec", {"job_id": "fat"}),
+        pytest.param("StreamTasks", PAGE, marks=pytest.mark.long),
+        pytest.param("WatchTasks", {"job_id": "wide"}, marks=pytest.mark.long),
+        pytest.param("StreamLogs", {"job_id": "loud", "task_id": "0"}, marks=pytest.mark.long),
+    ],
+)
+def test_unread_answers_close_their_connection(site, jobs, name, fields, window):
+    clients = [DeafClient(site.eve.token(), window) for _ in range(6)]
+    with site.attack(f"unread-{name}-{'socket' if window else 'stream'}"), bounded_memory(site):
+        for client in clients * 90:
+            with contextlib.suppress(OSError):
+                client.call(name, fields)
+        wait_for("closed connections", lambda: sum(each.is_closed() for each in clients) >= 3, 5 * PATIENCE_SECONDS, pause=0.1)
+        for client in clients:
+            client.line.close()
+
+
+@pytest.mark.long
+def test_unread_answers_over_http_take_bounded_memory(site, jobs):
+    token = site.eve.token()
+    request = f"GET /v1/jobs/fat/spec HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {token}\r\n\r\n"
+    with site.attack("unread-http"), bounded_memory(site), contextlib.ExitStack() as lines:
+        for _ in range(150):
+            line = lines.enter_context(open_socket(os.environ["API_URL"]))
+            line.sendall(request.encode() * 5)
+            assert line.recv(12) == b"HTTP/1.1 200"
+        site.eve.reeve("ps")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("size", [100_000, 20_000_000])
+def test_messages_behind_a_waiting_request_count(site, size):
+    first = {"spec": {"tasks": [{"command": ["true"]}], "hold": True}}
+    client = Client(site.eve.token())
+    with site.attack(f"queued-{size}"), bounded_memory(site):
+        calls = [client.stream("RunJobs", [first] + [{"job_id": "x" * size}] * 200) for _ in range(20)]
+        assert calls[0].code() == grpc.StatusCode.UNAVAILABLE
+        client.channel.close()
+
+
+@pytest.mark.long
+def test_large_results_of_many_tasks_fit_into_the_budget(site):
+    task = {"id": "t", "array": "1-20", "command": f"yes $(seq 99) | head -c {OUTPUT_BYTES} | tee out", "outputs": ["out"]}
+    job = site.eve.submit("-f", site.eve.write("large.json", {"tasks": [task]}))
+    site.eve.reeve("wait", job)
+    is_same = site.eve.reeve("logs", job) == site.reeve("logs", job)
+    assert is_same
+    site.eve.reeve("get", job, "--to", "results")
+    assert [path.stat().st_size for path in site.eve.directory.glob("results/*/out")] == [OUTPUT_BYTES] * 20
+
+
+def call_many(name, fields, count):
+    def flood(site, token, is_over):
+        client, request = Client(token), encode(name, fields)[5:]
+        method = client.channel.unary_unary(f"/{methods()[name].containing_service.full_name}/{name}")
+        calls = []
+        while not is_over.wait(0.01):
+            calls = [call for call in calls if not call.done()]
+            calls += [method.future(request) for _ in range(count - len(calls))]
+        client.channel.close()
+
+    return flood
+
+
+def send_batches(site, token, is_over):
+    with contextlib.closing(Session(Client(token), framework_id=f"flood-{threading.get_native_id()}")) as session:
+        while not is_over.wait(0.1):
+            session.send(batch={"requests": [{"reconcile": {"task_ids": ["a"]}}] * 500})
+
+
+def get_pages(site, token, is_over):
+    while not is_over.is_set():
+        assert get("/v1/tasks?job_id=wide", token)[0] in (200, 429)
+
+
+def log_in(site, token, is_over):
+    script = f"""
+import socket, time
+end = time.monotonic() + {FLOOD_SECONDS}
+while time.monotonic() < end:
+    with socket.socket(socket.AF_UNIX) as line: line.connect("{site.data}/login.sock")
+"""
+    site.eve.output("/usr/bin/python3", "-c", script)
+
+
+FLOODS = {
+    "calls": call_many("GetVersion", {}, 100),
+    "lists": call_many("ListTasks", PAGE, 100),
+    "messages": send_batches,
+    "http": get_pages,
+    "logins": log_in,
+}
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("name", FLOODS)
+def test_a_flood_leaves_others_their_work(site, jobs, name):
+    is_over = threading.Event()
+    with site.attack(f"flood-{name}"), bounded_memory(site), ThreadPoolExecutor(4) as threads:
+        floods = [threads.submit(FLOODS[name], site, site.eve.token(), is_over) for _ in range(4)]
+        time.sleep(FLOOD_SECONDS)
+        is_over.set()
+        for flood in floods:
+            flood.result()
