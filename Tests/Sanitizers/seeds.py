@@ -103,7 +103,7 @@ def task_record(attempt):
 
 
 HELLO, FIRST = request(1, pack("I", 2)), pack("Q", 1)
-EXITS = b"REEVEXIT" + pack("I", 3) + record(6, b"boot 0")
+EXITS = b"REEVEXIT" + pack("I", 4) + record(6, b"boot 0")
 SUPERVISOR = {
     "spawn_frames": [
         HELLO + spawn(1, (1, 1 << 30), (40, 4096)) + request(11, FIRST, string(b"socket"), listed(string(b"ls"))),

@@ -13,7 +13,7 @@
 //   RECORD_TASK          u64 attempt, u64 started (wall µs), u64 started (ms since boot),
 //                        time limit (u64 deadline in ms since boot, u32 grace in ms, u8 reason),
 //                        u64 bytes of output to keep, u64 inode of the pipe for the standard output, string tag, string slot,
-//                        control group: u64 number (0: none), then eight u64 if there is one (see `group_put`).
+//                        control group: u64 number (0: none), then u32 user and eight u64 if there is one (see `group_put`).
 //                        Written before the task's process exists, and again after each change.
 #pragma once
 
@@ -29,7 +29,7 @@ typedef void (*record_visitor)(uint8_t kind, const unsigned char *body, size_t l
 /// Opens or creates the file, passes every complete record to `visit`, and truncates a torn tail.
 void exits_open(record_visitor visit);
 
-#define EXITS_VERSION 3u
+#define EXITS_VERSION 4u
 
 /// Buffers a record for the next flush.
 void exits_append(uint8_t kind, const void *body, size_t length);

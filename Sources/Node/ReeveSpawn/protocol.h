@@ -65,7 +65,7 @@
 
 #define PROTOCOL_VERSION 2u
 // Rises with each release that changes the supervisor. An agent replaces an idle supervisor with a lower revision.
-#define SUPERVISOR_REVISION 4u
+#define SUPERVISOR_REVISION 5u
 
 enum frame_kind {
   FRAME_HELLO = 1,
