@@ -44,7 +44,7 @@ import Testing
     submit("a")
     #expect(submit("b") == .denied)
     master.order(.cancel, "a")
-    #expect(submit("b") == .unavailable)
+    #expect(submit("b") == .rateLimited)
     master.turn(.archived(isStored: true))
     #expect(submit("b") == nil)
   }

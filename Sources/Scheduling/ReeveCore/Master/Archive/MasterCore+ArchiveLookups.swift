@@ -107,12 +107,10 @@ extension MasterCore {
   private func admit(_ jobs: [ArchivedJob], for event: MasterEvent) throws(Refusal) -> String? {
     switch event {
     case .submitted(_, let spec, _):
-      let specs = jobs.map { $0.parts[0].job.spec }
-      if specs.count > 1 || spec.hasFiles
-        || specs[0].id != spec.id && (spec.key.isEmpty || specs[0].key != spec.key)
-      {
-        try admit(bytes: jobs.reduce(spec.submittedBytes) { $0 + $1.storedBytes }, of: spec.user)
-      }
+      let first = jobs[0].parts[0].job.spec
+      let isNamesake = first.id == spec.id || !spec.key.isEmpty && first.key == spec.key
+      if isNamesake, jobs.count == 1, !spec.hasFiles { return nil }
+      try admit(bytes: jobs.reduce(spec.submittedBytes) { $0 + $1.storedBytes }, of: spec.user)
       return spec.user
     case .frameworkSaid(let session, _, _):
       guard let framework = frameworks.framework(of: session) else { return nil }

@@ -68,11 +68,13 @@ extension MasterCore {
     }
     // A retry would wait forever for the dependencies that it brings back itself.
     guard reopenedBytes == 0 else { return }
-    throw Refusal(
-      .unavailable,
+    var refusal = Refusal(
+      .rateLimited,
       "user \(user.quoted) \(problem), and finished jobs are still moving to the archive",
-      hint: "try again in a minute"
+      hint: "try again in some seconds"
     )
+    refusal.retryMillis = 1_000
+    throw refusal
   }
 
   /// Fails a task if its user has no room for its values or its retry.
