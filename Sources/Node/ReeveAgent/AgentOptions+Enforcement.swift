@@ -54,7 +54,7 @@ extension HostControls {
     case .cpus: contains(.cpu)
     case .processes: contains(.processes)
     case .gpus: contains(.devices)
-    case .ipc: false
+    case .ipc: contains(.ipc)
     }
   }
 }

@@ -258,7 +258,7 @@ package struct SupervisorState: Equatable, Sendable {
   package init() {}
 }
 
-/// Controls that a supervisor can apply to tasks on its host. They need cgroups.
+/// Controls that a supervisor can apply to tasks on its host. All but `ipc` need cgroups.
 package struct HostControls: OptionSet, Sendable {
   package let rawValue: UInt8
   package init(rawValue: UInt8) { self.rawValue = rawValue }
@@ -267,6 +267,7 @@ package struct HostControls: OptionSet, Sendable {
   package static let cpu = HostControls(rawValue: 2)
   package static let cpuTime = HostControls(rawValue: 4)
   package static let processes = HostControls(rawValue: 8)
+  package static let ipc = HostControls(rawValue: 16)
   package static let devices = HostControls(rawValue: 64)
 }
 

@@ -32,7 +32,8 @@ static int open_namespace(void) { return open("/proc/thread-self/ns/ipc", O_RDON
 bool ipc_prepare(void) {
   for (size_t i = 0; i < LIMIT_COUNT; i++) read_file(AT_FDCWD, limit_paths[i], limits[i], sizeof limits[i]);
   machine_namespace = open_namespace();
-  return setns(machine_namespace, CLONE_NEWIPC) == 0;
+  // The way back is tried first, so that the supervisor can't get stuck in the new namespace.
+  return setns(machine_namespace, CLONE_NEWIPC) == 0 && unshare(CLONE_NEWIPC) == 0 && setns(machine_namespace, CLONE_NEWIPC) == 0;
 }
 
 static void copy_limits(void) {

@@ -63,6 +63,8 @@ int namespaces_prepare(void) {
   return open_mounts();
 }
 
+bool namespaces_can_separate_ipc(void) { return can_separate_ipc; }
+
 static void close_mounts(struct descriptors *open) {
   if (open->mounts >= 0) close(open->mounts);
   if (open->root >= 0) close(open->root);

@@ -13,6 +13,8 @@ struct namespaces;
 /// Returns a descriptor that has the event EPOLLPRI when `namespaces_drop_outdated` has work. -1: there is none.
 int namespaces_prepare(void);
 
+bool namespaces_can_separate_ipc(void);
+
 /// Returns empty namespaces for a task of `user`. NULL: the machine can't provide any.
 struct namespaces *namespaces_take(uint32_t user, bool own_shm);
 

@@ -40,8 +40,8 @@
 // Supervisor to agent
 //   WELCOME   u32 version, u32 number of ENDED and FAILED frames that follow at once (the unacknowledged results),
 //             list of running attempts: u64 attempt, u32 pid, u64 started, u8 reason, string tag, string slot;
-//             u8 bits of the control groups: memory limit (1), CPU shares (2), CPU time accounting (4), process limit (8),
-//             device filter (64); u32 SUPERVISOR_REVISION.
+//             u8 bits of its abilities: memory limit (1), CPU shares (2), CPU time accounting (4), process limit (8),
+//             IPC namespaces (16), device filter (64); u32 SUPERVISOR_REVISION.
 //   STARTED   u64 attempt, u32 pid, u64 started. The process exists. FAILED may still follow, because the process itself
 //             looks for its directory and its program. Their file system may not answer.
 //   ENDED     u64 attempt, i32 status as of wait(2), u8 reason (0: it ended by itself), u64 started, u64 ended,
@@ -111,6 +111,9 @@ enum limit {
   LIMIT_DENIED_DEVICE = 42,   // major << 20 | minor; once for each character device. Without the filter, SPAWN fails
   LIMIT_USER_PROCESSES = 50,  // LIMIT_PROCESSES for all tasks of the user together. At this limit, SPAWN fails with EUSERS
 };
+
+// The other bits of WELCOME are `enum control`.
+#define WELCOME_SEPARATES_IPC 16u
 
 enum enter_failure { ENTER_REFUSED = 0, ENTER_TOO_EARLY = -1 };
 

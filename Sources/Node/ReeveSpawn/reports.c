@@ -6,6 +6,7 @@
 #include "hierarchies.h"
 #include "ledger.h"
 #include "log.h"
+#include "namespaces.h"
 #include "protocol.h"
 
 // A smaller difference between the two clocks comes from rounding.
@@ -49,7 +50,7 @@ void report_all(struct buffer *out) {
     put_string(out, task->tag, task->tag_length);
     put_string(out, task->slot->path, strlen(task->slot->path));
   }
-  put_u8(out, hierarchies_controls());
+  put_u8(out, hierarchies_controls() | (namespaces_can_separate_ipc() ? WELCOME_SEPARATES_IPC : 0));
   put_u32(out, SUPERVISOR_REVISION);
   frame_end(out, frame);
   for (struct task *task = ended.first; task != NULL; task = task->next) report(task, out);

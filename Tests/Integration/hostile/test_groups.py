@@ -57,7 +57,8 @@ def kill_supervisor(site):
 def test_users_see_and_can_require_the_protections_of_a_node(site):
     assert ",".join(enforced(site)) in site.bob.reeve("nodes")
     site.bob.reeve("run", "--constraint", "enforces=accounts", "--", "true")
-    assert "gpus" not in enforced(site)
+    own = site.bob.reeve("run", "--", "readlink", "/proc/self/ns/ipc").strip()
+    assert ("ipc" in enforced(site)) == (own != os.readlink("/proc/self/ns/ipc"))
 
 
 def test_a_control_group_is_reused_only_for_its_user(site):

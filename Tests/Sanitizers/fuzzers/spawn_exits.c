@@ -39,6 +39,7 @@ pid_t guard_find(uint64_t) { return -1; }
 bool kill_chosen(bool (*)(pid_t, pid_t)) { return false; }
 struct slot_use slot_look(const struct slot *) { return (struct slot_use){0}; }
 uint8_t hierarchies_controls(void) { return 0; }
+bool namespaces_can_separate_ipc(void) { return false; }
 void each_process(void (*)(pid_t)) {}
 void groups_clear(void) {}
 void outputs_clear(void) {}
