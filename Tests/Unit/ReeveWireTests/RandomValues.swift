@@ -350,7 +350,7 @@ extension RandomValues {
         nodes: UInt16(random.count(1...9))
       )
     }
-    (orders.dropsTemplates, orders.droppedShapes) = (bool(), [ShapeNumber(3), ShapeNumber(8)])
+    (orders.dropsTemplates, orders.droppedShapes) = (bool(), [3, 8].map { ShapeNumber($0) })
     orders.reservedNodes = some { $0.list { $0.node() } }
     orders.suggestions = list {
       NodeSuggestion(

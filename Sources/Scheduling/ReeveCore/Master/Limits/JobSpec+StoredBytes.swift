@@ -32,8 +32,7 @@ extension JobSpec {
 }
 
 extension Job {
-  /// The size of this part without its values, retries and resized templates. It never changes.
-  var definitionBytes: Int {
+  func computeDefinitionBytes() -> Int {
     // A framework may leave all results unacknowledged.
     spec.storedBytes + references.storedBytes + constraints.storedBytes
       + (framework == .batch ? 0 : 64 * count)

@@ -44,10 +44,10 @@ struct LimitTable: Equatable, Sendable {
     records.isEmpty ? nil : limits(of: self[user]).storedBytes.flatMap { $0 == .max ? nil : Int($0) }
   }
 
-  /// The limit for a user's uploads in one hour. Its default is higher, because they are on the disk.
+  /// The limit for a user's uploads in one hour. They are on the disk, so only a lowered limit restricts them.
   func uploadBytesMax(of user: String) -> Int64 {
-    self[user].limits.storedBytes ?? self[UserRecord.defaultName].limits.storedBytes
-      ?? (self[user].isOrdinary ? UserLimits.builtInDiskBytes : .max)
+    let stored = limits(of: self[user]).storedBytes ?? .max
+    return stored < UserLimits.builtInStoredBytes ? stored : max(stored, UserLimits.builtInDiskBytes)
   }
 
   /// The time limit for a user's tasks that have none. `nil`: none.

@@ -63,7 +63,9 @@ extension MasterCore {
         of: user,
         field: "",
         "\(problem), has \(Amounts.size(Int64(lasting))), and requests \(Amounts.size(Int64(added))) more",
-        advice: added > limit ? "use arrays or smaller jobs" : "wait for jobs and their dependents to end"
+        advice: added > limit
+          ? "use arrays or smaller jobs"
+          : "wait for jobs and their dependents to end, replace old open jobs and frameworks by new ones"
       )
     }
     // A retry would wait forever for the dependencies that it brings back itself.

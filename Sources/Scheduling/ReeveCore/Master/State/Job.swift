@@ -56,6 +56,8 @@ package struct Job: Equatable, Sendable {
   private let eachDependencies: [Int: [EachDependency]]
   /// References of entries to the outputs of other tasks.
   let references: OutputReferences
+  /// The memory of this part without its values, retries and resized templates.
+  private(set) var definitionBytes = 0
   /// Whether a launch can take much work, so that the `LaunchPacer` must count each one.
   let isPaced: Bool
 
@@ -86,6 +88,7 @@ package struct Job: Equatable, Sendable {
     let state: TaskState = job.spec.hasDependencies ? .blocked : .queued
     states = TaskStates(state, count: layout.count)
     counts[state] = layout.count
+    definitionBytes = computeDefinitionBytes()
   }
 
   package var count: Int { layout.count }
