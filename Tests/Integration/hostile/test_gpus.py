@@ -63,7 +63,7 @@ def test_the_filter_outlasts_agent_and_supervisor(site):
 @pytest.mark.long
 def test_each_member_of_a_gang_opens_the_gpu_of_its_node(site):
     other = Site().open("--nodes=3", "--racks=2", "--cpus=1")
-    other.eve.reeve("run", "--nodes=3", "--gpus=1", "--", "sh", "-c", f"({PROBE[-1]}) >>members")
+    other.eve.reeve("run", "--nodes=3", "--per-node=1", "--gpus=1", "--", "sh", "-c", f"({PROBE[-1]}) >>members")
     assert sorted((other.eve.directory / "members").read_text().splitlines()) == [f"nvidia{n} nvidiactl 0" for n in range(3)]
     other.close()
 
