@@ -26,6 +26,19 @@ test.send(f"{os.environ['REEVE_ATTEMPT']} {os.getpid()}".encode())
 while expression := test.recv(999):
     socket.send_fds(test, [b"x"], [eval(expression)])
 """
+FLOOD = """
+import collections, contextlib, itertools, os, random, socket
+kept = collections.deque(maxlen=200)
+for count in itertools.count():
+    line = socket.socket(socket.AF_UNIX)
+    with contextlib.suppress(OSError):
+        line.connect(os.environ[random.choice(["REEVE_SOCKET", "REEVE_LOGIN_SOCKET"])])
+        line.send(random.choice([b"", b"garbage", bytes(9999), bytes([0, 0, 16, 0])]), socket.MSG_DONTWAIT)
+    if count % 2:
+        kept.append(line)
+    if count == 20000:
+        print("flooding", flush=True)
+"""
 # Prints whether the call has succeeded.
 CALL = "import ctypes, sys; print(eval(sys.argv[1], {'c': ctypes.CDLL(None), 'flags': int(sys.argv[2], 8)}) >= 0)"
 OBJECTS = ["c.shmget(77, 4096, flags)", "c.msgget(77, flags)", "c.semget(77, 1, flags)", "c.mq_open(b'/q', flags & 64, 511, None)"]
@@ -77,6 +90,10 @@ def can_speak(line, attempt):
     return False
 
 
+def find_agent():
+    return next(each.pid for each in support.processes() if each.words[1:2] == ["agent"])
+
+
 def socket_of(account):
     os.seteuid(account.uid)
     try:
@@ -96,7 +113,7 @@ def test_a_connection_speaks_for_one_attempt_and_ends_with_it(site):
 
 @pytest.mark.long
 def test_a_waiting_connection_does_not_follow_its_process_id(site):
-    (agent,) = [each.pid for each in support.processes() if each.words[1:2] == ["agent"]]
+    agent = find_agent()
     with Lender(site.bob) as victim, Lender(site.eve) as task:
         os.kill(agent, signal.SIGSTOP)
         try:
@@ -126,6 +143,17 @@ def test_idle_connections_take_none_from_another_user(site):
         assert all(can_speak(line, task.attempt) for line in lines)
 
 
+@pytest.mark.long
+def test_a_flood_of_connections_and_requests_leaves_the_node_to_others(site):
+    agent = find_agent()
+    with site.attack("connection-flood"):
+        job = site.eve.submit(*SMALL, "--", *PYTHON, FLOOD)
+        support.wait_for("the flood", lambda: site.eve.try_reeve("logs", job).stdout)
+        site.bob.reeve("run", "--", "sh", "-ec", "reeve task progress 1; reeve ps")
+        site.eve.reeve("cancel", job)
+    assert find_agent() == agent
+
+
 def test_no_kept_descriptor_leads_to_a_task_of_another_user(site):
     paths = ["'/dev/shm'", "'/proc/self/ns/ipc'", "'/proc/self/ns/mnt'", "os.environ['TMPDIR']", "os.environ['REEVE_SANDBOX']"]
     expressions = [f"os.open({path}, os.O_RDONLY)" for path in paths] + ["1", "2"]
@@ -133,6 +161,8 @@ def test_no_kept_descriptor_leads_to_a_task_of_another_user(site):
         kept = [task.open(expression) for expression in expressions]
     # Bob first gets the slots that he has used before.
     with contextlib.ExitStack() as stack:
+        for file in kept:
+            stack.callback(os.close, file)
         slot = os.readlink(f"/proc/self/fd/{kept[4]}")
         while os.path.exists(slot) and os.stat(slot).st_uid == site.eve.uid:
             task = stack.enter_context(Lender(site.bob))
