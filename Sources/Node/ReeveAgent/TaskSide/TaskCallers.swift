@@ -1,4 +1,5 @@
 import Dispatch
+import Glibc
 import ReeveCore
 import ReeveModel
 import ReeveNode
@@ -19,7 +20,7 @@ final class TaskCallers: Sendable {
   private struct State {
     var table = TaskConnectionTable(descriptors: fileLimit())
     var handlers: [TaskConnectionTable.ID: Task<Void, Never>] = [:]
-    /// A task can make its identification slow. That must delay only its own user.
+    /// A task can send many requests, or make its identification slow. That must delay only its own user.
     var queues: [UInt32?: DispatchQueue] = [:]
   }
 
@@ -28,6 +29,8 @@ final class TaskCallers: Sendable {
 
   /// The time in which a process without a task can send a request, and learn why it is rejected.
   private static let strangerSeconds = 2.0
+  /// The pause after each connection and request of a user. Otherwise a flood would delay the starts of all tasks.
+  private static let pauseMicros: UInt32 = 250
 
   init(_ running: LockedDictionary<AttemptID, AttemptMetadata>) { self.runningAttempts = running }
 
@@ -52,6 +55,17 @@ final class TaskCallers: Sendable {
       let attempts = found.map { [$0] } ?? candidates.filter { $0.value.hasUnknownProcesses }.map(\.key)
       let caller = TaskCaller(connection: id, process: process)
       if !startHandler(of: caller, among: attempts, found: found, on: queue, serve) { reject() }
+      usleep(Self.pauseMicros)
+    }
+  }
+
+  /// Waits until the caller's user may send another request.
+  func awaitTurn(of caller: TaskCaller) async {
+    await withCheckedContinuation { turn in
+      queue(of: caller.connection.user).async {
+        turn.resume()
+        usleep(Self.pauseMicros)
+      }
     }
   }
 

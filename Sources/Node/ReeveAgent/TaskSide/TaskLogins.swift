@@ -11,11 +11,14 @@ import Synchronization
 final class TaskLogins: Sendable {
   private let membership: AgentMembership
   private let callers: TaskCallers
-  /// The processes of an attempt share one call at a time. Otherwise they could use up the node's connections.
+  /// The processes of an attempt share a call. Otherwise they could keep agent and master busy with handshakes.
   private let calls = Mutex<[AttemptID: Task<ClusterLogin, any Error>]>([:])
 
   /// The master may have to wait five seconds for the report of the task's start.
   fileprivate static let timeout = Duration.seconds(10)
+
+  /// The time for which the result of a call answers further requests.
+  private static let resultLifetime = Duration.seconds(1)
 
   init(membership: AgentMembership, callers: TaskCallers) {
     (self.membership, self.callers) = (membership, callers)
@@ -61,9 +64,11 @@ final class TaskLogins: Sendable {
     }
     let call = calls.withLock { calls in
       if let call = calls[attempt] { return call }
-      let call = Task {
-        defer { self.calls.withLock { $0[attempt] = nil } }
-        return try await membership.login(of: attempt, metadata)
+      let call = Task { try await membership.login(of: attempt, metadata) }
+      Task {
+        _ = await call.result
+        try? await Task.sleep(for: Self.resultLifetime)
+        self.calls.withLock { $0[attempt] = nil }
       }
       calls[attempt] = call
       return call

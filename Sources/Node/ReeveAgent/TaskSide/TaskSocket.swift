@@ -14,9 +14,12 @@ struct TaskSocket: Sendable {
   let requestHandler: TaskRequestHandler
 
   private typealias Connection = NIOAsyncChannel<ByteBuffer, ByteBuffer>
+  private struct TooLong: Error {}
 
   /// The bytes of one read. Further requests wait in the kernel, where they count as memory of their task.
-  private static let readBytes = 4_096
+  private static let readBytes = 16 << 10
+  /// Enough for thousands of paths to publish.
+  private static let requestBytesMax = 1 << 20
 
   static func path(in directory: String) -> String { "\(directory)/task.sock" }
 
@@ -42,13 +45,11 @@ struct TaskSocket: Sendable {
   }
 
   @concurrent private func serve(_ caller: TaskCaller, on descriptor: Int32) async throws {
-    let reader = TaskFrames.Reader { requestHandler.callers.reserve(requestBytes: $0, for: caller) }
     let connection = try await ClientBootstrap(group: .singletonMultiThreadedEventLoopGroup)
       .channelOption(.recvAllocator, value: FixedSizeRecvByteBufferAllocator(capacity: Self.readBytes))
       .withConnectedSocket(descriptor) { channel in
         channel.eventLoop.makeCompletedFuture {
-          try channel.pipeline.syncOperations.addHandler(ByteToMessageHandler(reader))
-          return try Connection(
+          try Connection(
             wrappingChannelSynchronously: channel,
             configuration: .init(backPressureStrategy: .init(lowWatermark: 1, highWatermark: 2))
           )
@@ -63,50 +64,45 @@ struct TaskSocket: Sendable {
 
   /// Answers requests one after the other. An invalid one ends the connection.
   @concurrent private func answerRequests(on connection: Connection, to caller: TaskCaller) async {
-    try? await connection.executeThenClose { requests, replies in
-      for try await bytes in requests {
-        let request = try Reeve_V1_TaskRequest(bytes: [UInt8](bytes.readableBytesView))
-        let reply = Task { await requestHandler.answer(request, of: caller) }
-        // A warning may never come. If the caller stops waiting, its connection must not count any longer.
-        if case .warning = request.request {
-          connection.channel.closeFuture.whenComplete { _ in reply.cancel() }
+    try? await connection.executeThenClose { chunks, replies in
+      var received = ByteBuffer()
+      for try await chunk in chunks {
+        await requestHandler.callers.awaitTurn(of: caller)
+        received.discardReadBytes()
+        received.writeImmutableBuffer(chunk)
+        while let request = try nextRequest(in: &received, of: caller) {
+          let reply = await answer(request, of: caller, on: connection)
+          try await replies.write(ByteBuffer(bytes: try reply.frame()))
+          // Each wait for a warning keeps memory until the connection closes, so rejected ones must not add up.
+          if case .warning = request.request, !reply.error.isEmpty { return }
+          if received.readableBytes > 0 { await requestHandler.callers.awaitTurn(of: caller) }
         }
-        let message = await withTaskCancellationHandler {
-          await reply.value
-        } onCancel: {
-          reply.cancel()
-        }
-        try await replies.write(ByteBuffer(bytes: try message.frame()))
       }
     }
   }
-}
 
-/// Messages with a prefix of four bytes, their length in little-endian order.
-enum TaskFrames {
-  /// The maximum length of a request, in bytes.
-  private static let requestBytesMax = 1 << 20
+  /// Takes a request, which follows its length in four bytes. `nil`: it is incomplete.
+  private func nextRequest(in received: inout ByteBuffer, of caller: TaskCaller) throws
+    -> Reeve_V1_TaskRequest?
+  {
+    guard let length = received.getInteger(at: received.readerIndex, endianness: .little, as: UInt32.self)
+    else { return nil }
+    guard length <= Self.requestBytesMax,
+      requestHandler.callers.reserve(requestBytes: Int(length), for: caller)
+    else { throw TooLong() }
+    guard let frame = received.readSlice(length: 4 + Int(length)) else { return nil }
+    return try Reeve_V1_TaskRequest(bytes: [UInt8](frame.readableBytesView.dropFirst(4)))
+  }
 
-  struct TooLong: Error {}
-
-  struct Reader: ByteToMessageDecoder, Sendable {
-    typealias InboundOut = ByteBuffer
-
-    /// Whether there is memory for a request of this length.
-    let reserve: @Sendable (Int) -> Bool
-
-    mutating func decode(context: ChannelHandlerContext, buffer: inout ByteBuffer) throws -> DecodingState {
-      guard let length = buffer.getInteger(at: buffer.readerIndex, endianness: .little, as: UInt32.self)
-      else {
-        return .needMoreData
-      }
-      guard length <= requestBytesMax, reserve(Int(length)) else { throw TooLong() }
-      guard buffer.readableBytes >= 4 + Int(length) else { return .needMoreData }
-      buffer.moveReaderIndex(forwardBy: 4)
-      if let message = buffer.readSlice(length: Int(length)) {
-        context.fireChannelRead(wrapInboundOut(message))
-      }
-      return .continue
-    }
+  @concurrent private func answer(
+    _ request: Reeve_V1_TaskRequest,
+    of caller: TaskCaller,
+    on connection: Connection
+  ) async -> Reeve_V1_TaskReply {
+    guard case .warning = request.request else { return await requestHandler.answer(request, of: caller) }
+    // A warning may never come. If the caller stops waiting, its connection must not count any longer.
+    let reply = Task { await requestHandler.answer(request, of: caller) }
+    connection.channel.closeFuture.whenComplete { _ in reply.cancel() }
+    return await reply.value
   }
 }
