@@ -260,3 +260,9 @@ def test_a_flood_leaves_others_their_work(site, jobs, name):
         is_over.set()
         for flood in floods:
             flood.result()
+
+
+def test_output_that_is_read_in_parts_is_complete(site):
+    expected = site.output("seq", "300000")
+    outputs = [site.eve.reeve("run", "--id", "parts", "--", "seq", "300000"), site.eve.reeve("logs", "parts")]
+    assert [output == expected for output in outputs] == [True, True]

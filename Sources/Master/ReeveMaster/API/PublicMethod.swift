@@ -89,17 +89,11 @@ struct PublicMethod: Sendable {
 private struct ResponseSender<Element: Message>: RPCWriterProtocol {
   let send: PublicHandler.Send
 
-  /// The memory of a response per encoded byte. Tasks consist of many small objects.
-  private static var expansion: Int {
-    Element.self == Reeve_Api_V1_ListTasksResponse.self
-      || Element.self == Reeve_Api_V1_WatchTasksResponse.self ? 12 : 1
-  }
-
   @concurrent func write(_ element: Element) async throws { try await write(contentsOf: [element]) }
 
   @concurrent func write(contentsOf elements: some Sequence<Element>) async throws {
     let responses = elements.map { PublicResponse($0) }
-    let held = try ConnectionBudget.current?.hold(responses, expansion: Self.expansion)
+    let held = try ConnectionBudget.current?.hold(responses)
     defer { withExtendedLifetime(held) {} }
     try await send(responses)
   }
@@ -107,9 +101,12 @@ private struct ResponseSender<Element: Message>: RPCWriterProtocol {
 
 extension ConnectionBudget {
   /// Counts the responses of a stream while they wait for their client.
-  func hold(_ responses: [PublicResponse], expansion: Int = 1) throws -> HeldBytes {
-    holdAnswer(
-      try expansion * responses.reduce(0) { try $0 + ($1.message.serializedBytes() as [UInt8]).count }
-    )
+  func hold(_ responses: [PublicResponse]) throws -> HeldBytes {
+    holdAnswer(try responses.reduce(0) { try $0 + ($1.message.serializedBytes() as [UInt8]).count })
+  }
+
+  /// Counts the tasks of such a response. Each takes about 1 KiB, far more than its encoding.
+  func hold(_ tasks: [Reeve_Api_V1_Task]) -> HeldBytes {
+    holdAnswer(tasks.count << 10)
   }
 }

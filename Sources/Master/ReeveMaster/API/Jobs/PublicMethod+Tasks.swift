@@ -1,6 +1,7 @@
 import GRPCCore
 import ReeveAPI
 import ReeveModel
+import ReeveRuntime
 
 extension PublicMethod {
   private typealias TaskRPC = Reeve_Api_V1_TaskService.Method
@@ -23,6 +24,8 @@ extension PublicMethod {
         var token = request.pageToken
         repeat {
           let response = try await listing.response(for: token)
+          let held = ConnectionBudget.current?.hold(response.tasks)
+          defer { withExtendedLifetime(held) {} }
           try await writer.write(response)
           token = response.nextPageToken
         } while !token.isEmpty

@@ -3,6 +3,7 @@ import ReeveAPI
 import ReeveCore
 import ReeveGateway
 import ReeveModel
+import ReeveRuntime
 
 /// Answers `WatchTasks`.
 ///
@@ -107,6 +108,8 @@ struct TaskWatch {
   private mutating func send(_ views: [TaskView]) async throws {
     var response = Reeve_Api_V1_WatchTasksResponse()
     response.tasks = views.map { Reeve_Api_V1_Task($0) }
+    let held = ConnectionBudget.current?.hold(response.tasks)
+    defer { withExtendedLifetime(held) {} }
     try await writer.write(response)
     hasWritten = true
   }
