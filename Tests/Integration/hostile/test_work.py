@@ -103,10 +103,10 @@ def test_a_user_with_a_limit_for_memory_gets_no_unlimited_task(site, request):
     assert site.json("users", "show", eve.name)["defaultMemory"] == 64 * MIB
     site.reeve("users", "set", eve.name, "--default-memory", "32MiB")
     for words in ["resize", held], ["retry", "--cancelled", ended]:
-        assert "unlimited memory" in eve.try_reeve(*words, "--memory", "0").stderr
+        assert "unlimited memory" in eve.try_reeve(*words, "--memory", "0B").stderr
     eve.reeve("release", held)
     eve.reeve("retry", "--cancelled", ended)
-    for job in held, ended, eve.submit(*greedy), eve.submit("--memory", "0", *greedy):
+    for job in held, ended, eve.submit(*greedy), eve.submit("--memory", "0B", *greedy):
         eve.try_reeve("wait", job)
         assert "out-of-memory" in eve.reeve("show", job, "--json")
     with contextlib.closing(Session(Client(eve.token()), framework_id="greedy")) as session:
@@ -116,7 +116,7 @@ def test_a_user_with_a_limit_for_memory_gets_no_unlimited_task(site, request):
         session.update("a", "FAILED")
     running = eve.submit("--", "sleep", "3000")
     wait_for("the start", lambda: Client().GetJob(job_id=running)["task_counts"].get("running"))
-    assert "can't give up" in eve.try_reeve("resize", running, "--memory", "0").stderr
+    assert "can't give up" in eve.try_reeve("resize", running, "--memory", "0B").stderr
     eve.reeve("cancel", running)
 
 

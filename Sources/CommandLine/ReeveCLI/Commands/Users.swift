@@ -138,10 +138,12 @@ struct SetUser: Command {
       if disable || enable { $0.disabled = disable }
     }
     let user = try await connection.change { try await $0.cluster.updateUser(request, options: $0.options) }
-    output.report(
-      UserRow(user).fields,
-      line: choice.isDefault ? "updated the defaults" : "updated user \(user.name)"
-    )
+    var line = choice.isDefault ? "updated the defaults" : "updated user \(user.name)"
+    if limit != nil, defaultMemory == nil, user.limits.hasDefaultMemoryBytes {
+      line +=
+        "\ntasks without --memory get \(Amounts.size(user.limits.defaultMemoryBytes)); change that with --default-memory"
+    }
+    output.report(UserRow(user).fields, line: line)
     return ExitStatus.done
   }
 

@@ -8,8 +8,9 @@ import Testing
 
   init() { master.connect() }
 
-  @Test mutating func `costly launches pause their user, but not others`() {
-    master.order(.policy(PolicySetting(.fair, backfills: true)))
+  @Test(arguments: QueueOrder.allCases)
+  mutating func `costly launches pause their user, but not others`(order: QueueOrder) {
+    master.order(.policy(PolicySetting(order, backfills: true)))
     var (costly, cheap) = (JobSpec.of(6, id: "costly"), JobSpec.of(2, id: "cheap"))
     (costly.user, cheap.user) = ("eve", "bob")
     costly.templates[0].outputs = (0..<Limits.dataNames).map { "file-\($0)" }

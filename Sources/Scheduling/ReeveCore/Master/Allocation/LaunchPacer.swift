@@ -1,12 +1,11 @@
 import ReeveModel
 
-/// Gives the launches of each user at most about a quarter of a core's time (the generic cell rate algorithm).
+/// Gives the launches of each user at most about a quarter of a core's time.
 ///
 /// A `WorkBudget` bounds one launch. Without pauses, many of them would still stall master, racks and agents.
 struct LaunchPacer: Sendable {
   private struct Account: Sendable {
-    /// The time at which the user's work is paid for.
-    var paidAt: Instant
+    var work = RateLimit(burst: .milliseconds(250))
     /// It outlasts pauses, so that the tasks of an array share their look-ups.
     var values = ReferredValues()
   }
@@ -14,19 +13,18 @@ struct LaunchPacer: Sendable {
   private var accounts: [UserNumber: Account] = [:]
 
   private static let stepsPerMicrosecond = 64
-  /// A user can be this far ahead without a pause.
-  private static let burst = TimeSpan.milliseconds(250)
+  /// Only a launch on very many nodes costs more, and these share its work.
+  private static let pauseMax = TimeSpan.seconds(10)
 
   /// The time at which the owner of a job may launch tasks again. `nil`: now.
   func pauseEnd(for job: JobNumber, in jobs: JobTable, at now: Instant) -> Instant? {
-    guard !accounts.isEmpty, let paidAt = accounts[jobs.user(of: job)]?.paidAt else { return nil }
-    return paidAt - Self.burst > now ? paidAt - Self.burst : nil
+    guard !accounts.isEmpty, let end = accounts[jobs.user(of: job)]?.work.debtEnd else { return nil }
+    return end > now ? end : nil
   }
 
   mutating func charge(_ steps: Int, to user: UserNumber, at now: Instant) {
-    let start = max(now, accounts[user]?.paidAt ?? now)
-    accounts[user, default: Account(paidAt: now)].paidAt =
-      start + .microseconds(Int64(steps / Self.stepsPerMicrosecond))
+    let cost = TimeSpan.microseconds(Int64(steps / Self.stepsPerMicrosecond))
+    _ = accounts[user, default: Account()].work.charge(cost, at: now, longest: Self.pauseMax)
   }
 
   /// Looks up the values of a launch, and charges its owner for the launch on a number of nodes.
@@ -53,10 +51,10 @@ struct LaunchPacer: Sendable {
   }
 
   /// Drops all look-ups, because ended tasks run again.
-  mutating func forgetValues() { accounts = accounts.mapValues { Account(paidAt: $0.paidAt) } }
+  mutating func forgetValues() { accounts = accounts.mapValues { Account(work: $0.work) } }
 
   mutating func removePaidAccounts(at now: Instant) {
-    if !accounts.isEmpty { accounts = accounts.filter { $0.value.paidAt > now } }
+    if !accounts.isEmpty { accounts = accounts.filter { $0.value.work.paidOff > now } }
   }
 }
 

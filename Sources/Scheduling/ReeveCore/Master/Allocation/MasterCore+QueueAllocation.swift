@@ -26,7 +26,11 @@ extension MasterCore {
       if weighOwner(of: run, in: &round) { return true }
       let userCount = userAllowance(for: run)
       let allowance = userCount == 0 ? 0 : min(userCount, allowance(for: run, in: round))
-      if allowance > 0, !allocator.pauses(ownerOf: run.front.job, in: cluster.state.jobs, at: now.boot) {
+      // A lane that users share never pauses.
+      let mayPause = queue.ready.distinguishesUsers || cluster.state.jobs[run.front.job].isPaced
+      if allowance > 0,
+        !mayPause || !allocator.pauses(ownerOf: run.front.job, in: cluster.state.jobs, at: now.boot)
+      {
         let request = AllocationRequest(
           name: StarvationTable.Name(framework: .batch, key: nil, shape: run.shape),
           run: run

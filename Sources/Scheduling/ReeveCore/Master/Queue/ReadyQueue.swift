@@ -91,7 +91,7 @@ package struct ReadyQueue: Sendable {
   ///   - user: owner of the tasks.
   ///   - limit: time limit of each task.
   ///   - readsData: whether the tasks prefer nodes with their inputs or their image.
-  ///   - isLimited: whether the user has a limit for resources.
+  ///   - isLimited: whether the tasks can wait for their user's limit or pace, so that they need their own lane.
   package mutating func add(
     _ run: ReadyTaskRange,
     shape: ShapeNumber,

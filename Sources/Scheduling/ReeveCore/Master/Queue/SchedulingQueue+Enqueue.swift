@@ -185,6 +185,7 @@ extension SchedulingQueue {
         || cluster.state.templates[index].preferredImage(under: cluster.state.policy.placement ?? .pack)
           != nil,
       isLimited: cluster.state.limitedUser(of: run.job) != nil
+        || !ready.distinguishesUsers && cluster.state.jobs[run.job].isPaced
     )
   }
 }

@@ -1,13 +1,14 @@
-package import ReeveModel
-
 /// A token bucket in the form of one time (generic cell rate algorithm).
 package struct RateLimit: Sendable {
   /// The time at which all costs so far are paid off.
-  private var paidOff = Instant(microseconds: 0)
+  package private(set) var paidOff = Instant(microseconds: 0)
   private let burst: TimeSpan
 
   /// - Parameter burst: The costs that are admitted at once after a pause.
   package init(burst: TimeSpan) { self.burst = burst }
+
+  /// The time from which the costs so far are within the burst.
+  package var debtEnd: Instant { paidOff - burst }
 
   /// Adds a cost if it fits now.
   /// - Returns: `nil` if it fits, otherwise the time until it does.

@@ -1,5 +1,4 @@
 import ReeveModel
-import ReeveRuntime
 import Testing
 
 @Suite("Rate limits") struct RateLimitTests {
