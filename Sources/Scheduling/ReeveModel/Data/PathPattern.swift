@@ -62,7 +62,7 @@ package struct PathPattern: Sendable {
       // After a mismatch, the last star takes one more byte.
       var star: (position: Int, i: Int)?
       while i < path.count {
-        guard budget.spend(steps: 1) else { return false }
+        guard budget.spend(steps: 2) else { return false }
         if position < bytes.count, bytes[position] == UInt8(ascii: "*") {
           guard isWild(i) || path[i] == UInt8(ascii: "/") else { return false }
           position += 1
