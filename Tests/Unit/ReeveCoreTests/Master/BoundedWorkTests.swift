@@ -18,11 +18,11 @@ import Testing
     master.offer(.cores(20))
     #expect(master.launches.map(\.task) == [1, 2])
     master.submit(cheap)
-    #expect(master.launches.map(\.task) == [7, 8])
+    #expect(master.launches.map(\.task) == [1, 2, 7, 8])
     #expect(master.core.nextDeadline.map { $0 < master.now.boot + .milliseconds(200) } == true)
     master.time += 200
     master.turn()
-    #expect(master.launches.map(\.task) == [3])
+    #expect(master.launches.map(\.task) == [1, 2, 7, 8, 3])
     #expect(master.core.violations().isEmpty)
   }
 
