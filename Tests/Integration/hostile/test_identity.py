@@ -41,7 +41,8 @@ for count in itertools.count():
 """
 # Prints whether the call has succeeded.
 CALL = "import ctypes, sys; print(eval(sys.argv[1], {'c': ctypes.CDLL(None), 'flags': int(sys.argv[2], 8)}) >= 0)"
-OBJECTS = ["c.shmget(77, 4096, flags)", "c.msgget(77, flags)", "c.semget(77, 1, flags)", "c.mq_open(b'/q', flags & 64, 511, None)"]
+OBJECTS = ["c.shmget(77, 4096, flags)", "c.msgget(77, flags)", "c.semget(77, 1, flags)"]
+OBJECTS += ["c.mq_open(b'/q', flags & 64, 511, None)"]
 RANK = """
 import ctypes, os, time
 print(os.environ["PMIX_SERVER_URI2"].rpartition(":")[2], flush=True)
