@@ -30,6 +30,7 @@ FLOOD_SECONDS = 8
 GROWTH_MIB_MAX = 320
 OUTPUT_BYTES = 12_000_000
 PAGE = {"job_id": "wide", "page_size": 10_000}
+LOUD = "tasks: [{id: t, command: head -c 2000000 /dev/zero}]"
 
 
 def open_socket(address):
@@ -117,7 +118,7 @@ def jobs(site):
     """Jobs of Eve with a large definition, with many tasks, and with much output."""
     site.eve.submit("--id", "fat", "--hold", "--", "true", *["x" * 100_000] * 15)
     site.eve.submit("--id", "wide", "--hold", "--array", "1-100000", "--", "true")
-    site.eve.reeve("wait", site.eve.submit("--id", "loud", "--", "head", "-c", "2000000", "/dev/zero"))
+    site.eve.reeve("wait", site.eve.submit("--id", "loud", "-f", site.eve.write("loud.yaml", LOUD)))
 
 
 def test_requests_beyond_the_rate_get_a_time_to_retry(site, limited):
@@ -159,7 +160,7 @@ def test_python_and_exec_wait_and_continue(site, limited):
         ("GetJobSpec", {"job_id": "fat"}),
         pytest.param("StreamTasks", PAGE, marks=pytest.mark.long),
         pytest.param("WatchTasks", {"job_id": "wide"}, marks=pytest.mark.long),
-        pytest.param("StreamLogs", {"job_id": "loud", "task_id": "0"}, marks=pytest.mark.long),
+        pytest.param("StreamLogs", {"job_id": "loud", "task_id": "t"}, marks=pytest.mark.long),
     ],
 )
 def test_unread_answers_close_their_connection(site, jobs, name, fields, window):
@@ -168,7 +169,7 @@ def test_unread_answers_close_their_connection(site, jobs, name, fields, window)
         for client in clients * 90:
             with contextlib.suppress(OSError):
                 client.call(name, fields)
-        wait_for("closed connections", lambda: sum(each.is_closed() for each in clients) >= 3, 5 * PATIENCE_SECONDS, pause=0.1)
+        wait_for("closed connections", lambda: sum(each.is_closed() for each in clients) >= 3, pause=0.1)
         for client in clients:
             client.line.close()
 
