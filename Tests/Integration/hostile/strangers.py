@@ -13,6 +13,9 @@ from concurrent.futures import ThreadPoolExecutor
 import support
 from api.reflected import Client
 
+# Commands of other users need a fork. During calls of other threads, the fork handlers of gRPC hang or crash.
+os.environ["GRPC_ENABLE_FORK_SUPPORT"] = "0"
+
 # The second step waits for the end of the attack. Its files and values lie on the nodes meanwhile.
 WORKFLOW = """
 tasks:
