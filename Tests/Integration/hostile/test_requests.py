@@ -163,13 +163,17 @@ def test_python_and_exec_wait_and_continue(site, limited):
         pytest.param("StreamLogs", {"job_id": "loud", "task_id": "t"}, marks=pytest.mark.long),
     ],
 )
-def test_unread_answers_close_their_connection(site, jobs, name, fields, window):
+def test_unread_answers_take_bounded_memory(site, jobs, name, fields, window):
     clients = [DeafClient(site.eve.token(), window) for _ in range(6)]
     with site.attack(f"unread-{name}-{'socket' if window else 'stream'}"), bounded_memory(site):
         for client in clients * 90:
             with contextlib.suppress(OSError):
                 client.call(name, fields)
-        wait_for("closed connections", lambda: sum(each.is_closed() for each in clients) >= 3, pause=0.1)
+        if window and methods()[name].server_streaming:
+            # On a blocked socket, a stream may wait before its first answer, and then holds nothing.
+            time.sleep(FLOOD_SECONDS)
+        else:
+            wait_for("closed connections", lambda: sum(each.is_closed() for each in clients) >= 3, pause=0.1)
         for client in clients:
             client.line.close()
 
