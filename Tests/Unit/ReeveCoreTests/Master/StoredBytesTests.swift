@@ -87,6 +87,8 @@ import Testing
     master.offer(.cores(4))
     let end = master.end(1)
     master.report { $0.ends = [end] }
+    // Until its next offer, the rack is charged with the shape.
+    master.offer(.cores(4))
     master.turn(.archived(isStored: true))
     var dropped: [ShapeNumber] = []
     for case .order(_, let commands) in master.commands { dropped += commands.droppedShapes }

@@ -266,7 +266,7 @@ extension MasterCore {
     guard frameworks.hasOthers else { return nil }
     let liveFrameworks = cluster.state.frameworks.live
     return [
-      liveFrameworks.compactMap(leaves).min(),
+      liveFrameworks.compactMap { leaves($0) }.min(),
       liveFrameworks.compactMap { frameworks[$0].nextTurn(after: leadership.decidedAt) }.min(),
       allocator.offersDeadline, data.searches.nextDeadline,
     ].compactMap { $0 }.filter { $0 > leadership.decidedAt }.min()
