@@ -22,9 +22,9 @@ struct Reasons: Checker {
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .crashed: claims = [:]
-    case .decided(let core, let now):
+    case .decided:
       turns += 1
-      guard turns % Self.interval == 0 else { return [] }
+      guard turns % Self.interval == 0, let (core, now) = event.decision else { return [] }
       return checkExplanations(at: core, now)
     default: break
     }

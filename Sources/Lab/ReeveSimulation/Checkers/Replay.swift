@@ -21,9 +21,9 @@ struct Replay: Checker {
     case .crashed: leaderState = durableState
     case .replayed(let state):
       if state != durableState { return ["a new master has replayed something else"] }
-    case .decided(let core, _):
+    case .decided:
       turns += 1
-      guard turns % interval == 0 else { return [] }
+      guard turns % interval == 0, let (core, _) = event.decision else { return [] }
       return core.violations() + (core.state == leaderState ? [] : ["the core is not what its records say"])
     default: break
     }

@@ -194,3 +194,10 @@ extension InvariantChecks {
     }
   }
 }
+
+extension SimulationEvent {
+  /// The values of `decided`. They are a copy of the whole core, so take them only for the turns that you check.
+  var decision: (core: MasterCore, now: Now)? {
+    @inline(never) get { if case .decided(let core, let now) = self { (core, now) } else { nil } }
+  }
+}

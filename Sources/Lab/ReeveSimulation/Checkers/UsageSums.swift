@@ -22,7 +22,8 @@ struct UsageSums: Checker {
     case .replayed(let state):
       unsyncedEntries = 0
       return violations(in: state.ledger)
-    case .decided(let core, _) where hasChanged && unsyncedEntries == 0:
+    case .decided:
+      guard hasChanged, unsyncedEntries == 0, let (core, _) = event.decision else { break }
       hasChanged = false
       return violations(in: core.state.ledger)
     default: break
