@@ -8,6 +8,7 @@ import re
 import socket
 import ssl
 import struct
+import subprocess
 import sys
 import threading
 import time
@@ -210,6 +211,27 @@ def test_large_results_of_many_tasks_fit_into_the_budget(site):
     assert is_same
     site.eve.reeve("get", job, "--to", "results")
     assert [path.stat().st_size for path in site.eve.directory.glob("results/*/out")] == [OUTPUT_BYTES] * 20
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("pause", [3000, 0.001])
+def test_dropped_streams_cut_no_shell_of_another_user(site, pause):
+    script = f"while :; do echo; sleep {pause}; done"
+    noisy, quiet = site.eve.submit("--", "sh", "-c", script), site.bob.submit("--", "sleep", "3000")
+    wait_for("the task", lambda: site.try_reeve("exec", quiet, "--", "true").returncode == 0)
+    pipes = {"stdin": subprocess.PIPE, "stdout": subprocess.PIPE}
+    shell = subprocess.Popen(["reeve", "exec", quiet, "--", "sh", "-c", "echo; cat"], **pipes, **site.bob.defaults)
+    shell.stdout.readline()
+    with site.attack(f"dropped-streams-{pause}"):
+        for _ in range(5):
+            client = Client(site.eve.token())
+            streams = [client.stream("StreamLogs", [{"job_id": noisy, "task_id": "sh", "follow": True}]) for _ in range(90)]
+            for stream in streams:
+                next(stream)
+            client.channel.close()
+    answer = shell.communicate(b"alive")[0]
+    site.reeve("cancel", noisy, quiet)
+    assert answer == b"alive"
 
 
 def call_many(name, fields, count):

@@ -9,23 +9,32 @@ import Synchronization
 ///
 /// The first call requests a tunnel through the node's rack scheduler, and an idle tunnel is closed. Other nodes
 /// therefore cost no memory, and no handshake after a failover.
+///
+/// Each user with a budget has separate tunnels, because HTTP/2 closes a connection on which many calls are cancelled.
 final class NodeTunnels: Sendable {
+  private struct Key: Hashable {
+    let node: String
+    /// `nil`: the calls of operators and of the master itself.
+    let user: String?
+  }
+
   private struct Tunnel {
     let connection: NodeConnection
     var calls = 0
     var lastUse = BootClock.boot()
   }
 
+  /// A node opens one tunnel at a time, which goes to the user of the first waiter.
   private struct Request {
     let id = UInt64.random(in: 0 ... .max)
     var isNodeUp = true
     /// The time of the first call, or of the last change of `isNodeUp`.
     var since = BootClock.boot()
-    var waiters: [(promise: Promise<NodeConnection?>, awaitsRestart: Bool)] = []
+    var waiters: [(promise: Promise<NodeConnection?>, key: Key, awaitsRestart: Bool)] = []
   }
 
   private struct State {
-    var tunnels: [String: Tunnel] = [:]
+    var tunnels: [Key: Tunnel] = [:]
     var requests: [String: Request] = [:]
   }
 
@@ -72,14 +81,15 @@ final class NodeTunnels: Sendable {
     awaitsRestart: Bool,
     _ body: (GRPCClient<NodeTransport>) async throws -> R
   ) async throws -> R {
-    guard let connection = await connection(to: node, awaitsRestart: awaitsRestart) else {
+    let key = Key(node: node, user: ConnectionBudget.current?.userName)
+    guard let connection = await connection(for: key, awaitsRestart: awaitsRestart) else {
       throw RPCError(code: .unavailable, message: "node \(node.quoted) doesn't answer")
     }
     func countCalls(_ change: Int) {
       state.withLock { state in
-        guard state.tunnels[node]?.connection === connection else { return }
-        state.tunnels[node]?.calls += change
-        state.tunnels[node]?.lastUse = BootClock.boot()
+        guard state.tunnels[key]?.connection === connection else { return }
+        state.tunnels[key]?.calls += change
+        state.tunnels[key]?.lastUse = BootClock.boot()
       }
     }
     countCalls(1)
@@ -87,12 +97,12 @@ final class NodeTunnels: Sendable {
     return try await body(connection.channel)
   }
 
-  private func connection(to node: String, awaitsRestart: Bool) async -> NodeConnection? {
+  private func connection(for key: Key, awaitsRestart: Bool) async -> NodeConnection? {
     let promise = Promise<NodeConnection?>()
     let openConnection = state.withLock { state -> NodeConnection? in
-      state.tunnels[node]?.lastUse = BootClock.boot()
-      if let tunnel = state.tunnels[node] { return tunnel.connection }
-      state.requests[node, default: Request()].waiters.append((promise, awaitsRestart))
+      state.tunnels[key]?.lastUse = BootClock.boot()
+      if let tunnel = state.tunnels[key] { return tunnel.connection }
+      state.requests[key.node, default: Request()].waiters.append((promise, key, awaitsRestart))
       return nil
     }
     if let openConnection { return openConnection }
@@ -104,17 +114,22 @@ final class NodeTunnels: Sendable {
     }
   }
 
-  /// Takes the tunnel of an authenticated agent, if it was requested.
+  /// Takes the tunnel of an authenticated agent, if a call waits for it.
   func accept(_ connection: NodeConnection, from node: String) {
-    let request = state.withLock { state in
-      if state.requests[node] != nil { state.tunnels[node] = Tunnel(connection: connection) }
-      return state.requests.removeValue(forKey: node)
+    let assignment = state.withLock { state -> (Key, [Promise<NodeConnection?>])? in
+      guard let waiters = state.requests.removeValue(forKey: node)?.waiters, let key = waiters.first?.key
+      else { return nil }
+      state.tunnels[key] = Tunnel(connection: connection)
+      let others = waiters.filter { $0.key != key }
+      if !others.isEmpty { state.requests[node] = Request(waiters: others) }
+      return (key, waiters.filter { $0.key == key }.map { $0.promise })
     }
-    guard let request else { return connection.close() }
+    guard let (key, promises) = assignment else { return connection.close() }
     connection.onClose {
-      self.state.withLock { if $0.tunnels[node]?.connection === connection { $0.tunnels[node] = nil } }
+      self.state.withLock { if $0.tunnels[key]?.connection === connection { $0.tunnels[key] = nil } }
     }
-    for waiter in request.waiters { waiter.promise.fulfill(connection) }
+    for promise in promises { promise.fulfill(connection) }
+    if state.withLock({ $0.requests[node] != nil }) { wakeUps.post(()) }
   }
 
   /// Sends the requests and closes idle tunnels, until the task is cancelled.
@@ -162,8 +177,8 @@ final class NodeTunnels: Sendable {
   private func closeIdleTunnels() {
     let now = BootClock.boot()
     state.withLock { state in
-      for (node, tunnel) in state.tunnels where tunnel.calls == 0 && now - tunnel.lastUse > Self.idleTimeout {
-        state.tunnels.removeValue(forKey: node)?.connection.close()
+      for (key, tunnel) in state.tunnels where tunnel.calls == 0 && now - tunnel.lastUse > Self.idleTimeout {
+        state.tunnels.removeValue(forKey: key)?.connection.close()
       }
     }
   }

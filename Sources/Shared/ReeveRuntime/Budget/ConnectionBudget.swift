@@ -12,6 +12,7 @@ package final class ConnectionBudget: Sendable {
 
   init(of user: UserBudget, on channel: any NIOCore.Channel) { (self.user, self.channel) = (user, channel) }
 
+  package var userName: String { user.name }
   package var worker: UserWorker { user.worker }
   package var downloads: AsyncSemaphore { user.downloads }
 

@@ -39,7 +39,7 @@ final class UserBudget: Sendable {
   let worker = UserWorker()
   /// Each download holds the window of a tunnel, and `reeve get` starts more than the bytes allow.
   let downloads = AsyncSemaphore(6)
-  private let name: String
+  let name: String
   private let log: Logger
   private let rates: Mutex<Rates>
   private let memory = Mutex(Memory())
