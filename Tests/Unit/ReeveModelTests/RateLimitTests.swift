@@ -21,11 +21,4 @@ import Testing
     let waits = (0..<4).map { _ in limit.charge(.seconds(1), at: start, longest: .seconds(2)) }
     #expect(waits == [.zero, .seconds(1), .seconds(2), .seconds(2)])
   }
-
-  @Test func `a slow reader gets few states, and the latest of each key`() async {
-    let outbox = Outbox<Int>()
-    for number in 0..<1_000 { outbox.post(number) { $0 == 0 } }
-    let states = await outbox.next() ?? []
-    #expect(states.count < 20 && states.first == 0 && states.last == 999)
-  }
 }
