@@ -81,16 +81,20 @@ extension MasterCore {
         advice: "set a shorter --time"
       )
     }
+    // The warning before the last checkpoint also lets a task run beyond its time.
+    let warning = template.checkpoint?.warning?.before ?? .zero
     if let longest = limits.longestMicros, let time = template.timeLimit,
-      template.grace.microseconds - Self.freeGrace.microseconds > longest - time.microseconds
+      (template.grace + warning).microseconds - Self.freeGrace.microseconds > longest - time.microseconds
     {
       throw Refusal(
         limit: "max-time",
         of: user,
         field: "grace",
         "is limited to \(Quantity.text(TimeSpan(microseconds: longest))) per task, "
-          + "but a task requests \(Quantity.text(time)) and a grace period of \(Quantity.text(template.grace))",
-        advice: "set a shorter --time or --grace \(Quantity.text(Self.freeGrace))"
+          + "but a task requests \(Quantity.text(time)) and a grace period of \(Quantity.text(template.grace))"
+          + (warning == .zero ? "" : " after a warning of \(Quantity.text(warning))"),
+        advice: "set a shorter --time or "
+          + (warning == .zero ? "--grace \(Quantity.text(Self.freeGrace))" : "--checkpoint-warn")
       )
     }
     guard let quota = limits.resources else { return }
