@@ -35,7 +35,10 @@ package enum SandboxUse {
     var root = cached_status()
     guard let process, get_cached_status(AT_FDCWD, path, false, &root) else { return usage }
     for pid in TaskProcesses.all(ofTask: process) {
-      for file in ["fd", "map_files"].flatMap({ deletedFiles(in: "/proc/\(pid)/\($0)", countsReaders) })
+      // A thread can have its own descriptors. Searching all threads is too slow for the regular measurements.
+      let threads = countsReaders ? (try? Files.list("/proc/\(pid)/task")) ?? [] : ["\(pid)"]
+      let links = threads.map { "task/\($0)/fd" } + ["map_files"]
+      for file in links.flatMap({ deletedFiles(in: "/proc/\(pid)/\($0)", countsReaders) })
       where file.device == root.device {
         if countedInodes.insert(file.inode).inserted { add(file) }
       }
