@@ -52,7 +52,7 @@ extension ClusterClient {
   private func submitSmall(_ job: JobSpec, _ resume: Data) async throws -> Submitted {
     let request = Reeve_V1_SubmitRequest.with { ($0.job, $0.resume) = (Reeve_V1_JobSpec(job), resume) }
     let reply = try await call { services in
-      try await services.scheduler.submit(request, options: callOptions)
+      try await services.scheduler.submit(request, options: callOptions).unlessRateLimited()
     }
     return try Submitted(wire: reply)
   }
@@ -66,7 +66,7 @@ extension ClusterClient {
           chunks[chunks.count - 1].commit.resume = resume
           for chunk in chunks { try await writer.write(chunk) }
         }
-      )
+      ).unlessRateLimited()
     }
     return try Submitted(wire: reply)
   }
@@ -113,6 +113,14 @@ extension ClusterClient {
 extension ClusterClient.Services {
   fileprivate var scheduler: some Reeve_V1_Scheduler.ClientProtocol {
     Reeve_V1_Scheduler.Client(wrapping: channel)
+  }
+}
+
+extension Reeve_V1_SubmitReply {
+  /// Throws `rate-limited` within the call, which then waits and is repeated.
+  fileprivate func unlessRateLimited() throws -> Self {
+    if hasProblem, let refusal = try? Refusal(wire: problem), refusal.code == .rateLimited { throw refusal }
+    return self
   }
 }
 
