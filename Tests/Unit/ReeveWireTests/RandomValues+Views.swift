@@ -4,7 +4,9 @@ import ReeveModel
 extension RandomValues {
 
   mutating func refusal() -> Refusal {
-    Refusal(one(of: Refusal.Code.allCases), field: word(), word(), hint: word())
+    var refusal = Refusal(one(of: Refusal.Code.allCases), field: word(), word(), hint: word())
+    refusal.retryMillis = Int32(clamping: amount())
+    return refusal
   }
 
   mutating func drain() -> Drain { Drain(endsAt: some { WallTime(microseconds: max(1, $0.amount())) }) }

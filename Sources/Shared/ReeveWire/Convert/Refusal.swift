@@ -7,6 +7,7 @@ extension Reeve_V1_Problem {
     field = refusal.field
     message = refusal.message
     hint = refusal.hint
+    retryMillis = refusal.retryMillis
   }
 }
 
@@ -25,5 +26,6 @@ extension Refusal {
       throw WireError("code", "unknown code \"\(wire.code)\" in the error: \(wire.message)")
     }
     self.init(code, field: wire.field, wire.message, hint: wire.hint)
+    retryMillis = wire.retryMillis
   }
 }

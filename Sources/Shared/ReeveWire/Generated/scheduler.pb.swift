@@ -218,6 +218,9 @@ package nonisolated struct Reeve_V1_Problem: Sendable {
   /// the next step. Empty: there is none
   package var hint: String = String()
 
+  /// for `rate-limited`
+  package var retryMillis: Int32 = 0
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -524,7 +527,7 @@ nonisolated extension Reeve_V1_ResizeReply: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_Problem: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Problem"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}field\0\u{1}message\0\u{1}hint\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}field\0\u{1}message\0\u{1}hint\0\u{3}retry_millis\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -536,6 +539,7 @@ nonisolated extension Reeve_V1_Problem: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 2: try { try decoder.decodeSingularStringField(value: &self.field) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.message) }()
       case 4: try { try decoder.decodeSingularStringField(value: &self.hint) }()
+      case 5: try { try decoder.decodeSingularInt32Field(value: &self.retryMillis) }()
       default: break
       }
     }
@@ -554,6 +558,9 @@ nonisolated extension Reeve_V1_Problem: SwiftProtobuf.Message, SwiftProtobuf._Me
     if !self.hint.isEmpty {
       try visitor.visitSingularStringField(value: self.hint, fieldNumber: 4)
     }
+    if self.retryMillis != 0 {
+      try visitor.visitSingularInt32Field(value: self.retryMillis, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -562,6 +569,7 @@ nonisolated extension Reeve_V1_Problem: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.field != rhs.field {return false}
     if lhs.message != rhs.message {return false}
     if lhs.hint != rhs.hint {return false}
+    if lhs.retryMillis != rhs.retryMillis {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
