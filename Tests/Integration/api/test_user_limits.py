@@ -136,6 +136,7 @@ def test_each_way_to_add_work_meets_the_limits():
     assert "--max-time" in eve.denied("submit", "--time", "3h", *SLEEP)
     assert "--max-time" in eve.denied("retry", "--cancelled", "--time", "3h", "old")
     assert "grace period" in eve.denied("submit", "--time", "2h", "--grace", "1h", *SLEEP)
+    assert "warning of 5m" in eve.denied("submit", "--time", "2h", "--checkpoint", "state", "--checkpoint-warn", "USR1@5m", *SLEEP)
     assert "--max-stored" in eve.denied("submit", *SLEEP, "0" * 110_000)
     eve.api.WriteUpload(sha256="a" * 64, size_bytes=60_000)
     assert eve.api.failure("WriteUpload", sha256="b" * 64, size_bytes=60_000)[1] == "denied"

@@ -11,6 +11,16 @@ pytestmark = [pytest.mark.hostile, pytest.mark.isolated]
 
 # In MiB. The attacks end within the reserve, so that no write of Bob can fail.
 SIZE, RESERVE = 128, 32
+# 0x400 is CLONE_FILES.
+HIDING_THREAD = """
+import ctypes, tempfile, threading, time
+def hide():
+    ctypes.CDLL(None).unshare(0x400)
+    with tempfile.TemporaryFile() as file:
+        file.write(bytes(80 << 20))
+        time.sleep(1000)
+threading.Thread(target=hide).start()
+"""
 
 
 @pytest.fixture(scope="module")
@@ -82,6 +92,7 @@ def test_kept_inodes_count_against_their_user(site):
     [
         pytest.param(["--per-node=1"], write(80, "$REEVE_STEP_DIRECTORY/a"), id="step-directory"),
         pytest.param([], f"{write(60, 'a')}; exec 3<a; rm a; {write(20, 'b')}", id="deleted-file"),
+        pytest.param([], f"/usr/bin/python3 -c '{HIDING_THREAD}'", id="file-of-a-thread"),
     ],
 )
 def test_files_outside_the_sandbox_count_against_their_task(site, options, script, request):

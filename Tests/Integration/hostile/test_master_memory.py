@@ -78,3 +78,11 @@ def test_values_and_finished_parts_of_an_open_job_count(site, eve):
         wait_for("the rejected value", lambda: "--max-stored" in eve.reeve("show", f"{job}/set.16"))
         assert "--max-stored" in eve.try_reeve("submit", "--", "true").stderr
         eve.reeve("cancel", job)
+
+
+@pytest.mark.long
+def test_commands_wait_while_finished_jobs_move_to_the_archive(site):
+    site.reeve("users", "set", "daemon", "--max-stored", "20KiB")
+    for _ in range(10):
+        site.bob.reeve("run", "--", "true")
+    site.reeve("users", "set", "daemon", "--reset")
