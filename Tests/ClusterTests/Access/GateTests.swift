@@ -73,7 +73,9 @@ extension ClusterTests.ParallelTests {
     }
 
     private func checkAttacks(of other: GateUser, on owner: GateUser, _ web: Web) async throws {
-      let thief = #"{"tasks":[{"id":"a","command":["true"],"inputs":["done:secret"]}]}"#
+      // Without its user, the name would mean a shared directory.
+      let input = "\(owner.caller.user)@done:secret"
+      let thief = #"{"tasks":[{"id":"a","command":["true"],"inputs":["\#(input)"]}]}"#
       #expect(try await other.ask(web, "jobs", ["-d", Web.submission(thief)]).status == 403)
       #expect(try await other.ask(web, "jobs/done:cancel", ["-X", "POST"]).status == 403)
       #expect(
