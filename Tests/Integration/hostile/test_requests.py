@@ -204,7 +204,7 @@ def test_messages_behind_a_waiting_request_count(site, size):
 
 @pytest.mark.long
 def test_large_results_of_many_tasks_fit_into_the_budget(site):
-    task = {"id": "t", "array": "1-20", "command": f"yes $(seq 99) | head -c {OUTPUT_BYTES} | tee out", "outputs": ["out"]}
+    task = {"id": "t", "array": "1-20", "command": f"{{ yes $(seq 99) || :; }} | head -c {OUTPUT_BYTES} | tee out", "outputs": ["out"]}
     job = site.eve.submit("-f", site.eve.write("large.json", {"tasks": [task]}))
     site.eve.reeve("wait", job)
     is_same = site.eve.reeve("logs", job) == site.reeve("logs", job)
