@@ -1065,7 +1065,8 @@ public nonisolated struct Reeve_Api_V1_UserLimits: Sendable {
   /// Clears the value of `maxStoredBytes`. Subsequent reads from it will return its default value.
   public mutating func clearMaxStoredBytes() {self._maxStoredBytes = nil}
 
-  /// The size in the archive beyond which the user's oldest jobs are removed, up to 2^60. -1: no limit. Default: 1 GiB.
+  /// The size in the archive beyond which the user's oldest jobs are removed, up to 2^60. -1: no limit.
+  /// Default: 1 GiB.
   public var maxArchivedBytes: Int64 {
     get {_maxArchivedBytes ?? 0}
     set {_maxArchivedBytes = newValue}
