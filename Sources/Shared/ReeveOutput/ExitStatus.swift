@@ -47,7 +47,7 @@ package enum ExitStatus {
     case .none, .nodeLost, .dependencyFailed, .exitUnknown, .jobStopped, .notNeeded, .preempted, .interrupted,
       .gangStopped,
       .dataMissing,
-      .dataUnavailable, .imageMissing, .driverFailed:
+      .dataUnavailable, .inputChanged, .imageMissing, .driverFailed:
       return reeveFailed
     }
   }

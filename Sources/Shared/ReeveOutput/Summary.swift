@@ -20,6 +20,7 @@ package struct Summary: Sendable {
     addCancellers(job.cancellingUsers)
     add("tasks", job.taskCounts.total == 0 ? "none" : Progress.states(of: [job]).joined(separator: ", "))
     add("failures", failures.text)
+    add("repeats", job.repeatsText)
     if job.hasProgress {
       add("progress", "\(job.progress.text), \(job.progress.running) running, \(job.progress.failed) failed")
     }

@@ -179,6 +179,8 @@ function drawHead(holder, known) {
       ? link('Share and offers of its framework', 'shares', { framework: job.frameworkId })
       : job.open && 'open for more tasks',
     job.locality && localityOf(job.locality),
+    job.lostOutputRepeats > 0 && `${count(job.lostOutputRepeats, 'task')} ran again because an output was lost`,
+    job.changedInputRepeats > 0 && `${count(job.changedInputRepeats, 'task')} ran again because an input had changed`,
   ];
   const counts = withSkipped(job.taskCounts);
   const item = (state) => {

@@ -182,7 +182,7 @@ function drawDetails(holder, task) {
 
 function outcomeOf({ ended, startTime, reason }) {
   if (!ended) return startTime ? 'running' : 'assigned';
-  if (reason === 'gang-stopped') return 'stopped';
+  if (['gang-stopped', 'input-changed'].includes(reason)) return 'stopped';
   if (cancellations.includes(reason)) return 'cancelled';
   return { '': 'completed', 'node-lost': 'lost', preempted: reason, interrupted: reason }[reason] ?? 'failed';
 }

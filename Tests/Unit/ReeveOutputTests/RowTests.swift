@@ -119,7 +119,8 @@ import Testing
     let names =
       "id name user labels state submitted ended tasks pending running completed failed cancelled "
       + "blocked queued assigned open reason exitCode signal skipped keptUntil dependencyFailed "
-      + "nodeLocalStarts rackLocalStarts remoteStarts remoteBytes powerCutTasks progress"
+      + "nodeLocalStarts rackLocalStarts remoteStarts remoteBytes powerCutTasks progress "
+      + "lostOutputRepeats changedInputRepeats"
     #expect(JobRow(.init(JobProgress(id: JobID("j")))).fields.map(\.name).joined(separator: " ") == names)
   }
 

@@ -29,6 +29,15 @@ import Testing
     #expect(Summary(.init(job)).text.contains(" 4KiB from other racks or storage\n"))
   }
 
+  @Test func `only a job with repeats shows them`() {
+    var job = job
+    #expect(!Summary(.init(job)).text.contains("repeats"))
+    job.repeats.lost = 1
+    #expect(Summary(.init(job)).text.contains(" 1 task ran again because an output was lost\n"))
+    job.repeats.outdated = 3
+    #expect(Summary(.init(job)).text.contains("lost, and 3 tasks ran again because an input had changed\n"))
+  }
+
   @Test func `a wide task shows the member at fault among its first nodes`() {
     var task = TaskView(number: TaskNumber(1), name: "mpi", job: JobID("pack"), state: .failed)
     (task.nodes, task.node) = (20, "n0")

@@ -123,6 +123,10 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
   /// Nodes have the inputs, but no complete copy could be read.
   case dataUnavailable // = 21
 
+  /// The attempt was stopped because a task that it reads from gave other results.
+  /// Its task is requeued and uses no retry.
+  case inputChanged // = 22
+
   /// The driver couldn't bring the task's image to the node.
   case imageMissing // = 30
 
@@ -154,6 +158,7 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
     case 15: self = .gangStopped
     case 20: self = .dataMissing
     case 21: self = .dataUnavailable
+    case 22: self = .inputChanged
     case 30: self = .imageMissing
     case 31: self = .driverFailed
     default: self = .UNRECOGNIZED(rawValue)
@@ -180,6 +185,7 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
     case .gangStopped: return 15
     case .dataMissing: return 20
     case .dataUnavailable: return 21
+    case .inputChanged: return 22
     case .imageMissing: return 30
     case .driverFailed: return 31
     case .UNRECOGNIZED(let i): return i
@@ -206,6 +212,7 @@ public nonisolated enum Reeve_Api_V1_FailureReason: SwiftProtobuf.Enum, Swift.Ca
     .gangStopped,
     .dataMissing,
     .dataUnavailable,
+    .inputChanged,
     .imageMissing,
     .driverFailed,
   ]
@@ -415,7 +422,7 @@ nonisolated extension Reeve_Api_V1_PlacementRule: SwiftProtobuf._ProtoNameProvid
 }
 
 nonisolated extension Reeve_Api_V1_FailureReason: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_UNSPECIFIED\0\u{1}FAILURE_REASON_EXIT_CODE\0\u{1}FAILURE_REASON_SIGNAL\0\u{1}FAILURE_REASON_TIMED_OUT\0\u{1}FAILURE_REASON_OUT_OF_MEMORY\0\u{1}FAILURE_REASON_OUT_OF_DISK\0\u{1}FAILURE_REASON_COULD_NOT_START\0\u{1}FAILURE_REASON_NODE_LOST\0\u{1}FAILURE_REASON_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CANCELLED\0\u{1}FAILURE_REASON_EXIT_UNKNOWN\0\u{1}FAILURE_REASON_JOB_STOPPED\0\u{1}FAILURE_REASON_NOT_NEEDED\0\u{1}FAILURE_REASON_PREEMPTED\0\u{1}FAILURE_REASON_INTERRUPTED\0\u{1}FAILURE_REASON_GANG_STOPPED\0\u{2}\u{5}FAILURE_REASON_DATA_MISSING\0\u{1}FAILURE_REASON_DATA_UNAVAILABLE\0\u{2}\u{9}FAILURE_REASON_IMAGE_MISSING\0\u{1}FAILURE_REASON_DRIVER_FAILED\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0FAILURE_REASON_UNSPECIFIED\0\u{1}FAILURE_REASON_EXIT_CODE\0\u{1}FAILURE_REASON_SIGNAL\0\u{1}FAILURE_REASON_TIMED_OUT\0\u{1}FAILURE_REASON_OUT_OF_MEMORY\0\u{1}FAILURE_REASON_OUT_OF_DISK\0\u{1}FAILURE_REASON_COULD_NOT_START\0\u{1}FAILURE_REASON_NODE_LOST\0\u{1}FAILURE_REASON_DEPENDENCY_FAILED\0\u{1}FAILURE_REASON_CANCELLED\0\u{1}FAILURE_REASON_EXIT_UNKNOWN\0\u{1}FAILURE_REASON_JOB_STOPPED\0\u{1}FAILURE_REASON_NOT_NEEDED\0\u{1}FAILURE_REASON_PREEMPTED\0\u{1}FAILURE_REASON_INTERRUPTED\0\u{1}FAILURE_REASON_GANG_STOPPED\0\u{2}\u{5}FAILURE_REASON_DATA_MISSING\0\u{1}FAILURE_REASON_DATA_UNAVAILABLE\0\u{1}FAILURE_REASON_INPUT_CHANGED\0\u{2}\u{8}FAILURE_REASON_IMAGE_MISSING\0\u{1}FAILURE_REASON_DRIVER_FAILED\0")
 }
 
 nonisolated extension Reeve_Api_V1_NetworkMode: SwiftProtobuf._ProtoNameProviding {

@@ -1020,6 +1020,19 @@ public nonisolated struct Reeve_Api_V1_Job: @unchecked Sendable {
     set {_uniqueStorage()._frameworkID = newValue}
   }
 
+  /// The number of times that a completed task ran again, because one of its outputs was lost.
+  public var lostOutputRepeats: Int32 {
+    get {_storage._lostOutputRepeats}
+    set {_uniqueStorage()._lostOutputRepeats = newValue}
+  }
+
+  /// The number of times that a started or completed task ran again, because a task that it had read from, directly or
+  /// indirectly, gave other results.
+  public var changedInputRepeats: Int32 {
+    get {_storage._changedInputRepeats}
+    set {_uniqueStorage()._changedInputRepeats = newValue}
+  }
+
   /// Only in the response to a request with `resume`: the tasks that are reused, and those that run.
   public var resumeReport: Reeve_Api_V1_ResumeReport {
     get {_storage._resumeReport ?? Reeve_Api_V1_ResumeReport()}
@@ -2003,7 +2016,7 @@ nonisolated extension Reeve_Api_V1_CheckpointPolicy: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Job"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{4}\u{b}resume_report\0\u{3}reused_by\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{3}lost_output_repeats\0\u{3}changed_input_repeats\0\u{4}\u{9}resume_report\0\u{3}reused_by\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -2025,6 +2038,8 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _powerCutTaskCount: Int32 = 0
     var _progress: Reeve_Api_V1_JobProgress? = nil
     var _frameworkID: String = String()
+    var _lostOutputRepeats: Int32 = 0
+    var _changedInputRepeats: Int32 = 0
     var _resumeReport: Reeve_Api_V1_ResumeReport? = nil
     var _reusedBy: String = String()
 
@@ -2056,6 +2071,8 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       _powerCutTaskCount = source._powerCutTaskCount
       _progress = source._progress
       _frameworkID = source._frameworkID
+      _lostOutputRepeats = source._lostOutputRepeats
+      _changedInputRepeats = source._changedInputRepeats
       _resumeReport = source._resumeReport
       _reusedBy = source._reusedBy
     }
@@ -2095,6 +2112,8 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 17: try { try decoder.decodeSingularInt32Field(value: &_storage._powerCutTaskCount) }()
         case 18: try { try decoder.decodeSingularMessageField(value: &_storage._progress) }()
         case 19: try { try decoder.decodeSingularStringField(value: &_storage._frameworkID) }()
+        case 20: try { try decoder.decodeSingularInt32Field(value: &_storage._lostOutputRepeats) }()
+        case 21: try { try decoder.decodeSingularInt32Field(value: &_storage._changedInputRepeats) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._resumeReport) }()
         case 31: try { try decoder.decodeSingularStringField(value: &_storage._reusedBy) }()
         default: break
@@ -2166,6 +2185,12 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._frameworkID.isEmpty {
         try visitor.visitSingularStringField(value: _storage._frameworkID, fieldNumber: 19)
       }
+      if _storage._lostOutputRepeats != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._lostOutputRepeats, fieldNumber: 20)
+      }
+      if _storage._changedInputRepeats != 0 {
+        try visitor.visitSingularInt32Field(value: _storage._changedInputRepeats, fieldNumber: 21)
+      }
       try { if let v = _storage._resumeReport {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 30)
       } }()
@@ -2200,6 +2225,8 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._powerCutTaskCount != rhs_storage._powerCutTaskCount {return false}
         if _storage._progress != rhs_storage._progress {return false}
         if _storage._frameworkID != rhs_storage._frameworkID {return false}
+        if _storage._lostOutputRepeats != rhs_storage._lostOutputRepeats {return false}
+        if _storage._changedInputRepeats != rhs_storage._changedInputRepeats {return false}
         if _storage._resumeReport != rhs_storage._resumeReport {return false}
         if _storage._reusedBy != rhs_storage._reusedBy {return false}
         return true

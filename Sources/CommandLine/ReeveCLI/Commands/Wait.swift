@@ -105,7 +105,12 @@ struct JobWait: Sendable {
       return ExitStatus.timedOut
     }
     onEnd(endedJobs)
-    if !quiet { await nameFailures(in: endedJobs, client) }
+    if !quiet {
+      for job in endedJobs where !job.repeatsText.isEmpty {
+        StandardError.notice("job \(job.jobID) needed repeats: \(job.repeatsText)")
+      }
+      await nameFailures(in: endedJobs, client)
+    }
     return ExitStatus.of(endedJobs)
   }
 

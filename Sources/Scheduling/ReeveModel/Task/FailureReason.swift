@@ -27,6 +27,9 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   case dataMissing = 20
   /// Nodes have the inputs, but no complete copy could be read.
   case dataUnavailable = 21
+  /// The attempt was stopped because a task that it reads from gave other results. Its task is requeued and
+  /// uses no retry.
+  case inputChanged = 22
   /// The driver couldn't bring the task's image to the node.
   case imageMissing = 30
   /// The driver couldn't run the task.
@@ -53,6 +56,7 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
     case .gangStopped: "gang-stopped"
     case .dataMissing: "data-missing"
     case .dataUnavailable: "data-unavailable"
+    case .inputChanged: "input-changed"
     case .imageMissing: "image-missing"
     case .driverFailed: "driver-failed"
     }
@@ -67,7 +71,9 @@ package enum FailureReason: UInt8, Sendable, CaseIterable {
   /// attempts need none.
   package var mayBeRetried: Bool {
     switch self {
-    case .none, .dependencyFailed, .cancelled, .jobStopped, .notNeeded, .interrupted, .gangStopped: false
+    case .none, .dependencyFailed, .cancelled, .jobStopped, .notNeeded, .interrupted, .gangStopped,
+      .inputChanged:
+      false
     case .exitCode, .signal, .timedOut, .outOfMemory, .outOfDisk, .couldNotStart, .nodeLost, .exitUnknown,
       .preempted, .dataMissing, .dataUnavailable, .imageMissing, .driverFailed:
       true

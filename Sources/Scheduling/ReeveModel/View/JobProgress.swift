@@ -28,6 +28,7 @@ package struct JobProgress: Hashable, Sendable {
   package var dependencyFailures = 0
   /// Ended tasks whose files may have been lost in a power cut.
   package var hitByPowerCut = 0
+  package var repeats = RepeatCounts()
   /// Ended attempts with inputs.
   package var locality = LocalityCounts()
   /// The sum of all ended attempts.
@@ -70,6 +71,19 @@ package struct JobProgress: Hashable, Sendable {
     if counts[.failed] > 0 { return "failed" }
     let isCancelled = isStopped || counts[.cancelled] > 0
     return isCancelled || counts[.succeeded] == 0 && counts[.skipped] > 0 ? "cancelled" : "completed"
+  }
+}
+
+/// How often Reeve has repeated tasks of a job to keep its results complete and consistent.
+package struct RepeatCounts: Hashable, Sendable {
+  /// Repeats of completed tasks, because an output was lost.
+  package var lost: Int
+  /// Repeats of started or completed tasks, because a direct or indirect producer gave other results.
+  package var outdated: Int
+
+  package init(lost: Int = 0, outdated: Int = 0) {
+    self.lost = lost
+    self.outdated = outdated
   }
 }
 

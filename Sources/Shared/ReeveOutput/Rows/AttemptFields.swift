@@ -45,7 +45,7 @@ enum AttemptFields {
     return switch attempt.reason {
     case .unspecified: "completed"
     case .nodeLost: "lost"
-    case .gangStopped: "stopped"
+    case .gangStopped, .inputChanged: "stopped"
     case .preempted, .interrupted: attempt.failure.code
     case .cancelled, .jobStopped: "cancelled"
     default: "failed"

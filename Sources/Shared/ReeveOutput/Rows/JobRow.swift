@@ -34,6 +34,8 @@ package struct JobRow: Row {
       Field("remoteBytes", .integer(job.locality.remoteBytes)),
       Field("powerCutTasks", job.powerCutTaskCount > 0 ? .integer(job.powerCutTaskCount) : .null),
       Field("progress", job.hasProgress ? .object(job.progress.fields) : .null),
+      Field("lostOutputRepeats", .integer(job.lostOutputRepeats)),
+      Field("changedInputRepeats", .integer(job.changedInputRepeats)),
     ]
   }
 
@@ -95,6 +97,16 @@ extension Reeve_Api_V1_TaskCounts {
       Field("queued", .integer(queued)),
       Field("assigned", .integer(pending - blocked - queued)),
     ]
+  }
+}
+
+extension Reeve_Api_V1_Job {
+  /// Says how many tasks Reeve has repeated, and why. Empty: none.
+  package var repeatsText: String {
+    [(lostOutputRepeats, "an output was lost"), (changedInputRepeats, "an input had changed")]
+      .filter { count, _ in count > 0 }
+      .map { count, cause in "\(Amounts.count(Int(count), "task")) ran again because \(cause)" }
+      .joined(separator: ", and ")
   }
 }
 

@@ -20,6 +20,8 @@ extension Reeve_Api_V1_Job {
     if job.keptUntil != .none { filesExpireTime = Google_Protobuf_Timestamp(job.keptUntil) }
     cancellingUsers = job.cancelledBy
     (stopped, powerCutTaskCount) = (job.isStopped, Int32(clamping: job.hitByPowerCut))
+    lostOutputRepeats = Int32(clamping: job.repeats.lost)
+    changedInputRepeats = Int32(clamping: job.repeats.outdated)
     reason = Reeve_Api_V1_FailureReason(job.reason)
     let exit = ExitReport(job)
     if let code = exit.code { exitCode = code }
@@ -69,7 +71,7 @@ extension JobProgress {
     let texts = cancelledBy.reduce(id.text.utf8.count + name.utf8.count + user.utf8.count) {
       $0 + $1.utf8.count + 3
     }
-    return (work == nil ? 208 : 272) + (framework.map { $0.text.utf8.count + 4 } ?? 0) + texts
+    return (work == nil ? 224 : 288) + (framework.map { $0.text.utf8.count + 4 } ?? 0) + texts
       + JobSpec.bytesMax(of: labels)
   }
 }

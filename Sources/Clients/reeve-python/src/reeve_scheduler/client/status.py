@@ -57,6 +57,7 @@ class FailureReason(enum.StrEnum):
     GANG_STOPPED = "gang-stopped"
     DATA_MISSING = "data-missing"
     DATA_UNAVAILABLE = "data-unavailable"
+    INPUT_CHANGED = "input-changed"
     IMAGE_MISSING = "image-missing"
     DRIVER_FAILED = "driver-failed"
     UNKNOWN = "unknown"
@@ -126,6 +127,10 @@ class Job:
     end_time: datetime | None
     resume_report: ResumeReport | None = None
     """Only in the result of a submission with `resume`."""
+    lost_output_repeats: int = 0
+    """How often a completed task ran again, because one of its outputs was lost."""
+    changed_input_repeats: int = 0
+    """How often a task ran again, because a task that it had read from gave other results."""
 
     @property
     def ended(self) -> bool:
@@ -274,6 +279,8 @@ def decode_job(job: job_pb2.Job) -> Job:
         create_time=_time(job.create_time),
         end_time=_time(job.end_time) if job.HasField("end_time") else None,
         resume_report=_decode_report(job.resume_report) if job.HasField("resume_report") else None,
+        lost_output_repeats=job.lost_output_repeats,
+        changed_input_repeats=job.changed_input_repeats,
     )
 
 
