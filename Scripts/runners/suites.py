@@ -114,6 +114,8 @@ def stages(mode):
 
     machine = pytest("machine")
     machine.command = ["sh", "-c", 'Scripts/package && exec "$@"', "sh", *machine.command]
+    # The default run mostly waits for lost files, but the long one fills the machine.
+    workflows = [[pytest("workflows", "-rA", jobs=2)]]
     chaos, long_chaos = [swift("chaos", width=None)], []
     # A long run mostly waits for its next fault, so both stores run at once. They leave too little CPU time for other tests.
     if mode == "all" and "REEVE_CHAOS_STORE" not in os.environ:
@@ -149,6 +151,7 @@ def stages(mode):
                 pytest("scripts"),
                 shell("scripts-demo", "Scripts/demo"),
             ],
+            *(workflows if mode == "default" else []),
         ],
         [
             [pytest(name) for name in ("docker", "podman", "apptainer", "charliecloud", "go", "genomics")],
@@ -166,6 +169,7 @@ def stages(mode):
         ],
         [[pytest("mpi", jobs=1)]],
         long_chaos,
+        [] if mode == "default" else workflows,
         [[pytest("browser", jobs=3), pytest("screens", jobs=2)]],
         # These tests fill the machine, so they run one at a time.
         [[swift("cluster-alone", width=None), pytest("aws")]],
@@ -188,6 +192,8 @@ def select_lanes(mode, pattern, suites):
         os.environ.setdefault("REEVE_CHAOS_FAULTS", "1000")
     elif mode == "quick":
         os.environ.setdefault("REEVE_SIMULATION_SEEDS", "90")
+    if mode != "default":
+        os.environ.setdefault("REEVE_WORKFLOWS_COUNT", "1000")
     if pattern:
         return [swift("filter", pattern=pattern)]
     # The simulator only computes. It belongs to no stage, and gets the CPU time that the other tests leave.

@@ -1,0 +1,86 @@
+"""The judge must find faults. Each story here deceives it in one way, and the same case must pass without that."""
+
+import json
+import os
+
+import pytest
+from story import Story
+from testbed import Testbed
+
+pytestmark = pytest.mark.workflows
+WRITER = {"array": "values", "tag": "value", "table": "variable", "random": "files"}
+READER = {"array": "values", "log": True, "links": {"s0": {"after": "each", "reads": "a"}}}
+
+
+def submitting(old, new):
+    class ChangedJob(Story):
+        def submit(self, job, *options):
+            return super().submit(json.loads(json.dumps(job).replace(old, new)), *options)
+
+    return ChangedJob
+
+
+class WrongProducer(Story):
+    def submit(self, job, *options):
+        job["tasks"][1].update(after=[{"task": "s0"}], inputs=["s0-y-a.txt"])
+        return super().submit(job, *options)
+
+
+class HiddenEdit(Story):
+    def edit(self, part):
+        status = self.project.table.stat()
+        super().edit(part)
+        os.utime(self.project.table, ns=(status.st_atime_ns, status.st_mtime_ns))
+
+
+class NeedlessRun(Story):
+    def submit(self, job, *options):
+        return super().submit(job, *options, *["--rerun=s1"] * ("--resume" in options))
+
+
+class MixedResults(Story):
+    """The readers seem to keep their results when the random writer is repeated."""
+
+    def wait_and_retry(self):
+        readers = {name: task for name, task in self.actual.items() if name.startswith("s1")}
+        super().wait_and_retry()
+        self.actual |= readers
+
+
+class DamagedFile(Story):
+    def get_files(self):
+        for path in self.cluster.directory.glob(f"data/agent/**/{self.actual['s1.0']['attemptId']}/s1-b.txt"):
+            path.chmod(0o600)
+            path.write_text("damaged")
+        super().get_files()
+
+
+FAULTS = {
+    "wrong producer": (WrongProducer, "resume", "wrong result"),
+    "hidden edit": (HiddenEdit, "table", "wrong result"),
+    "mixed results": (MixedResults, "repeat", "wrong result"),
+    "needless run": (NeedlessRun, "memory", "wrong tasks ran"),
+    "damaged file": (DamagedFile, "get", "wrong files"),
+    "old output file": (submitting("log-v1", "log-v0"), "log", "wrong output file"),
+    "rejection": (submitting('"task": "s0"', '"task": "s9"'), "resume", "rejected without cause"),
+    "failure": (submitting("exit $code", "exit 1"), "resume", "failed without cause"),
+}
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with Testbed() as cluster:
+        yield cluster
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_judge_finds_the_fault(cluster, fault):
+    deceiver, action, kind = FAULTS[fault]
+    (story,) = cluster.play([deceiver({"steps": [WRITER, READER], "actions": [[action, "s0"]]})])
+    assert (story.fault or "").startswith(f"{kind}:"), story.fault
+
+
+def test_case_passes_without_a_planted_fault(cluster):
+    actions = sorted({(action, "s0") for _, action, _ in FAULTS.values()})
+    (story,) = cluster.play([Story({"steps": [WRITER, READER], "actions": actions})])
+    assert "outcome: equal" in story.events, story.fault
