@@ -1,5 +1,4 @@
 import Dispatch
-import Glibc
 import ReeveCore
 import ReeveModel
 import ReeveNode
@@ -22,6 +21,7 @@ final class TaskCallers: Sendable {
     var handlers: [TaskConnectionTable.ID: Task<Void, Never>] = [:]
     /// A task can send many requests, or make its identification slow. That must delay only its own user.
     var queues: [UInt32?: DispatchQueue] = [:]
+    var rates: [UInt32?: RateLimit] = [:]
   }
 
   private let runningAttempts: LockedDictionary<AttemptID, AttemptMetadata>
@@ -29,8 +29,12 @@ final class TaskCallers: Sendable {
 
   /// The time in which a process without a task can send a request, and learn why it is rejected.
   private static let strangerSeconds = 2.0
-  /// The pause after each connection and request of a user. Otherwise a flood would delay the starts of all tasks.
-  private static let pauseMicros: UInt32 = 250
+  /// The cost of each connection and request of a user. Otherwise a flood would delay the starts of all tasks.
+  private static let turnCost = TimeSpan.microseconds(500)
+  /// The ranks of a node can connect at once.
+  private static let fullRate = RateLimit(burst: .milliseconds(50))
+  /// The limit of connections keeps delays shorter.
+  private static let delayMax = TimeSpan.seconds(60)
 
   init(_ running: LockedDictionary<AttemptID, AttemptMetadata>) { self.runningAttempts = running }
 
@@ -49,24 +53,30 @@ final class TaskCallers: Sendable {
     let hasTasks = runningAttempts.all.values.contains { $0.admits(user) }
     guard let id = state.withLock({ $0.table.open(for: hasTasks ? user : nil) }) else { return reject() }
     let queue = queue(of: id.user)
-    queue.async { [self] in
+    takeTurn(of: id.user) { [self] in
       let candidates = runningAttempts.all.filter { $0.value.admits(user) }
       let found = hasTasks ? ProcessOrigin(of: process).task(among: candidates.compactMapValues(\.pid)) : nil
       let attempts = found.map { [$0] } ?? candidates.filter { $0.value.hasUnknownProcesses }.map(\.key)
       let caller = TaskCaller(connection: id, process: process)
       if !startHandler(of: caller, among: attempts, found: found, on: queue, serve) { reject() }
-      usleep(Self.pauseMicros)
     }
   }
 
   /// Waits until the caller's user may send another request.
   func awaitTurn(of caller: TaskCaller) async {
-    await withCheckedContinuation { turn in
-      queue(of: caller.connection.user).async {
-        turn.resume()
-        usleep(Self.pauseMicros)
-      }
+    await withCheckedContinuation { turn in takeTurn(of: caller.connection.user) { turn.resume() } }
+  }
+
+  private func takeTurn(of user: UInt32?, _ work: @escaping @Sendable () -> Void) {
+    let delay = state.withLock {
+      $0.rates[user, default: Self.fullRate].charge(
+        Self.turnCost,
+        at: BootClock.boot(),
+        longest: Self.delayMax
+      )
     }
+    guard delay > .zero else { return queue(of: user).async(execute: work) }
+    queue(of: user).asyncAfter(deadline: .now() + delay.seconds, execute: work)
   }
 
   private func queue(of user: UInt32?) -> DispatchQueue {
