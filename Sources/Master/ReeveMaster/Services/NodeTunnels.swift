@@ -116,12 +116,14 @@ final class NodeTunnels: Sendable {
 
   /// Takes the tunnel of an authenticated agent, if a call waits for it.
   func accept(_ connection: NodeConnection, from node: String) {
+    var hasOtherWaiters = false
     let assignment = state.withLock { state -> (Key, [Promise<NodeConnection?>])? in
       guard let waiters = state.requests.removeValue(forKey: node)?.waiters, let key = waiters.first?.key
       else { return nil }
       state.tunnels[key] = Tunnel(connection: connection)
       let others = waiters.filter { $0.key != key }
-      if !others.isEmpty { state.requests[node] = Request(waiters: others) }
+      hasOtherWaiters = !others.isEmpty
+      if hasOtherWaiters { state.requests[node] = Request(waiters: others) }
       return (key, waiters.filter { $0.key == key }.map { $0.promise })
     }
     guard let (key, promises) = assignment else { return connection.close() }
@@ -129,7 +131,7 @@ final class NodeTunnels: Sendable {
       self.state.withLock { if $0.tunnels[key]?.connection === connection { $0.tunnels[key] = nil } }
     }
     for promise in promises { promise.fulfill(connection) }
-    if state.withLock({ $0.requests[node] != nil }) { wakeUps.post(()) }
+    if hasOtherWaiters { wakeUps.post(()) }
   }
 
   /// Sends the requests and closes idle tunnels, until the task is cancelled.
