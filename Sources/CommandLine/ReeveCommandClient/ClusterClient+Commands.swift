@@ -21,6 +21,12 @@ extension ClusterClient {
     "selector.job_id": "job", "selector.task_id": "task", "change.cpus": "cpus",
     "change.memory_bytes": "memory",
     "change.disk_bytes": "disk", "change.time_limit": "time",
+    "selector.user": "user", "selector.state": "state", "selector.label": "label",
+    "limits.resources": "--limit", "limits.roles": "--roles", "limits.max_priority": "--max-priority",
+    "limits.max_pending_tasks": "--max-pending", "limits.max_requests_per_second": "--max-requests",
+    "limits.max_stored_bytes": "--max-stored", "limits.max_archived_bytes": "--max-archived",
+    "limits.default_time_limit": "--default-time", "limits.max_time_limit": "--max-time",
+    "limits.default_memory_bytes": "--default-memory",
   ]
 
   /// Replaces the field of a request by the argument of the command line.
