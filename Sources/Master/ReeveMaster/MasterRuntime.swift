@@ -134,7 +134,7 @@ final class MasterRuntime: Sendable {
     log: Logger
   ) {
     self.log = log
-    budgets = UserBudgets(log: log)
+    budgets = UserBudgets(log: log, onFreedMemory: FreedMemory.trimSoon)
     self.cluster = cluster
     self.token = token
     self.room = room

@@ -9,8 +9,10 @@ package import SwiftProtobuf
 
 /// A method of the public API, as the master offers it to the gateway.
 package struct PublicHandler: Sendable {
-  /// Sends responses. It waits while the client reads more slowly.
-  package typealias Send = @Sendable ([PublicResponse]) async throws -> Void
+  /// Encodes responses, which then count towards the user's budget until the socket has taken them.
+  package typealias Send = @Sendable ([PublicResponse]) throws -> Deliver
+  /// Completes a `Send`. It waits while the client reads more slowly, and keeps only the encoding.
+  package typealias Deliver = @Sendable () async throws -> Void
   /// Answers a request in the binary encoding. A unary method sends one response.
   package typealias Run = @Sendable ([UInt8], GuardedCluster, @escaping Send) async throws -> Void
 
@@ -84,7 +86,10 @@ struct PublicRoutes: RouterMiddleware {
     }
     return try await admission.respond {
       let result = LatestValue<[UInt8]>()
-      try await run { result.value = try $0.first?.json }
+      try await run {
+        result.value = try $0.first?.json
+        return {}
+      }
       guard let json = result.value else { throw CancellationError() }
       return Content(bytes: json).response(from: request, context: context)
     }

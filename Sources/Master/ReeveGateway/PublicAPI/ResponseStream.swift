@@ -5,7 +5,9 @@ import Hummingbird
 import NIOCore
 import ReeveAPI
 import ReeveModel
+import ReeveRuntime
 import SwiftProtobuf
+import Synchronization
 
 /// Sends the responses of a streaming method over HTTP.
 ///
@@ -26,7 +28,7 @@ final class ResponseStream: Sendable {
   }
 
   private enum Part: Sendable {
-    case messages([PublicResponse])
+    case messages([[UInt8]], HeldBytes?)
     /// Time has passed. The login is checked again, and proxies see that the connection is in use.
     case heartbeat
     case end(APIFailure?)
@@ -46,6 +48,9 @@ final class ResponseStream: Sendable {
   private let admission: Admission
   private let framing: Framing
   private let parts = AsyncChannel<Part>()
+  /// Waits here for the body, which would otherwise keep it until the end.
+  private let firstPart = Mutex<Part?>(nil)
+  private let output = Mutex(PlainOutput())
 
   init(_ request: Request, _ admission: Admission, of method: MethodSchema) {
     (self.request, self.admission) = (request, admission)
@@ -71,6 +76,7 @@ final class ResponseStream: Sendable {
     var iterator = parts.makeAsyncIterator()
     guard let first = await iterator.next() else { throw CancellationError() }
     if case .end(let failure?) = first { throw failure }
+    firstPart.withLock { $0 = first }
     return Response(
       status: .ok,
       // Watching the connection would consume its next request, so it isn't reused.
@@ -83,10 +89,10 @@ final class ResponseStream: Sendable {
         do {
           if watchesConnection {
             try await request.body.consumeWithCancellationOnInboundClose { _ in
-              try await write(from: first, to: &writer)
+              try await write(to: &writer)
             }
           } else {
-            try await write(from: first, to: &writer)
+            try await write(to: &writer)
           }
         } catch is CancellationError {}
         try await writer.finish(nil)
@@ -102,9 +108,12 @@ final class ResponseStream: Sendable {
         while (try? await Task.sleep(for: Self.heartbeatInterval)) != nil { await parts.send(.heartbeat) }
       }
       do {
-        try await handler { messages in
-          await parts.send(.messages(messages))
-          try Task.checkCancellation()
+        try await handler { responses in
+          let part = try self.encode(responses)
+          return {
+            await parts.send(part)
+            try Task.checkCancellation()
+          }
         }
         await parts.send(.end(nil))
       } catch { await parts.send(.end(APIFailure(error))) }
@@ -112,21 +121,27 @@ final class ResponseStream: Sendable {
     }
   }
 
-  @concurrent private func write(from first: Part, to writer: inout any ResponseBodyWriter) async throws {
-    var (next, iterator, count) = (Optional(first), parts.makeAsyncIterator(), 0)
+  private func encode(_ responses: [PublicResponse]) throws -> Part {
+    let texts = try responses.map { response in
+      guard framing == .plain, let message = response.message as? Reeve_Api_V1_StreamLogsResponse else {
+        return try response.json
+      }
+      return output.withLock { $0.text(of: message) }
+    }
+    // The writer makes a copy.
+    return .messages(texts, admission.budget?.holdAnswer(texts.reduce(0) { $0 + $1.capacity + $1.count }))
+  }
+
+  @concurrent private func write(to writer: inout any ResponseBodyWriter) async throws {
+    var (next, iterator, count) = (firstPart.withLock { $0.take() }, parts.makeAsyncIterator(), 0)
     var buffer = ByteBuffer(string: framing == .list ? "[\n" : "")
-    var output = PlainOutput()
     while var part = next {
       do { try admission.checkLogin() } catch { part = .end(APIFailure(error)) }
       switch part {
-      case .messages(let responses) where framing == .plain:
-        for case let message as Reeve_Api_V1_StreamLogsResponse in responses.map(\.message) {
-          buffer.writeBytes(output.text(of: message))
-        }
+      case .messages(let texts, _) where framing == .plain: for text in texts { buffer.writeBytes(text) }
       case .end(let failure?) where framing == .plain:
         buffer.writeBytes(PlainOutput.remark(failure.refusal.text))
-      case .messages(let responses):
-        for response in responses { add(try response.json, as: "result", to: &buffer, &count) }
+      case .messages(let texts, _): for json in texts { add(json, as: "result", to: &buffer, &count) }
       case .heartbeat: buffer.writeString(framing == .events ? ":\n\n" : framing == .list ? "\n" : "")
       case .end(let failure):
         if let failure { add(failure.json, as: "error", to: &buffer, &count) }
@@ -135,7 +150,9 @@ final class ResponseStream: Sendable {
       }
       if buffer.readableBytes > 0 { try await writer.write(buffer) }
       if case .end = part { return }
-      buffer = ByteBuffer()
+      withExtendedLifetime(part) {}
+      // A quiet stream keeps nothing of its last message.
+      (buffer, part, next) = (ByteBuffer(), .heartbeat, nil)
       next = await iterator.next()
     }
   }

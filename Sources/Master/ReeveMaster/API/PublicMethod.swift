@@ -1,5 +1,4 @@
 import GRPCCore
-import ReeveAPI
 import ReeveGateway
 import ReeveModel
 import ReeveRuntime
@@ -42,10 +41,10 @@ struct PublicMethod: Sendable {
   static func serverStream<Request: Message, Response: Message>(
     _ descriptor: MethodDescriptor,
     _ action: AccessAction,
-    _ body: @escaping @Sendable (Request, UserCall, RPCWriter<Response>) async throws -> Void
+    _ body: @escaping @Sendable (Request, UserCall, ResponseWriter<Response>) async throws -> Void
   ) -> PublicMethod {
     let handler = Body.serverStream {
-      try await body(APISchema.shared.decode($0), $1, RPCWriter(wrapping: ResponseSender(send: $2)))
+      try await body(APISchema.shared.decode($0), $1, ResponseWriter(send: $2))
     }
     return PublicMethod(descriptor: descriptor, action: action, requestType: Request.self, handler: handler)
   }
@@ -67,7 +66,7 @@ struct PublicMethod: Sendable {
       -> Void
   ) -> PublicMethod {
     let handler = Body.bidirectional {
-      try await body(decoded($0), $1, RPCWriter(wrapping: ResponseSender(send: $2)))
+      try await body(decoded($0), $1, RPCWriter(wrapping: ResponseWriter(send: $2)))
     }
     return PublicMethod(descriptor: descriptor, action: action, requestType: Request.self, handler: handler)
   }
@@ -83,30 +82,5 @@ struct PublicMethod: Sendable {
     do { return try await body() } catch let error as WireError {
       throw Refusal(ofRequest: error).shortened
     } catch let refusal as Refusal { throw refusal.shortened }
-  }
-}
-
-private struct ResponseSender<Element: Message>: RPCWriterProtocol {
-  let send: PublicHandler.Send
-
-  @concurrent func write(_ element: Element) async throws { try await write(contentsOf: [element]) }
-
-  @concurrent func write(contentsOf elements: some Sequence<Element>) async throws {
-    let responses = elements.map { PublicResponse($0) }
-    let held = try ConnectionBudget.current?.hold(responses)
-    defer { withExtendedLifetime(held) {} }
-    try await send(responses)
-  }
-}
-
-extension ConnectionBudget {
-  /// Counts the responses of a stream while they wait for their client.
-  func hold(_ responses: [PublicResponse]) throws -> HeldBytes {
-    holdAnswer(try responses.reduce(0) { try $0 + ($1.message.serializedBytes() as [UInt8]).count })
-  }
-
-  /// Counts the tasks of such a response. Each takes about 1 KiB, far more than its encoding.
-  func hold(_ tasks: [Reeve_Api_V1_Task]) -> HeldBytes {
-    holdAnswer(tasks.count << 10)
   }
 }

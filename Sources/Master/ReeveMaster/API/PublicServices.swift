@@ -45,7 +45,7 @@ struct PublicServices: RegistrableRPCService {
       case .unary(let body):
         run = { request, cluster, send in
           let response = try await gate.runHandler { try await body(request, gate.call(with: cluster)) }
-          try await send([PublicResponse(response)])
+          try await send([PublicResponse(response)])()
         }
       case .serverStream(let body):
         run = { request, cluster, send in
@@ -84,11 +84,7 @@ struct PublicServices: RegistrableRPCService {
           throw RPCError(refusal.shortened, as: .failedPrecondition)
         }
       }
-    case .bidirectional(let body):
-      let direct = context.directStream()
-      return stream(context) { _ in
-        try await body(request.messages, call) { try await direct.write($0) { $0.message } }
-      }
+    case .bidirectional(let body): return stream(context) { try await body(request.messages, call, $0) }
     }
   }
 
@@ -108,12 +104,18 @@ struct PublicServices: RegistrableRPCService {
     _ context: ServerContext,
     _ body: @escaping @Sendable (@escaping PublicHandler.Send) async throws -> Void
   ) -> StreamingServerResponse<[UInt8]> {
-    StreamingServerResponse { writer in
+    let direct = context.directStream()
+    return StreamingServerResponse { _ in
       try await withThrowingTaskGroup(of: Void.self) { group in
         group.addTask {
           try await gate.runHandler {
             try await body {
-              try await writer.write(contentsOf: $0.map { try $0.message.serializedBytes() as [UInt8] })
+              try Task.checkCancellation()
+              let room = try direct.post($0.map(\.message))
+              return {
+                _ = await room?.next()
+                try Task.checkCancellation()
+              }
             }
           }
         }

@@ -1,16 +1,13 @@
-import CGlibc
 import Dispatch
 import Logging
 import ReeveCore
 import ReeveModel
 import ReeveRuntime
-import Synchronization
 
 // Performs the core's effects on the archive.
 extension MasterRuntime {
   /// The longest interval between two searches for expired jobs. Each also repeats failed writes.
   private static let archiveInterval = TimeSpan.seconds(10)
-  private static let isTrimDue = Atomic(false)
 
   /// Starts the look-ups of a turn. They don't wait for the journal, because submissions wait for them.
   func startLookUps(in effects: [MasterEffect]) {
@@ -39,17 +36,8 @@ extension MasterRuntime {
     default: break
     }
     switch entry {
-    case .jobsForgotten, .jobsArchived: trimMemory()
+    case .jobsForgotten, .jobsArchived: FreedMemory.trimSoon()
     default: break
-    }
-  }
-
-  /// Returns the memory of removed jobs to the system, at most once in two seconds. `free` alone keeps it.
-  private func trimMemory() {
-    guard !Self.isTrimDue.exchange(true, ordering: .relaxed) else { return }
-    archive.queue.asyncAfter(deadline: .now() + 2) {
-      Self.isTrimDue.store(false, ordering: .relaxed)
-      malloc_trim(0)
     }
   }
 

@@ -56,6 +56,18 @@ package func withBudget<Result: Sendable>(
   }
 }
 
+/// Builds a page of a list in its user's turn. Its objects take many times the bytes that count later.
+///
+/// `build` must not wait for the client.
+package func buildPage<Page>(_ build: () async throws -> Page) async throws -> Page {
+  guard let budget = ConnectionBudget.current else { return try await build() }
+  let pass = await budget.user.pages.pass()
+  defer { pass.release() }
+  try Task.checkCancellation()
+  guard budget.channel.isActive else { throw ConnectionTable.closed }
+  return try await build()
+}
+
 /// Bytes that count towards a user's budget as long as this object exists.
 package final class HeldBytes: Sendable {
   private let connection: ConnectionBudget

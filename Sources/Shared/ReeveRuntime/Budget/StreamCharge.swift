@@ -84,17 +84,19 @@ final class StreamCharge: ChannelDuplexHandler {
         begin(relay, context)
       }
     case .data(let frame):
-      return context.write(
-        data,
-        promise: promise,
-        holding: messages?.budget.holdAnswer(frame.data.readableBytes)
-      )
+      guard case .byteBuffer(let bytes) = frame.data else { break }
+      return context.write(data, promise: promise, holding: messages?.budget.holdAnswer(bytes.queuedSize))
     default: break
     }
     context.write(data, promise: promise)
   }
 
   func handlerRemoved(context: ChannelHandlerContext) { messages = nil }
+}
+
+extension ByteBuffer {
+  /// The memory of a frame that waits for its socket, including its promises.
+  var queuedSize: Int { capacity + 512 }
 }
 
 extension ChannelHandlerContext {

@@ -18,6 +18,8 @@ final class UserBudget: Sendable {
     var openBytes = 0
     /// Includes closed connections, whose requests may still wait.
     var allBytes = 0
+    /// The highest value of `allBytes` since memory was last returned to the system.
+    var peakBytes = 0
 
     mutating func remove(_ connection: ConnectionBudget) {
       openBytes -= open.removeValue(forKey: ObjectIdentifier(connection.channel))?.bytes ?? 0
@@ -26,6 +28,8 @@ final class UserBudget: Sendable {
 
   /// The largest request fits next to others.
   private static let bytesMax = 2 * messageBytesMax
+  /// Less freed memory isn't worth a pass over the heap.
+  private static let trimBytes = 16 << 20
   /// A message on a stream takes about a tenth of the CPU time of a call.
   private static let messagesPerCall: Int64 = 10
   /// A rejection also takes CPU time, so a client that doesn't wait gets its rejections late.
@@ -39,13 +43,16 @@ final class UserBudget: Sendable {
   let worker = UserWorker()
   /// Each download holds the window of a tunnel, and `reeve get` starts more than the bytes allow.
   let downloads = AsyncSemaphore(6)
+  /// The pages that are being built. One can wait for the disk or a node while the other continues.
+  let pages = AsyncSemaphore(2)
   let name: String
   private let log: Logger
+  private let onFreedMemory: @Sendable () -> Void
   private let rates: Mutex<Rates>
   private let memory = Mutex(Memory())
 
-  init(of name: String, rate: Int64, log: Logger) {
-    (self.name, self.log) = (name, log)
+  init(of name: String, rate: Int64, log: Logger, onFreedMemory: @escaping @Sendable () -> Void) {
+    (self.name, self.log, self.onFreedMemory) = (name, log, onFreedMemory)
     rates = Mutex(Rates(perSecond: rate))
   }
 
@@ -93,6 +100,11 @@ final class UserBudget: Sendable {
     let victim = memory.withLock { memory -> ConnectionBudget? in
       let key = ObjectIdentifier(connection.channel)
       memory.allBytes += bytes
+      memory.peakBytes = max(memory.peakBytes, memory.allBytes)
+      if memory.peakBytes - memory.allBytes > Self.trimBytes {
+        memory.peakBytes = memory.allBytes
+        onFreedMemory()
+      }
       guard memory.open[key]?.connection === connection else { return nil }
       memory.open[key]?.bytes += bytes
       memory.openBytes += bytes

@@ -9,9 +9,13 @@ package final class UserBudgets: Sendable {
   /// The tasks of this account have the level `user`, but it controls the master anyway.
   private let owner = userName(of: geteuid())
   private let log: Logger
+  private let onFreedMemory: @Sendable () -> Void
   private let state = Mutex<(rates: [String: Int64], budgets: [String: UserBudget])>(([:], [:]))
 
-  package init(log: Logger) { self.log = log }
+  /// `onFreedMemory` is called when a user holds far fewer bytes than before. It must not block.
+  package init(log: Logger, onFreedMemory: @escaping @Sendable () -> Void) {
+    (self.log, self.onFreedMemory) = (log, onFreedMemory)
+  }
 
   package func apply(_ record: UserRecord) {
     state.withLock { state in
@@ -26,7 +30,12 @@ package final class UserBudgets: Sendable {
     return state.withLock { state -> UserBudget? in
       if caller.access == .operator || user == owner, state.rates[user] ?? .max == .max { return nil }
       if state.budgets[user] == nil {
-        state.budgets[user] = UserBudget(of: user, rate: Self.rate(of: user, in: state.rates), log: log)
+        state.budgets[user] = UserBudget(
+          of: user,
+          rate: Self.rate(of: user, in: state.rates),
+          log: log,
+          onFreedMemory: onFreedMemory
+        )
       }
       return state.budgets[user]
     }?.connection(on: channel)

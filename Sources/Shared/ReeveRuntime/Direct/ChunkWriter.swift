@@ -16,9 +16,7 @@ private struct ChunkWriter<Element: Sendable>: RPCWriterProtocol {
   }
 }
 
-private let chunkMethods: Set = [
-  "Enter", "Exec", "Read", "ReadData", "ReadFiles", "ReadLog", "ReadStored", "StreamLogs",
-]
+private let chunkMethods: Set = ["Enter", "Read", "ReadData", "ReadLog", "ReadStored"]
 
 extension RPCWriter {
   /// Returns a `ChunkWriter` if the method sends files or output. `headers` are those of the request.

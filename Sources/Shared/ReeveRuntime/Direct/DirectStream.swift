@@ -3,6 +3,7 @@ import NIOCore
 import NIOHTTP2
 import NIOPosix
 package import SwiftProtobuf
+import Synchronization
 
 /// Reads and writes the messages of an open call on the event loop of its connection.
 ///
@@ -16,6 +17,10 @@ package final class DirectStream: TaskExecutor {
   private let loop: any EventLoop
   /// Closes when the last write that has found the stream's buffer full has left.
   private let blockedWrite = LatestValue<Outbox<Void>>()
+  /// The memory of posted messages that the socket hasn't taken yet.
+  private let postedBytes = Atomic(0)
+  /// Below this amount, a writer continues without a change of threads.
+  private static let postedBytesMax = 64 << 10
 
   /// Finds the stream on which these headers have arrived.
   package init(_ metadata: Metadata) {
@@ -37,12 +42,26 @@ package final class DirectStream: TaskExecutor {
     try Task.checkCancellation()
     var frame = ByteBuffer()
     defer { if frame.readableBytes > 0 { send(frame) } }
-    for item in items {
-      let bytes: [UInt8] = try wire(item).serializedBytes()
-      frame.writeMultipleIntegers(UInt8(0), UInt32(bytes.count))
-      frame.writeBytes(bytes)
-      StageTrace.shared?.add(.messages)
+    for item in items { try frame.writeMessage(wire(item)) }
+  }
+
+  /// Like `write`, for any number of writers on other threads. The caller can drop the messages before it waits.
+  /// - Returns: An outbox that closes when the caller may continue. `nil`: at once.
+  package func post(_ messages: [any Message]) throws -> Outbox<Void>? {
+    guard !messages.isEmpty else { return nil }
+    let frame = try messages.reduce(into: ByteBuffer()) { try $0.writeMessage($1) }
+    let size = frame.queuedSize
+    let isFull = postedBytes.add(size, ordering: .relaxed).newValue > Self.postedBytesMax
+    let room = isFull ? Outbox<Void>() : nil
+    loop.execute { [self] in
+      let payload = HTTP2Frame.FramePayload.data(.init(data: .byteBuffer(frame)))
+      let written = tap?.value.context?.writeAndFlush(NIOAny(payload)) ?? loop.makeSucceededVoidFuture()
+      written.whenComplete { _ in
+        self.postedBytes.subtract(size, ordering: .relaxed)
+        room?.close()
+      }
     }
+    return room
   }
 
   private func send(_ frame: ByteBuffer) {
@@ -92,6 +111,15 @@ package final class DirectStream: TaskExecutor {
     if let error = failure.value { throw error }
     try result?.get()
     try Task.checkCancellation()
+  }
+}
+
+extension ByteBuffer {
+  fileprivate mutating func writeMessage(_ message: any Message) throws {
+    let bytes: [UInt8] = try message.serializedBytes()
+    writeMultipleIntegers(UInt8(0), UInt32(bytes.count))
+    writeBytes(bytes)
+    StageTrace.shared?.add(.messages)
   }
 }
 

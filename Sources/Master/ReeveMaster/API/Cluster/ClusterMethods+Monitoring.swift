@@ -45,10 +45,8 @@ extension ClusterMethods {
     let (listener, names) = try await call.cluster.listen(to: topics)
     defer { call.cluster.leave(listener) }
     while !Task.isCancelled {
-      let responses = await call.cluster.events(for: listener, names: names).map(\.response)
-      let held = try ConnectionBudget.current?.hold(responses)
-      defer { withExtendedLifetime(held) {} }
-      try await send(responses)
+      let deliver = try send(await call.cluster.events(for: listener, names: names).map(\.response))
+      try await deliver()
     }
   }
 }

@@ -16,11 +16,13 @@ extension PublicMethod {
         try await call.writeStdin(request)
       },
       .serverStream(FileRPC.ListFiles.descriptor, .readJob) {
-        (request: Reeve_Api_V1_ListFilesRequest, call, writer: RPCWriter<Reeve_Api_V1_ListFilesResponse>) in
+        (request: Reeve_Api_V1_ListFilesRequest, call, writer: ResponseWriter<Reeve_Api_V1_ListFilesResponse>)
+        in
         try await call.listFiles(request, to: writer)
       },
       .serverStream(FileRPC.ReadFiles.descriptor, .readJob) {
-        (request: Reeve_Api_V1_ReadFilesRequest, call, writer: RPCWriter<Reeve_Api_V1_ReadFilesResponse>) in
+        (request: Reeve_Api_V1_ReadFilesRequest, call, writer: ResponseWriter<Reeve_Api_V1_ReadFilesResponse>)
+        in
         try await call.readFiles(request, to: writer)
       },
       .bidirectional(FileRPC.Exec.descriptor, .enterJob) { try await $1.exec($0, to: $2) },

@@ -10,7 +10,7 @@ import SwiftProtobuf
 extension UserCall {
   func listFiles(
     _ request: Reeve_Api_V1_ListFilesRequest,
-    to writer: RPCWriter<Reeve_Api_V1_ListFilesResponse>
+    to writer: ResponseWriter<Reeve_Api_V1_ListFilesResponse>
   ) async throws {
     let paths = request.path.isEmpty ? [] : [request.path]
     for path in paths { try Self.check(path: path, field: "path") }
@@ -34,7 +34,7 @@ extension UserCall {
 
   func readFiles(
     _ request: Reeve_Api_V1_ReadFilesRequest,
-    to writer: RPCWriter<Reeve_Api_V1_ReadFilesResponse>
+    to writer: ResponseWriter<Reeve_Api_V1_ReadFilesResponse>
   ) async throws {
     let paths = request.paths
     guard !paths.isEmpty else { throw Refusal.missing("paths", hint: "find them with ListFiles") }

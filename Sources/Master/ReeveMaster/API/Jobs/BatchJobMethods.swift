@@ -23,6 +23,8 @@ enum BatchJobMethods {
 
   /// The core resolves all jobs of a request in one turn.
   private static let jobsMax = 100_000
+  /// The memory of the states of one job that wait for a slow client, roughly.
+  private static let watchedJobBytes = 2 << 10
 
   private static func getJobs(_ request: Request, _ call: UserCall) async throws
     -> Reeve_Api_V1_BatchGetJobsResponse
@@ -53,9 +55,15 @@ enum BatchJobMethods {
     return response
   }
 
-  private static func watchJobs(_ request: Request, _ call: UserCall, _ writer: RPCWriter<Reeve_Api_V1_Job>)
+  private static func watchJobs(
+    _ request: Request,
+    _ call: UserCall,
+    _ writer: ResponseWriter<Reeve_Api_V1_Job>
+  )
     async throws
   {
+    let held = ConnectionBudget.current?.holdAnswer(request.jobIds.count * watchedJobBytes)
+    defer { withExtendedLifetime(held) {} }
     var seenJobs: Set<JobID> = []
     do {
       try await call.watch(try ids(of: request).filter { seenJobs.insert($0).inserted }) { progress in

@@ -1,6 +1,7 @@
 import GRPCCore
 import ReeveAPI
 import ReeveModel
+import ReeveRuntime
 
 extension PublicMethod {
   private typealias JobRPC = Reeve_Api_V1_JobService.Method
@@ -49,10 +50,10 @@ extension PublicMethod {
         return Reeve_Api_V1_JobStateMap(try await call.parts(ofJob: request.jobID), at: start..<end)
       },
       .unary(JobRPC.ListJobs.descriptor, .view) { (request: Reeve_Api_V1_ListJobsRequest, call) in
-        try await JobListing(request, for: call).response()
+        try await buildPage { try await JobListing(request, for: call).response() }
       },
       .serverStream(JobRPC.WatchJob.descriptor, .view) {
-        (request: Reeve_Api_V1_WatchJobRequest, call, writer: RPCWriter<Reeve_Api_V1_Job>) in
+        (request: Reeve_Api_V1_WatchJobRequest, call, writer: ResponseWriter<Reeve_Api_V1_Job>) in
         try await call.watch(job: request.jobID) { progress in
           try await writer.write(Reeve_Api_V1_Job(progress))
           return true

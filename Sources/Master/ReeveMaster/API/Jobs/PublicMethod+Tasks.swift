@@ -16,27 +16,36 @@ extension PublicMethod {
         return Reeve_Api_V1_Task(try await call.task(selector, details: true))
       },
       .unary(TaskRPC.ListTasks.descriptor, .view) { (request: Reeve_Api_V1_ListTasksRequest, call) in
-        try await TaskListing(request, for: call).response(for: request.pageToken)
+        try await buildPage { try await TaskListing(request, for: call).response(for: request.pageToken) }
       },
       .serverStream(TaskRPC.StreamTasks.descriptor, .view) {
-        (request: Reeve_Api_V1_ListTasksRequest, call, writer: RPCWriter<Reeve_Api_V1_ListTasksResponse>) in
+        (request: Reeve_Api_V1_ListTasksRequest, call, writer: ResponseWriter<Reeve_Api_V1_ListTasksResponse>)
+        in
         let listing = try TaskListing(request, for: call)
         var token = request.pageToken
         repeat {
-          let response = try await listing.response(for: token)
-          let held = ConnectionBudget.current?.hold(response.tasks)
-          defer { withExtendedLifetime(held) {} }
-          try await writer.write(response)
-          token = response.nextPageToken
+          try await writer.writePage {
+            let response = try await listing.response(for: token)
+            token = response.nextPageToken
+            return response
+          }
         } while !token.isEmpty
       },
       .serverStream(TaskRPC.WatchTasks.descriptor, .view) {
-        (request: Reeve_Api_V1_WatchTasksRequest, call, writer: RPCWriter<Reeve_Api_V1_WatchTasksResponse>) in
+        (
+          request: Reeve_Api_V1_WatchTasksRequest,
+          call,
+          writer: ResponseWriter<Reeve_Api_V1_WatchTasksResponse>
+        ) in
         var watch = try TaskWatch(request, for: call, to: writer)
         try await watch.run()
       },
       .serverStream(TaskRPC.StreamLogs.descriptor, .readJob) {
-        (request: Reeve_Api_V1_StreamLogsRequest, call, writer: RPCWriter<Reeve_Api_V1_StreamLogsResponse>) in
+        (
+          request: Reeve_Api_V1_StreamLogsRequest,
+          call,
+          writer: ResponseWriter<Reeve_Api_V1_StreamLogsResponse>
+        ) in
         try await call.streamLogs(request, to: writer)
       },
       .unary(TaskRPC.ExplainTask.descriptor, .view) { (request: Reeve_Api_V1_ExplainTaskRequest, call) in

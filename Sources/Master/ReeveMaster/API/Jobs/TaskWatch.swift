@@ -1,4 +1,3 @@
-import GRPCCore
 import ReeveAPI
 import ReeveCore
 import ReeveGateway
@@ -15,18 +14,20 @@ struct TaskWatch {
 
   private let request: Reeve_Api_V1_WatchTasksRequest
   private let call: UserCall
-  private let writer: RPCWriter<Reeve_Api_V1_WatchTasksResponse>
+  private let writer: ResponseWriter<Reeve_Api_V1_WatchTasksResponse>
   private let states: Set<TaskState>
   /// The numbers of the watched tasks, ascending. `nil`: all tasks of the job.
   private var selection: [Range<UInt64>]?
   /// The states that were last seen, for each part of the job.
   private var lastStates: [JobNumber: TaskStates] = [:]
+  /// Counts these copies towards the budget, with half a byte for each task.
+  private var heldStates: HeldBytes?
   private var hasWritten = false
 
   init(
     _ request: Reeve_Api_V1_WatchTasksRequest,
     for call: UserCall,
-    to writer: RPCWriter<Reeve_Api_V1_WatchTasksResponse>
+    to writer: ResponseWriter<Reeve_Api_V1_WatchTasksResponse>
   ) throws(Refusal) {
     (self.request, self.call, self.writer) = (request, call, writer)
     states = try TaskScan.states(request.states)
@@ -34,15 +35,20 @@ struct TaskWatch {
 
   mutating func run() async throws {
     _ = try await call.job(request.jobID)
-    if !request.taskID.isEmpty { selection = try await selectedNumbers() }
+    if !request.taskID.isEmpty { selection = try await buildPage { try await selectedNumbers() } }
     try await call.watch(job: request.jobID) { _ in
       var haveEnded = true
-      for part in await call.cluster.copies(.job(JobID(request.jobID))) {
+      let parts = await call.cluster.copies(.job(JobID(request.jobID)))
+      heldStates = ConnectionBudget.current?.holdAnswer(
+        parts.reduce(0) { $0 + MemoryLayout<JobCopy>.stride + $1.layout.count / 2 }
+      )
+      for part in parts {
         try await sendChanges(of: part)
         haveEnded = haveEnded && selection != nil && hasEnded(part)
       }
       // The client learns that the watch has begun, even if no task matches yet.
-      if !hasWritten { try await send([]) }
+      if !hasWritten { try await writer.write(Reeve_Api_V1_WatchTasksResponse()) }
+      hasWritten = true
       return !haveEnded
     }
   }
@@ -90,28 +96,29 @@ struct TaskWatch {
   }
 
   private mutating func send(_ numbers: [TaskNumber], of part: JobCopy) async throws {
-    var views = await call.cluster.views(of: numbers)
-    while !views.isEmpty {
-      let page = try await call.firstPage(of: views, withDetails: request.includeDetails)
-      views.removeFirst(page.count)
-      // The views can be newer than the copy. Without this, the next comparison would send them again.
-      for view in page {
-        let index = Int(view.number.rawValue - part.firstTask.rawValue)
-        lastStates[part.number]?[index] = view.state
-        lastStates[part.number]?.setHeld(view.isHeld, at: index..<index + 1)
-      }
-      let matchingViews = page.filter { [states] in states.contains($0.state) }
-      if !matchingViews.isEmpty { try await send(matchingViews) }
-    }
+    var unsent = numbers
+    let writer = writer
+    while !unsent.isEmpty { try await writer.writePage { try await takePage(from: &unsent, of: part) } }
   }
 
-  private mutating func send(_ views: [TaskView]) async throws {
+  /// `nil`: no task of the page is in a wanted state any more.
+  private mutating func takePage(from numbers: inout [TaskNumber], of part: JobCopy) async throws
+    -> Reeve_Api_V1_WatchTasksResponse?
+  {
+    let views = await call.cluster.views(of: numbers)
+    let page = try await call.firstPage(of: views, withDetails: request.includeDetails)
+    numbers = views.dropFirst(page.count).map(\.number)
     var response = Reeve_Api_V1_WatchTasksResponse()
-    response.tasks = views.map { Reeve_Api_V1_Task($0) }
-    let held = ConnectionBudget.current?.hold(response.tasks)
-    defer { withExtendedLifetime(held) {} }
-    try await writer.write(response)
+    for view in page {
+      // The views can be newer than the copy. Without this, the next comparison would send them again.
+      let index = Int(view.number.rawValue - part.firstTask.rawValue)
+      lastStates[part.number]?[index] = view.state
+      lastStates[part.number]?.setHeld(view.isHeld, at: index..<index + 1)
+      if states.contains(view.state) { response.tasks.append(Reeve_Api_V1_Task(view)) }
+    }
+    guard !response.tasks.isEmpty else { return nil }
     hasWritten = true
+    return response
   }
 }
 

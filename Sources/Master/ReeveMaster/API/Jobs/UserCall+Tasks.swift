@@ -43,7 +43,7 @@ extension UserCall {
 
   func streamLogs(
     _ request: Reeve_Api_V1_StreamLogsRequest,
-    to writer: RPCWriter<Reeve_Api_V1_StreamLogsResponse>
+    to writer: ResponseWriter<Reeve_Api_V1_StreamLogsResponse>
   ) async throws {
     var logRequest = LogFollow(
       task: try await authorized(.readJob, jobID: request.jobID, taskID: request.taskID)
