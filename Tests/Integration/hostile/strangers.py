@@ -5,10 +5,10 @@ import hashlib
 import json
 import os
 import pwd
+import re
 import statistics
-import threading
-import time
-from concurrent.futures import ThreadPoolExecutor
+import subprocess
+from pathlib import Path
 
 import support
 from api.reflected import Client
@@ -29,6 +29,15 @@ tasks:
 """.replace("SIZE", "cpus: 0.1, memory: 64MiB")
 PARTS = "".join(f"{number}\n" for first in (1, 2) for number in range(first, 1000))
 REPORT = f"5 {hashlib.sha256(PARTS.encode()).hexdigest()} -\n"
+# It has its own process, because an attacker's thread can hold the lock of the interpreter for seconds.
+TIMER = """
+import select, subprocess, time
+while True:
+    start = time.monotonic()
+    subprocess.run(["reeve", "run", "--", "true"], stdin=subprocess.DEVNULL, check=True)
+    print(time.monotonic() - start)
+    if select.select([0], [], [], 0.5)[0]: break
+"""
 
 
 class Account(support.Cluster):
@@ -84,23 +93,17 @@ class Site(support.Cluster):
             flag.unlink(missing_ok=True)
         job = self.bob.submit("-f", self.bob.write("flow.yaml", WORKFLOW.replace("DIRECTORY", str(self.bob.directory))))
         support.wait_for("Bob's workflow", started.exists)
-        has_ended = threading.Event()
-        with ThreadPoolExecutor() as threads:
-            commands = threads.submit(self.time_commands, has_ended)
-            try:
-                yield
-            finally:
-                has_ended.set()
-                over.touch()
-        seconds = commands.result()
+        timer = subprocess.Popen(["/usr/bin/python3", "-c", TIMER], stdin=subprocess.PIPE, stdout=subprocess.PIPE, **self.bob.defaults)
+        try:
+            yield
+        finally:
+            over.touch()
+            seconds = [float(line) for line in timer.communicate(timeout=support.PATIENCE_SECONDS)[0].split()]
+        assert timer.returncode == 0
         self.bob.reeve("wait", "-q", job)
         assert self.bob.reeve("logs", f"{job}/report") == REPORT
         print(f"attack.{name}.median {statistics.median(seconds):.3f} s\nattack.{name}.longest {max(seconds):.3f} s")
 
-    def time_commands(self, has_ended):
-        seconds = []
-        while not (has_ended.wait(0.5) and seconds):
-            start = time.monotonic()
-            self.bob.reeve("run", "--", "true")
-            seconds.append(time.monotonic() - start)
-        return seconds
+    def master_mebibytes(self, field):
+        """A size from /proc/PID/status, such as VmRSS, of the largest master."""
+        return max(int(re.search(rf"{field}:\s+(\d+)", Path(f"/proc/{pid}/status").read_text())[1]) for pid in self.masters()) >> 10

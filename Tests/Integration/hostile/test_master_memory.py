@@ -1,9 +1,7 @@
 """Eve tries to fill the memory and the archive of the master."""
 
 import os
-import re
 import sqlite3
-from pathlib import Path
 
 import pytest
 from support import wait_for
@@ -20,10 +18,6 @@ def eve(site):
 def large_job(user):
     """A held job of 600 KB, which the archive can only halve."""
     return user.write("large.json", {"hold": True, "tasks": [{"command": ["true", os.urandom(50_000).hex()]} for _ in range(6)]})
-
-
-def master_mebibytes(site):
-    return max(int(re.search(r"RssAnon:\s*(\d+)", Path(f"/proc/{pid}/status").read_text())[1]) for pid in site.masters()) >> 10
 
 
 def test_a_finished_job_counts_against_the_user_that_keeps_it_in_memory(site, eve):
@@ -60,13 +54,13 @@ def test_many_sizes_leave_no_memory_behind(site, eve):
 
     assert "--max-stored" in eve.try_reeve("submit", *sizes(0)).stderr
     site.reeve("users", "set", "nobody", "--reset")
-    before = master_mebibytes(site)
+    before = site.master_mebibytes("RssAnon")
     with site.attack("many-sizes"):
         for first in range(0, 100_000, 20_000):
             job = eve.submit(*sizes(first))
             eve.reeve("cancel", job)
             eve.reeve("delete", "--forget", job)
-    wait_for("the return of the memory", lambda: master_mebibytes(site) < before + 30)
+    wait_for("the return of the memory", lambda: site.master_mebibytes("RssAnon") < before + 30)
 
 
 @pytest.mark.long

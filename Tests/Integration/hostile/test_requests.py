@@ -1,13 +1,9 @@
 """Eve sends too many requests, or doesn't read the answers."""
 
 import contextlib
-import itertools
+import functools
 import json
 import os
-import re
-import socket
-import ssl
-import struct
 import subprocess
 import sys
 import threading
@@ -19,77 +15,37 @@ from pathlib import Path
 import grpc
 import pytest
 from api.reflected import Client, Session, methods, reason
-from google.protobuf import json_format, message_factory
+from hostile.deaf import DeafClient, encode, leave_unread, open_socket
 from support import PATIENCE_SECONDS, REPOSITORY, wait_for
 
 pytestmark = [pytest.mark.hostile, pytest.mark.isolated]
 
-DATA, HEADERS, SETTINGS, WINDOW_UPDATE = 0, 1, 4, 8
-END_STREAM, END_HEADERS, INITIAL_WINDOW = 1, 4, 4
 FLOOD_SECONDS = 8
 # The budget of 128 MiB, and memory that the allocator hasn't returned yet.
 GROWTH_MIB_MAX = 320
+# The allocator keeps up to 64 MiB at the end of a heap, and more of the program is loaded.
+REMAINING_MIB_MAX = 120
 OUTPUT_BYTES = 12_000_000
 PAGE = {"job_id": "wide", "page_size": 10_000}
 LOUD = "tasks: [{id: t, command: head -c 2000000 /dev/zero}]"
 
 
-def open_socket(address):
-    host, port = address.removeprefix("http://").split(":")
-    return socket.create_connection((host, int(port)), PATIENCE_SECONDS)
-
-
-def is_closed(line):
-    return line.getsockopt(socket.IPPROTO_TCP, socket.TCP_INFO, 1) != b"\x01"
-
-
-def encode(name, fields):
-    data = json_format.ParseDict(fields, message_factory.GetMessageClass(methods()[name].input_type)()).SerializeToString()
-    return struct.pack(">BI", 0, len(data)) + data
-
-
-class DeafClient:
-    """A gRPC client that never reads. With a large window, the master's socket blocks instead of its streams."""
-
-    def __init__(self, token, window=0):
-        tls = ssl.create_default_context(cafile=os.environ["API_CA_FILE"])
-        tls.set_alpn_protocols(["h2"])
-        self.line = tls.wrap_socket(open_socket(os.environ["API_ADDRESS"]), server_hostname="reeve")
-        self.token, self.streams = token, itertools.count(1, 2)
-        self.line.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
-        self.send(SETTINGS, 0, 0, struct.pack(">HI", INITIAL_WINDOW, window))
-        self.send(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1 << 30))
-
-    def send(self, kind, flags, stream, payload):
-        self.line.sendall(struct.pack(">IBI", len(payload) << 8 | kind, flags, stream) + payload)
-
-    def call(self, name, fields):
-        stream, path = next(self.streams), f"/{methods()[name].containing_service.full_name}/{name}"
-        headers = {":method": "POST", ":scheme": "https", ":path": path, ":authority": "reeve", "te": "trailers"}
-        headers |= {"content-type": "application/grpc", "authorization": f"Bearer {self.token}"}
-        block = b"".join(b"\0%c%s%c%s" % (len(key), key.encode(), len(text), text.encode()) for key, text in headers.items())
-        self.send(HEADERS, END_HEADERS, stream, block)
-        self.send(DATA, END_STREAM, stream, encode(name, fields))
-
-    def is_closed(self):
-        """The end of the connection waits behind the unread bytes, so only a write finds it."""
-        with contextlib.suppress(OSError):
-            self.send(WINDOW_UPDATE, 0, 0, struct.pack(">I", 1))
-        return is_closed(self.line)
+@functools.cache
+def idle_mebibytes(site):
+    """The size before the first attack. Otherwise the remains of one attack would hide the growth in the next."""
+    return site.master_mebibytes("VmRSS")
 
 
 @contextlib.contextmanager
 def bounded_memory(site):
-    def mebibytes(name):
-        return sum(int(re.search(rf"{name}:\s+(\d+)", (each / "status").read_text())[1]) for each in masters) >> 10
-
-    masters = [Path(f"/proc/{pid}") for pid in site.masters()]
-    for master in masters:
-        (master / "clear_refs").write_text("5")
-    before = mebibytes("VmRSS")
+    idle = idle_mebibytes(site)
+    for pid in site.masters():
+        Path(f"/proc/{pid}/clear_refs").write_text("5")
     yield
-    print(f"the master grew from {before} to {mebibytes('VmHWM')} MiB")
-    assert mebibytes("VmHWM") - before < GROWTH_MIB_MAX
+    peak = site.master_mebibytes("VmHWM")
+    print(f"the master grew from {idle} to {peak} MiB")
+    assert peak < idle + GROWTH_MIB_MAX
+    wait_for("the return of the memory", lambda: site.master_mebibytes("VmRSS") < idle + REMAINING_MIB_MAX)
 
 
 def get(path, token):
@@ -160,18 +116,18 @@ def test_python_and_exec_wait_and_continue(site, limited):
     [
         ("GetJobSpec", {"job_id": "fat"}),
         pytest.param("StreamTasks", PAGE, marks=pytest.mark.long),
+        pytest.param("StreamTasks", PAGE | {"order_by": "state"}, marks=pytest.mark.long),
+        pytest.param("StreamTasks", {"job_id": "fat", "include_details": True}, marks=pytest.mark.long),
         pytest.param("WatchTasks", {"job_id": "wide"}, marks=pytest.mark.long),
         pytest.param("StreamLogs", {"job_id": "loud", "task_id": "t"}, marks=pytest.mark.long),
     ],
 )
 def test_unread_answers_take_bounded_memory(site, jobs, name, fields, window):
     clients = [DeafClient(site.eve.token(), window) for _ in range(6)]
-    with site.attack(f"unread-{name}-{'socket' if window else 'stream'}"), bounded_memory(site):
-        for client in clients * 90:
-            with contextlib.suppress(OSError):
-                client.call(name, fields)
-        if window and methods()[name].server_streaming:
-            # On a blocked socket, a stream may wait before its first answer, and then holds nothing.
+    with site.attack(f"unread-{name}-{list(fields)[-1]}-{'socket' if window else 'stream'}"), bounded_memory(site):
+        leave_unread(clients, name, fields)
+        if methods()[name].server_streaming:
+            # A stream waits with one answer at most, so all of them may fit into the budget.
             time.sleep(FLOOD_SECONDS)
         else:
             wait_for("closed connections", lambda: sum(each.is_closed() for each in clients) >= 3, pause=0.1)
@@ -192,12 +148,26 @@ def test_unread_answers_over_http_take_bounded_memory(site, jobs):
 
 
 @pytest.mark.long
+def test_unread_streams_over_http_take_bounded_memory(site, jobs):
+    path = "/v1/tasks:stream?job_id=wide&page_size=10000"
+    request = f"GET {path} HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {site.eve.token()}\r\n\r\n"
+    with site.attack("unread-http-streams"), bounded_memory(site), contextlib.ExitStack() as stack:
+        lines = [stack.enter_context(open_socket(os.environ["API_URL"])) for _ in range(60)]
+        for line in lines:
+            line.sendall(request.encode())
+        assert lines[0].recv(12) == b"HTTP/1.1 200"
+        time.sleep(2 * FLOOD_SECONDS)
+
+
+@pytest.mark.long
 @pytest.mark.parametrize("size", [100_000, 20_000_000])
 def test_messages_behind_a_waiting_request_count(site, size):
     first = {"spec": {"tasks": [{"command": ["true"]}], "hold": True}}
     client = Client(site.eve.token())
+    messages = [encode("RunJobs", first)[5:]] + [encode("RunJobs", {"job_id": "x" * size})[5:]] * 200
+    run_jobs = client.channel.stream_stream("/reeve.api.v1.JobService/RunJobs")
     with site.attack(f"queued-{size}"), bounded_memory(site):
-        calls = [client.stream("RunJobs", [first] + [{"job_id": "x" * size}] * 200) for _ in range(20)]
+        calls = [run_jobs(iter(messages), timeout=PATIENCE_SECONDS) for _ in range(20)]
         assert calls[0].code() == grpc.StatusCode.UNAVAILABLE
         client.channel.close()
 
