@@ -136,6 +136,23 @@ def test_unread_answers_take_bounded_memory(site, jobs, name, fields, window):
 
 
 @pytest.mark.long
+def test_streams_that_continue_together_take_bounded_memory(site, jobs):
+    clients = [DeafClient(site.eve.token(), 1 << 30) for _ in range(3)]
+    with site.attack("streams-together"), bounded_memory(site):
+        # The large answers block the sockets, so that the streams wait before their first page.
+        leave_unread(clients, "GetJobSpec", {"job_id": "fat"}, calls=5)
+        site.eve.reeve("ps")
+        leave_unread(clients, "StreamTasks", PAGE)
+        site.eve.reeve("show", "wide")
+        for client in clients:
+            with client.line.makefile("rb") as answers:
+                answers.read(5 * 1_500_000)
+        time.sleep(FLOOD_SECONDS)
+        for client in clients:
+            client.line.close()
+
+
+@pytest.mark.long
 def test_unread_answers_over_http_take_bounded_memory(site, jobs):
     token = site.eve.token()
     request = f"GET /v1/jobs/fat/spec HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer {token}\r\n\r\n"
