@@ -15,6 +15,8 @@ package struct Submitted: Hashable, Sendable {
   package var tasks: Int
   /// Whether an earlier call had submitted the same job.
   package var isDuplicate: Bool
+  /// The options that won't act.
+  package var warnings: [Refusal] = []
   /// `nil`: the job resumes no other one.
   package var report: Reeve_Api_V1_ResumeReport?
 
@@ -27,6 +29,7 @@ package struct Submitted: Hashable, Sendable {
   init(wire: Reeve_V1_SubmitReply) throws {
     if wire.hasProblem { throw try Refusal(wire: wire.problem) }
     self.init(id: JobID(wire.id), tasks: Int(clamping: wire.tasks), isDuplicate: wire.known)
+    warnings = try wire.warnings.map { try Refusal(wire: $0) }
     if !wire.resumeReport.isEmpty {
       report = try Reeve_Api_V1_ResumeReport(serializedBytes: wire.resumeReport)
     }

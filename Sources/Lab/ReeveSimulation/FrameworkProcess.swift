@@ -81,6 +81,9 @@ extension Workload {
       template.priority = 0
       template.placement = PlacementRequest(units: template.placement.units)
       template.memoryMax = nil
+      if let rule = template.checkpoint {
+        template.timeLimit = template.timeLimit.map { max($0, rule.interval) }
+      }
       // Some frameworks have tasks that take a whole node.
       if random.chance(0.3) {
         template.resources = random.pick(nodes).total

@@ -2,7 +2,7 @@
 
 import { callRaw, path } from './api.js';
 import { h } from './dom.js';
-import { visit } from './page.js';
+import { say, visit } from './page.js';
 
 // The label, placeholder and help of each field. Long fields also have their number of rows.
 const texts = {
@@ -83,7 +83,9 @@ export function jobForm(parts, request, locate) {
     for (const input of form.elements) input.ariaInvalid = null;
     requestId ??= crypto.getRandomValues(new Uint32Array(2)).join('-');
     try {
-      visit(path('jobs', (await callRaw('CreateJob', { ...request(), requestId })).jobId));
+      const job = await callRaw('CreateJob', { ...request(), requestId });
+      visit(path('jobs', job.jobId));
+      if (job.optionWarnings?.length) say(`Warning: ${job.optionWarnings.join('. Warning: ')}.`);
     } catch (error) {
       const input = error.input ?? (error.field && form.elements[locate(error)]);
       // Lines and columns refer to a job file, which only one form shows.

@@ -91,6 +91,7 @@ extension RandomValues {
     detail.image = some { ImageUse(driver: "driver-\($0.bits(8))", digest: "sha256:\($0.bits(32))") }
     detail.inputDigest = bits(64)
     (detail.members, detail.isDisconnected) = (list(0...2) { $0.memberResult() }, bool())
+    detail.exceedsLosses = bool()
     return detail
   }
 

@@ -795,6 +795,7 @@ public nonisolated struct Reeve_Api_V1_RetryPolicy: Sendable {
   public var exitCodes: [Int32] = []
 
   /// Reasons to retry. Cancelled tasks and tasks that never ran can't be retried automatically.
+  /// NODE_LOST includes EXIT_UNKNOWN. The first losses use no retry, unless `on_node_loss` is FAIL.
   public var reasons: [Reeve_Api_V1_FailureReason] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1047,6 +1048,12 @@ public nonisolated struct Reeve_Api_V1_Job: @unchecked Sendable {
   public var reusedBy: String {
     get {_storage._reusedBy}
     set {_uniqueStorage()._reusedBy = newValue}
+  }
+
+  /// Only in the response to a submission: the settings that won't act, each with the reason and a hint.
+  public var optionWarnings: [String] {
+    get {_storage._optionWarnings}
+    set {_uniqueStorage()._optionWarnings = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2016,7 +2023,7 @@ nonisolated extension Reeve_Api_V1_CheckpointPolicy: SwiftProtobuf.Message, Swif
 
 nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Job"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{3}lost_output_repeats\0\u{3}changed_input_repeats\0\u{4}\u{9}resume_report\0\u{3}reused_by\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}job_id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}state\0\u{3}task_counts\0\u{1}open\0\u{3}create_time\0\u{3}end_time\0\u{3}files_expire_time\0\u{3}cancelling_users\0\u{1}locality\0\u{1}reason\0\u{3}exit_code\0\u{1}signal\0\u{1}stopped\0\u{3}power_cut_task_count\0\u{1}progress\0\u{3}framework_id\0\u{3}lost_output_repeats\0\u{3}changed_input_repeats\0\u{4}\u{9}resume_report\0\u{3}reused_by\0\u{4}\u{6}option_warnings\0")
 
   fileprivate class _StorageClass {
     var _jobID: String = String()
@@ -2042,6 +2049,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _changedInputRepeats: Int32 = 0
     var _resumeReport: Reeve_Api_V1_ResumeReport? = nil
     var _reusedBy: String = String()
+    var _optionWarnings: [String] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2075,6 +2083,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       _changedInputRepeats = source._changedInputRepeats
       _resumeReport = source._resumeReport
       _reusedBy = source._reusedBy
+      _optionWarnings = source._optionWarnings
     }
   }
 
@@ -2116,6 +2125,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 21: try { try decoder.decodeSingularInt32Field(value: &_storage._changedInputRepeats) }()
         case 30: try { try decoder.decodeSingularMessageField(value: &_storage._resumeReport) }()
         case 31: try { try decoder.decodeSingularStringField(value: &_storage._reusedBy) }()
+        case 37: try { try decoder.decodeRepeatedStringField(value: &_storage._optionWarnings) }()
         default: break
         }
       }
@@ -2197,6 +2207,9 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._reusedBy.isEmpty {
         try visitor.visitSingularStringField(value: _storage._reusedBy, fieldNumber: 31)
       }
+      if !_storage._optionWarnings.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._optionWarnings, fieldNumber: 37)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2229,6 +2242,7 @@ nonisolated extension Reeve_Api_V1_Job: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._changedInputRepeats != rhs_storage._changedInputRepeats {return false}
         if _storage._resumeReport != rhs_storage._resumeReport {return false}
         if _storage._reusedBy != rhs_storage._reusedBy {return false}
+        if _storage._optionWarnings != rhs_storage._optionWarnings {return false}
         return true
       }
       if !storagesAreEqual {return false}

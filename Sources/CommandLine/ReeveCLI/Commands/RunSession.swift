@@ -97,7 +97,7 @@ struct RunSession: Sendable {
           if let earlierJob = try await client.earlierJob(submitted, job) {
             StandardError.write("reeve: \(earlierJob.line)\n")
           }
-          if let priority = job.highestGivenPriority { await client.noticeIgnoredPriorities(upTo: priority) }
+          submitted.warnings.report()
           if keepsJob {
             Interruption.explain("the job continues", hint: "follow it with `reeve logs -f \(submitted.id)`")
           }

@@ -62,10 +62,12 @@ struct Submit: Command {
     try upload?.add(to: &job)
     let inputs = try Upload(ofInputsIn: &job)
     if !output.json { LikelyMistake.engine(in: job)?.report() }
+    let dryRunWarnings = options.dryRun ? job.optionWarnings() : []
+    if !output.json { dryRunWarnings.report() }
     if options.dryRun, options.resuming.resume == nil {
       wrongPlaceholder?.report()
       output.report(
-        [Field("valid", .flag(true)), Field("tasks", .integer(job.count))],
+        [Field("valid", .flag(true)), Field("tasks", .integer(job.count))] + dryRunWarnings.fields,
         line: "valid: \(Amounts.count(job.count, "task"))"
       )
       if !output.json, !options.quiet, StandardError.isTerminal {
@@ -79,7 +81,8 @@ struct Submit: Command {
       if options.dryRun {
         let plan = try await client.submit(job, resuming: resume).report ?? Reeve_Api_V1_ResumeReport()
         output.report(
-          [Field("valid", .flag(true)), Field("tasks", .integer(job.count))] + plan.fields,
+          [Field("valid", .flag(true)), Field("tasks", .integer(job.count))] + plan.fields
+            + dryRunWarnings.fields,
           line: plan.text
         )
         if !output.json { plan.reportWarnings() }
@@ -90,9 +93,6 @@ struct Submit: Command {
       let submitted = try await client.submit(job, resuming: resume)
       report(submitted, job, try await client.earlierJob(submitted, job))
       if !submitted.isDuplicate { wrongPlaceholder?.report(submitted: submitted.id.text) }
-      if !output.json, let priority = job.highestGivenPriority {
-        await client.noticeIgnoredPriorities(upTo: priority)
-      }
       guard options.wait else { return ExitStatus.done }
       return try await JobWait(jobs: [submitted.id], quiet: options.quiet || output.json).perform(client)
     }
@@ -193,6 +193,7 @@ struct Submit: Command {
       name: task.name ?? "",
       labels: try task.jobLabels()
     )
+    (job.isHeld, job.mayWaitForNodes) = (task.hold, task.allowPending)
     try arrayOptions.apply(to: &job)
     return try completedJob(job, nil)
   }
@@ -240,7 +241,7 @@ struct Submit: Command {
     if task.hold { job.isHeld = true }
     if options.opening.open { job.isOpen = true }
     if task.allowPending { job.mayWaitForNodes = true }
-    if let failuresMax = arrayOptions.maxFailures { job.failuresMax = failuresMax }
+    try arrayOptions.apply(to: &job)
     if !task.labels.isEmpty { job.labels = try task.jobLabels() }
     try job.validate()
     return job
@@ -256,10 +257,12 @@ struct Submit: Command {
     var line = "\(actionText) job \(submitted.id): \(Amounts.count(submitted.tasks, "task"))\(duplicateNote)"
     if let plan = submitted.report { line += "\n" + plan.text }
     output.report(
-      fields + (submitted.report?.fields ?? []),
+      fields + (submitted.report?.fields ?? []) + submitted.warnings.fields,
       line: options.quiet ? submitted.id.text : earlierJob?.line ?? line
     )
-    if !output.json { submitted.report?.reportWarnings() }
+    guard !output.json else { return }
+    submitted.report?.reportWarnings()
+    submitted.warnings.report()
   }
 }
 

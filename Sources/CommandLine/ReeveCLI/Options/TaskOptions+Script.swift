@@ -45,10 +45,7 @@ extension SubmitOptions {
       let isArray = !arrayOptions.givenOptions.isEmpty
       task.fillOutputFiles(from: directives, jobName: task.name ?? name, isArray: isArray)
     }
-    if let warning = directives.warning, task.warn == warning.value, task.time == nil {
-      task.warn = nil
-      notices.append("line \(warning.line): --signal is ignored without --time")
-    }
+    if let notice = try task.dropUnusableSignal(of: directives) { notices.append(notice) }
     // The signal would end the shell, and with it the steps that save their state.
     let stepSignal = task.warn != nil && task.warn == directives.warning?.value ? directives.stepSignal : nil
     var job = try task.job(
@@ -166,6 +163,17 @@ extension TaskOptions {
     exclusive = allocation.needsWholeNode
     constraints = allocation.constraints.map(\.text)
     units = allocation.units.map { "\($0.key)=\($0.value)" }.sorted()
+  }
+
+  /// Removes a `--signal` that can't precede the time limit, because Slurm accepts such a script.
+  /// - Returns: a notice for the user. `nil`: nothing was removed.
+  fileprivate mutating func dropUnusableSignal(of directives: ScriptDirectives) throws -> String? {
+    guard let warning = directives.warning, warn == warning.value else { return nil }
+    let before = try TimeWarning.parse(warning.value, field: "--signal").before
+    if let time, before > .zero, before < time { return nil }
+    warn = nil
+    let reason = time.map { "unless its time is more than 0 and less than the limit of \(Quantity.text($0))" }
+    return "line \(warning.line): --signal is ignored \(reason ?? "without --time")"
   }
 
   /// Takes the files of `#SBATCH` lines, unless the command line has others.

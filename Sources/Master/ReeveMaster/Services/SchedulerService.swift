@@ -115,6 +115,7 @@ extension Reeve_V1_SubmitReply {
       id = submission.id.text
       tasks = UInt64(submission.tasks)
       known = submission.isDuplicate
+      warnings = submission.warnings.map { Reeve_V1_Problem($0) }
     case .failure(let refusal): problem = Reeve_V1_Problem(refusal)
     }
   }

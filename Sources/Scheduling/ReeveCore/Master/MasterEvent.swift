@@ -116,6 +116,8 @@ package struct Submission: Equatable, Sendable {
   package var tasks: Int
   /// Whether an earlier call submitted the same job. A repeated call gets the answer of the first one.
   package var isDuplicate: Bool
+  /// The options that won't act.
+  package var warnings: [Refusal] = []
 
   package init(id: JobID, tasks: Int, isDuplicate: Bool) {
     self.id = id

@@ -64,9 +64,6 @@ package struct JobSpec: Hashable, Sendable {
   /// Number of tasks in all entries.
   package var count: Int { arrays.reduce(entryCount) { $0 + $1.count - 1 } }
 
-  /// The highest priority other than 0. `nil`: all tasks have 0.
-  package var highestGivenPriority: Int32? { templates.lazy.map(\.priority).filter { $0 != 0 }.max() }
-
   package var hasDependencies: Bool { !dependencies.isEmpty || !externalDependencies.isEmpty }
 
   /// Whether both are the same job.

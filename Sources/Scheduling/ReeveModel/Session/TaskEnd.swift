@@ -49,6 +49,22 @@ package struct TaskEnd: Hashable, Sendable {
     }
   }
 
+  /// See `Detail.exceedsLosses`.
+  package var exceedsLosses: Bool {
+    get { detail?.exceedsLosses ?? false }
+    set {
+      guard newValue != exceedsLosses else { return }
+      var newDetail = detail ?? Detail()
+      newDetail.exceedsLosses = newValue
+      detail = newDetail == Detail() ? nil : newDetail
+    }
+  }
+
+  /// Whether the attempt was lost with its node, and its task is requeued without using a retry.
+  package func isFreeLoss(under choice: NodeLossChoice) -> Bool {
+    reason.isNodeLoss && choice != .fail && !exceedsLosses
+  }
+
   /// Replaces the result by the reason of an earlier kill command. Outputs are dropped.
   package mutating func override(by killReason: FailureReason) {
     reason = killReason
@@ -103,6 +119,8 @@ package struct TaskEnd: Hashable, Sendable {
     package var members: [MemberResult] = []
     /// Whether a member ended with `nodeLost` only because its connection to another member broke.
     package var isDisconnected = false
+    /// Whether the task has lost too many nodes, so that this loss counts as a failure. Set by the master.
+    package var exceedsLosses = false
 
     package init(
       message: String = "",

@@ -67,14 +67,6 @@ package struct PlacementRequest: Hashable, Sendable {
         hint: "use up to 64 letters, digits, '-', '_', '.', ':' or '/', such as web"
       )
     }
-    guard !antiAffinity.isEmpty || antiAffinityDomain == .node else {
-      throw Refusal(
-        .invalid,
-        field: "\(path).apartBy",
-        "\"apartBy\" is set to \"\(antiAffinityDomain.word)\", but \"apart\" is missing",
-        hint: "name the group of tasks to keep apart with \"apart\", such as web"
-      )
-    }
     try units.validate(field: "\(path).resources", isRequest: true)
     for (a, b) in zip(units, units.dropFirst()) where a.name > b.name {
       throw Refusal(

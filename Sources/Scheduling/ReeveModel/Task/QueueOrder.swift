@@ -102,7 +102,10 @@ package struct PolicySetting: Hashable, Sendable {
   package static let ofNewCluster = PolicySetting(.priority, backfills: true)
 
   /// Whether a higher priority set by a user moves a task forward.
-  package var looksAtPriorities: Bool {
-    order == .priority && criteria.terms.contains { $0.factor == .priority && $0.weight > 0 }
+  package var looksAtPriorities: Bool { favours(.priority) }
+
+  /// Whether a higher value of a factor moves a task forward.
+  package func favours(_ factor: PriorityCriteria.Factor) -> Bool {
+    order == .priority && criteria.terms.contains { $0.factor == factor && $0.weight > 0 }
   }
 }

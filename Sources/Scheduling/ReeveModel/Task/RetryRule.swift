@@ -6,7 +6,7 @@ package struct RetryRule: Hashable, Sendable {
   package var delay: TimeSpan
   /// Exit codes that are retried. Empty: all.
   package var exitCodes: [UInt8]
-  /// Reasons that are retried. Empty: all that a retry may fix.
+  /// Reasons that are retried. Empty: all that a retry may fix. `nodeLost` includes `exitUnknown`.
   package var reasons: [FailureReason]
 
   package static let defaultDelay = TimeSpan.seconds(1)
@@ -27,7 +27,7 @@ package struct RetryRule: Hashable, Sendable {
   package func allows(_ reason: FailureReason, status: Int32, after retries: UInt16) -> Bool {
     guard retries < limit, reason.mayBeRetried else { return false }
     if exitCodes.isEmpty && reasons.isEmpty { return true }
-    if reasons.contains(reason) { return true }
+    if reasons.contains(reason) || reason.isNodeLoss && reasons.contains(.nodeLost) { return true }
     return reason == .exitCode && UInt8(exactly: status).map(exitCodes.contains) ?? false
   }
 

@@ -186,7 +186,6 @@ extension TaskTemplate {
       )
     }
     try outputFiles.validate(at: path)
-    if hasTerminal { try validateTerminal(at: path) }
     try environment.validateEnvironment(field: "\(path).env")
     try inheritedEnvironment.validateEnvironment(field: "\(path).env")
     if !secrets.isEmpty { try validateSecrets(field: "\(path).secrets") }
@@ -199,6 +198,7 @@ extension TaskTemplate {
     try validateOutputs(field: "\(path).outputs")
     try checkpoint?.validate(field: "\(path).checkpoint")
     try container?.validate(at: path)
+    try validateCombination(at: path)
     for word in command { try validateWord(word, noun: "argument", field: "\(path).command") }
     if command.first == "" { throw emptyProgram(at: path) }
   }

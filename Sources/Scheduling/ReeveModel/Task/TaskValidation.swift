@@ -30,36 +30,9 @@ extension TaskTemplate {
     }
   }
 
-  /// Rejects settings that would repeat a task with a terminal, or that need its standard streams.
-  func validateTerminal(at path: String) throws(Refusal) {
-    let settings: [(key: String, noun: String, isSet: Bool)] = [
-      ("retries", "retries", retry.limit > 0), ("checkpoint", "a checkpoint", checkpoint != nil),
-      ("perNode", "ranks", ranksPerNode != nil),
-      ("onNodeLoss", "another attempt after the loss of its node", onNodeLoss != .fail),
-      ("stdin", "other standard input", standardInput != .empty),
-      ("stdout", "an output file", outputFiles.stdout != nil),
-      ("stderr", "an output file", outputFiles.stderr != nil),
-    ]
-    guard let conflict = settings.first(where: \.isSet) else { return }
-    throw Refusal(
-      .invalid,
-      field: "\(path).\(conflict.key)",
-      "a task with a terminal can't have \(conflict.noun)",
-      hint: "leave out this option, or --pty"
-    )
-  }
-
   func validateMemoryMax(at path: String) throws(Refusal) {
     guard let memoryMax else { return }
     let (field, limitText) = ("\(path).memory.max", Quantity.text(bytes: memoryMax))
-    guard resources.memory > 0, memoryLimit == resources.memory else {
-      throw Refusal(
-        .invalid,
-        field: field,
-        "the task has a memory maximum of \(limitText), but no memory request",
-        hint: "set the memory that it starts with"
-      )
-    }
     if memoryMax < resources.memory || memoryMax > Limits.bytes {
       throw Refusal(
         .invalid,
@@ -96,17 +69,7 @@ extension TaskTemplate {
           + "\(FailureReason.allCases.filter(\.mayBeRetried).map(\.code).joined(separator: ", "))"
       )
     }
-    guard let warning else { return }
-    try warning.validateSignal(field: "\(path).warning")
-    guard let timeLimit, warning.before > .zero, warning.before < timeLimit else {
-      throw Refusal(
-        .invalid,
-        field: "\(path).warning",
-        "warning time \(Quantity.text(warning.before)) must be more than 0 and less than the time limit",
-        hint: timeLimit.map { "use less than the time limit of \(Quantity.text($0))" }
-          ?? "set a limit with \"time\""
-      )
-    }
+    try warning?.validateSignal(field: "\(path).warning")
   }
 
   func validateDirectory(at path: String) throws(Refusal) {

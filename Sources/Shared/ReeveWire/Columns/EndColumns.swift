@@ -124,6 +124,7 @@ extension Reeve_V1_EndDetail {
     inputDigest = detail.inputDigest
     members = detail.members.map { Reeve_V1_MemberResult($0) }
     disconnected = detail.isDisconnected
+    exceedsLosses = detail.exceedsLosses
     stdoutTail = Data(detail.stdoutTail)
     stderrTail = Data(detail.stderrTail)
     if let imageUse = detail.image { image = Reeve_V1_ImageUse(imageUse) }
@@ -147,6 +148,7 @@ extension TaskEnd.Detail {
     inputDigest = wire.inputDigest
     members = try parts("members", Array(wire.members.prefix(Limits.gangNodes)), MemberResult.init(wire:))
     isDisconnected = wire.disconnected
+    exceedsLosses = wire.exceedsLosses
     if wire.hasImage { image = ImageUse(wire: wire.image) }
     if wire.hasLocality { locality = try LocalityCounts("locality", wire: wire.locality) }
     missingInputs = wire.missingInputs

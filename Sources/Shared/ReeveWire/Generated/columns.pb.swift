@@ -404,66 +404,101 @@ package nonisolated struct Reeve_V1_EndColumns: @unchecked Sendable {
 }
 
 /// Details of an attempt that has failed or has set outputs.
-package nonisolated struct Reeve_V1_EndDetail: Sendable {
+package nonisolated struct Reeve_V1_EndDetail: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// in the columns
-  package var place: UInt32 = 0
+  package var place: UInt32 {
+    get {_storage._place}
+    set {_uniqueStorage()._place = newValue}
+  }
 
-  package var message: String = String()
+  package var message: String {
+    get {_storage._message}
+    set {_uniqueStorage()._message = newValue}
+  }
 
   /// at most 4 KiB
-  package var stdoutTail: Data = Data()
+  package var stdoutTail: Data {
+    get {_storage._stdoutTail}
+    set {_uniqueStorage()._stdoutTail = newValue}
+  }
 
   /// at most 4 KiB
-  package var stderrTail: Data = Data()
+  package var stderrTail: Data {
+    get {_storage._stderrTail}
+    set {_uniqueStorage()._stderrTail = newValue}
+  }
 
   /// the task's earlier attempts, oldest first; set by the master
-  package var past: [Reeve_V1_PastAttempt] = []
+  package var past: [Reeve_V1_PastAttempt] {
+    get {_storage._past}
+    set {_uniqueStorage()._past = newValue}
+  }
 
   /// of a successful attempt, sorted by name
-  package var outputs: [Reeve_V1_Variable] = []
+  package var outputs: [Reeve_V1_Variable] {
+    get {_storage._outputs}
+    set {_uniqueStorage()._outputs = newValue}
+  }
 
   /// absent: the attempt had no driver
   package var image: Reeve_V1_ImageUse {
-    get {_image ?? Reeve_V1_ImageUse()}
-    set {_image = newValue}
+    get {_storage._image ?? Reeve_V1_ImageUse()}
+    set {_uniqueStorage()._image = newValue}
   }
   /// Returns true if `image` has been explicitly set.
-  package var hasImage: Bool {self._image != nil}
+  package var hasImage: Bool {_storage._image != nil}
   /// Clears the value of `image`. Subsequent reads from it will return its default value.
-  package mutating func clearImage() {self._image = nil}
+  package mutating func clearImage() {_uniqueStorage()._image = nil}
 
   /// absent: the attempt had no inputs, or never started
   package var locality: Reeve_V1_LocalityCounts {
-    get {_locality ?? Reeve_V1_LocalityCounts()}
-    set {_locality = newValue}
+    get {_storage._locality ?? Reeve_V1_LocalityCounts()}
+    set {_uniqueStorage()._locality = newValue}
   }
   /// Returns true if `locality` has been explicitly set.
-  package var hasLocality: Bool {self._locality != nil}
+  package var hasLocality: Bool {_storage._locality != nil}
   /// Clears the value of `locality`. Subsequent reads from it will return its default value.
-  package mutating func clearLocality() {self._locality = nil}
+  package mutating func clearLocality() {_uniqueStorage()._locality = nil}
 
   /// paths in the data set of its job
-  package var missingInputs: [String] = []
+  package var missingInputs: [String] {
+    get {_storage._missingInputs}
+    set {_uniqueStorage()._missingInputs = newValue}
+  }
 
   /// 0: no inputs from outside the job
-  package var inputDigest: UInt64 = 0
+  package var inputDigest: UInt64 {
+    get {_storage._inputDigest}
+    set {_uniqueStorage()._inputDigest = newValue}
+  }
 
   /// of a gang, by rank; set by the master
-  package var members: [Reeve_V1_MemberResult] = []
+  package var members: [Reeve_V1_MemberResult] {
+    get {_storage._members}
+    set {_uniqueStorage()._members = newValue}
+  }
 
   /// the connection to another member broke
-  package var disconnected: Bool = false
+  package var disconnected: Bool {
+    get {_storage._disconnected}
+    set {_uniqueStorage()._disconnected = newValue}
+  }
+
+  /// the loss of the node counts as a failure; set by the master
+  package var exceedsLosses: Bool {
+    get {_storage._exceedsLosses}
+    set {_uniqueStorage()._exceedsLosses = newValue}
+  }
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
-  fileprivate var _image: Reeve_V1_ImageUse? = nil
-  fileprivate var _locality: Reeve_V1_LocalityCounts? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The fields are those of EndColumns.
@@ -1608,88 +1643,153 @@ nonisolated extension Reeve_V1_EndColumns: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".EndDetail"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0\u{1}locality\0\u{4}\u{7}missing_inputs\0\u{4}\u{14}input_digest\0\u{1}members\0\u{1}disconnected\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}place\0\u{1}message\0\u{3}stdout_tail\0\u{3}stderr_tail\0\u{2}$past\0\u{1}outputs\0\u{1}image\0\u{1}locality\0\u{4}\u{7}missing_inputs\0\u{4}\u{14}input_digest\0\u{1}members\0\u{1}disconnected\0\u{4}\u{5}exceeds_losses\0")
+
+  fileprivate class _StorageClass {
+    var _place: UInt32 = 0
+    var _message: String = String()
+    var _stdoutTail: Data = Data()
+    var _stderrTail: Data = Data()
+    var _past: [Reeve_V1_PastAttempt] = []
+    var _outputs: [Reeve_V1_Variable] = []
+    var _image: Reeve_V1_ImageUse? = nil
+    var _locality: Reeve_V1_LocalityCounts? = nil
+    var _missingInputs: [String] = []
+    var _inputDigest: UInt64 = 0
+    var _members: [Reeve_V1_MemberResult] = []
+    var _disconnected: Bool = false
+    var _exceedsLosses: Bool = false
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _place = source._place
+      _message = source._message
+      _stdoutTail = source._stdoutTail
+      _stderrTail = source._stderrTail
+      _past = source._past
+      _outputs = source._outputs
+      _image = source._image
+      _locality = source._locality
+      _missingInputs = source._missingInputs
+      _inputDigest = source._inputDigest
+      _members = source._members
+      _disconnected = source._disconnected
+      _exceedsLosses = source._exceedsLosses
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.place) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.message) }()
-      case 3: try { try decoder.decodeSingularBytesField(value: &self.stdoutTail) }()
-      case 4: try { try decoder.decodeSingularBytesField(value: &self.stderrTail) }()
-      case 40: try { try decoder.decodeRepeatedMessageField(value: &self.past) }()
-      case 41: try { try decoder.decodeRepeatedMessageField(value: &self.outputs) }()
-      case 42: try { try decoder.decodeSingularMessageField(value: &self._image) }()
-      case 43: try { try decoder.decodeSingularMessageField(value: &self._locality) }()
-      case 50: try { try decoder.decodeRepeatedStringField(value: &self.missingInputs) }()
-      case 70: try { try decoder.decodeSingularFixed64Field(value: &self.inputDigest) }()
-      case 71: try { try decoder.decodeRepeatedMessageField(value: &self.members) }()
-      case 72: try { try decoder.decodeSingularBoolField(value: &self.disconnected) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._place) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._message) }()
+        case 3: try { try decoder.decodeSingularBytesField(value: &_storage._stdoutTail) }()
+        case 4: try { try decoder.decodeSingularBytesField(value: &_storage._stderrTail) }()
+        case 40: try { try decoder.decodeRepeatedMessageField(value: &_storage._past) }()
+        case 41: try { try decoder.decodeRepeatedMessageField(value: &_storage._outputs) }()
+        case 42: try { try decoder.decodeSingularMessageField(value: &_storage._image) }()
+        case 43: try { try decoder.decodeSingularMessageField(value: &_storage._locality) }()
+        case 50: try { try decoder.decodeRepeatedStringField(value: &_storage._missingInputs) }()
+        case 70: try { try decoder.decodeSingularFixed64Field(value: &_storage._inputDigest) }()
+        case 71: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
+        case 72: try { try decoder.decodeSingularBoolField(value: &_storage._disconnected) }()
+        case 77: try { try decoder.decodeSingularBoolField(value: &_storage._exceedsLosses) }()
+        default: break
+        }
       }
     }
   }
 
   package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.place != 0 {
-      try visitor.visitSingularUInt32Field(value: self.place, fieldNumber: 1)
-    }
-    if !self.message.isEmpty {
-      try visitor.visitSingularStringField(value: self.message, fieldNumber: 2)
-    }
-    if !self.stdoutTail.isEmpty {
-      try visitor.visitSingularBytesField(value: self.stdoutTail, fieldNumber: 3)
-    }
-    if !self.stderrTail.isEmpty {
-      try visitor.visitSingularBytesField(value: self.stderrTail, fieldNumber: 4)
-    }
-    if !self.past.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.past, fieldNumber: 40)
-    }
-    if !self.outputs.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.outputs, fieldNumber: 41)
-    }
-    try { if let v = self._image {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 42)
-    } }()
-    try { if let v = self._locality {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 43)
-    } }()
-    if !self.missingInputs.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.missingInputs, fieldNumber: 50)
-    }
-    if self.inputDigest != 0 {
-      try visitor.visitSingularFixed64Field(value: self.inputDigest, fieldNumber: 70)
-    }
-    if !self.members.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.members, fieldNumber: 71)
-    }
-    if self.disconnected != false {
-      try visitor.visitSingularBoolField(value: self.disconnected, fieldNumber: 72)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._place != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._place, fieldNumber: 1)
+      }
+      if !_storage._message.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._message, fieldNumber: 2)
+      }
+      if !_storage._stdoutTail.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._stdoutTail, fieldNumber: 3)
+      }
+      if !_storage._stderrTail.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._stderrTail, fieldNumber: 4)
+      }
+      if !_storage._past.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._past, fieldNumber: 40)
+      }
+      if !_storage._outputs.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._outputs, fieldNumber: 41)
+      }
+      try { if let v = _storage._image {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 42)
+      } }()
+      try { if let v = _storage._locality {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 43)
+      } }()
+      if !_storage._missingInputs.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._missingInputs, fieldNumber: 50)
+      }
+      if _storage._inputDigest != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._inputDigest, fieldNumber: 70)
+      }
+      if !_storage._members.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._members, fieldNumber: 71)
+      }
+      if _storage._disconnected != false {
+        try visitor.visitSingularBoolField(value: _storage._disconnected, fieldNumber: 72)
+      }
+      if _storage._exceedsLosses != false {
+        try visitor.visitSingularBoolField(value: _storage._exceedsLosses, fieldNumber: 77)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_EndDetail, rhs: Reeve_V1_EndDetail) -> Bool {
-    if lhs.place != rhs.place {return false}
-    if lhs.message != rhs.message {return false}
-    if lhs.stdoutTail != rhs.stdoutTail {return false}
-    if lhs.stderrTail != rhs.stderrTail {return false}
-    if lhs.past != rhs.past {return false}
-    if lhs.outputs != rhs.outputs {return false}
-    if lhs._image != rhs._image {return false}
-    if lhs._locality != rhs._locality {return false}
-    if lhs.missingInputs != rhs.missingInputs {return false}
-    if lhs.inputDigest != rhs.inputDigest {return false}
-    if lhs.members != rhs.members {return false}
-    if lhs.disconnected != rhs.disconnected {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._place != rhs_storage._place {return false}
+        if _storage._message != rhs_storage._message {return false}
+        if _storage._stdoutTail != rhs_storage._stdoutTail {return false}
+        if _storage._stderrTail != rhs_storage._stderrTail {return false}
+        if _storage._past != rhs_storage._past {return false}
+        if _storage._outputs != rhs_storage._outputs {return false}
+        if _storage._image != rhs_storage._image {return false}
+        if _storage._locality != rhs_storage._locality {return false}
+        if _storage._missingInputs != rhs_storage._missingInputs {return false}
+        if _storage._inputDigest != rhs_storage._inputDigest {return false}
+        if _storage._members != rhs_storage._members {return false}
+        if _storage._disconnected != rhs_storage._disconnected {return false}
+        if _storage._exceedsLosses != rhs_storage._exceedsLosses {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -136,6 +136,9 @@ package nonisolated struct Reeve_V1_SubmitReply: Sendable {
   /// Clears the value of `problem`. Subsequent reads from it will return its default value.
   package mutating func clearProblem() {self._problem = nil}
 
+  /// options that won't act
+  package var warnings: [Reeve_V1_Problem] = []
+
   /// an encoded reeve.api.v1.ResumeReport
   package var resumeReport: Data = Data()
 
@@ -390,7 +393,7 @@ nonisolated extension Reeve_V1_SubmitCommit: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SubmitReply"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}tasks\0\u{1}known\0\u{1}problem\0\u{4}B\u{1}resume_report\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}tasks\0\u{1}known\0\u{1}problem\0\u{1}warnings\0\u{4}A\u{1}resume_report\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -402,6 +405,7 @@ nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.tasks) }()
       case 3: try { try decoder.decodeSingularBoolField(value: &self.known) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._problem) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.warnings) }()
       case 70: try { try decoder.decodeSingularBytesField(value: &self.resumeReport) }()
       default: break
       }
@@ -425,6 +429,9 @@ nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf
     try { if let v = self._problem {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if !self.warnings.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.warnings, fieldNumber: 5)
+    }
     if !self.resumeReport.isEmpty {
       try visitor.visitSingularBytesField(value: self.resumeReport, fieldNumber: 70)
     }
@@ -436,6 +443,7 @@ nonisolated extension Reeve_V1_SubmitReply: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.tasks != rhs.tasks {return false}
     if lhs.known != rhs.known {return false}
     if lhs._problem != rhs._problem {return false}
+    if lhs.warnings != rhs.warnings {return false}
     if lhs.resumeReport != rhs.resumeReport {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true

@@ -133,6 +133,17 @@ import Testing
     #expect(master.state(1) == .queued && master.kills == kills([0], .nodeLost))
   }
 
+  @Test mutating func `a loss that would fail a gang uses one retry`() {
+    run { $0.retry.limit = 1 }
+    var settings = MasterCore.Settings.prompt
+    settings.lossesMax = 1
+    master = MasterStory(after: master.entries, settings: settings)
+    register(1, running: [0, 1])
+    register(2, running: [2])
+    for rank in 0..<3 { lose(rank) }
+    #expect(master.state(1) == .queued && master.core.state.retryStates[1]?.retries == 1)
+  }
+
   @Test mutating func `a member's failure outranks the failures that it causes`() {
     run()
     end(0, .exitCode)

@@ -7,12 +7,17 @@ import Testing
   var master = MasterStory()
 
   /// Runs one task on node 1 of the only rack.
-  private mutating func run(onLoss choice: NodeLossChoice = .requeue, started: Bool = true) {
+  private mutating func run(
+    onLoss choice: NodeLossChoice = .requeue,
+    started: Bool = true,
+    retry: RetryRule = RetryRule()
+  ) {
     master.connect()
     _ = master.place("n1")
     _ = master.place("n2")
     var spec = JobSpec.of(1)
     spec.templates[0].onNodeLoss = choice
+    spec.templates[0].retry = retry
     master.submit(spec)
     runAgain(started: started)
   }
@@ -124,6 +129,44 @@ import Testing
     loseNode()
     #expect(master.state(1) == .failed && master.reason(1) == .nodeLost)
     #expect(master.core.state == master.replayed)
+  }
+
+  @Test(arguments: [NodeLossChoice.requeue, .fail], [FailureReason.nodeLost, .exitUnknown])
+  mutating func `retries and their delay apply to losses that would fail a task`(
+    choice: NodeLossChoice,
+    reason: FailureReason
+  ) {
+    run(onLoss: choice, retry: RetryRule(limit: 2, delay: .seconds(3), reasons: [.nodeLost]))
+    let delays: [Int64] =
+      (choice == .fail ? [] : reason == .nodeLost ? [0, 0] : [1_000, 2_000]) + [3_000, 6_000]
+    for delay in delays {
+      lose(as: reason)
+      if delay > 0 {
+        master.time += delay - 100
+        runAgain(started: false)
+        #expect(master.state(1) == .queued)
+        master.time += 100
+      }
+      runAgain()
+      #expect(master.state(1) == .running && master.core.state == master.replayed)
+    }
+    lose(as: reason)
+    #expect(master.state(1) == .failed && master.reason(1) == reason)
+  }
+
+  @Test(arguments: [true, false]) mutating func `retries for an exit code don't cover losses`(isForAll: Bool)
+  {
+    var settings = MasterCore.Settings.prompt
+    settings.lossesMax = 1
+    master = MasterStory(settings: settings)
+    run(retry: RetryRule(limit: 1, exitCodes: isForAll ? [] : [75]))
+    loseNode()
+    #expect(master.state(1) == (isForAll ? .queued : .failed))
+  }
+
+  private mutating func lose(as reason: FailureReason) {
+    guard reason == .exitUnknown else { return loseNode() }
+    master.report { [end = master.end(1, reason)] in $0.ends = [end] }
   }
 
   @Test mutating func `a task that runs alone can be preempted`() {

@@ -29,6 +29,18 @@ private func cores(_ n: Int64) -> Resources { Resources(cpuMillis: n * 1_000) }
     if case .failure(let refusal) = result { refusal.code } else { nil }
   }
 
+  @Test mutating func `the answer names the options that the policy overrules`() throws {
+    var spec = JobSpec.of(1, priority: 5)
+    (spec.templates[0].deadline, spec.templates[0].onNodeLoss) = (.seconds(60), .fail)
+    master.order(.policy(PolicySetting(.fcfs)))
+    let first = try #require(submit(spec)).get()
+    #expect(first.warnings.map(\.field) == ["tasks[0].priority", "tasks[0].deadline"])
+    let criteria = PriorityCriteria(terms: [.init(.priority), .init(.deadline)])
+    master.order(.policy(PolicySetting(.priority, preempts: true, criteria: criteria)))
+    let second = try #require(submit(spec)).get()
+    #expect(second.warnings.map(\.field) == ["tasks[0].onNodeLoss"])
+  }
+
   @Test mutating func `a repeated submission is recognised`() throws {
     let first = try #require(submit(.of(2))).get()
     #expect(first.tasks == 2 && !first.isDuplicate)

@@ -89,6 +89,12 @@ def test_a_task_inherits_directory_and_variables(client: Client, monkeypatch: py
         assert not client.logs(f"{job}/{name}").startswith(f"{Path.cwd()} ")
 
 
+def test_a_setting_without_an_effect_causes_a_warning(client: Client) -> None:
+    with pytest.warns(UserWarning, match="the deadline has no effect"):
+        client.wait(client.submit("true", deadline="1h"))
+
+
+@pytest.mark.filterwarnings("ignore:the deadline has no effect")
 def test_the_master_accepts_every_setting(client: Client) -> None:
     node = next(client.nodes(state="up"))
     assert (node.cpus, node.memory) == (4, 4 << 30)

@@ -49,6 +49,7 @@ extension UserCall {
       if progress.ended != .none { job = Reeve_Api_V1_Job(progress) }
       return !job.hasEndTime
     }
+    job.optionWarnings = created.optionWarnings
     if created.hasResumeReport { job.resumeReport = created.resumeReport }
     return job
   }
@@ -184,14 +185,17 @@ extension UserCall {
   {
     do throws(Refusal) {
       guard let resume else {
-        let id = try await submit(spec).value.get().id.text
-        guard readsJob else { return .with { $0.jobID = id } }
-        return Reeve_Api_V1_Job(try await job(id))
+        let submission = try await submit(spec).value.get()
+        var message = Reeve_Api_V1_Job.with { $0.jobID = submission.id.text }
+        if readsJob { message = Reeve_Api_V1_Job(try await job(submission.id.text)) }
+        message.optionWarnings = submission.warnings.map(\.text)
+        return message
       }
       let (submission, report) = try await submit(spec, resuming: resume)
       var message = Reeve_Api_V1_Job.with { $0.state = .pending }
       if let submission { message = Reeve_Api_V1_Job(try await job(submission.id.text)) }
       message.resumeReport = report
+      message.optionWarnings = submission?.warnings.map(\.text) ?? []
       return message
     } catch {
       switch error.field {

@@ -33,6 +33,8 @@ extension MasterCore {
     let constraints = try constraints(of: rows)
     try apply(defaults, of: rows, to: &spec)
     try Self.checkReady(spec)
+    // The answer to an accept has no warnings.
+    if let conflict = spec.optionWarnings().first { throw conflict }
     try admit(spec, role: cluster.state.frameworks[framework].info.role)
     spec = try checkingSecrets(of: spec)
     try spec.validateContainers(within: constraints)

@@ -111,14 +111,14 @@ extension MasterCore {
     guard let active = cluster.state.active[result.task] else { return }
     var end = result
     (end.reason, end.status) = (.nodeLost, 0)
-    let losses = cluster.state.retryStates[end.task]?.losses ?? 0
     if cluster.state.templates[active.template.index].onNodeLoss == .fail {
       finish([end], at: now, into: &effects)
     } else if membership.interruptedNodes(in: cluster.state).contains(node) {
       end.reason = .interrupted
       finish([end], at: now, into: &effects)
-    } else if active.hasStarted, losses + 1 >= settings.lossesMax {
-      finish([end], mayBeRetried: false, at: now, into: &effects)
+    } else if active.hasStarted, hasNoLossLeft(end.task) {
+      end.exceedsLosses = true
+      finish([end], at: now, into: &effects)
     } else {
       requeue([TaskAttempt(attempt: end.attempt, task: end.task)], lostAt: now.wall, into: &effects)
     }

@@ -37,10 +37,12 @@ extension MasterCore {
     for (job, taskIndices, number) in cluster.state.pieces(of: tasks)
     where seenTemplates.insert(number).inserted {
       let template = cluster.state.templates[number.index]
-      let shape = template.resized(by: change).shape
+      let changed = template.resized(by: change)
+      let shape = changed.shape
       do throws(Refusal) {
         try change.validateTime(replacing: template.timeLimit, warning: template.warning)
         try shape.resources.validate(at: "")
+        try changed.validateCombination(at: "")
         if !cluster.state.jobs[job].spec.mayWaitForNodes, let refusal = neverFits(shape, field: "", &nodes) {
           throw refusal
         }

@@ -10,6 +10,7 @@ extension MasterCore {
   ) {
     do throws(Refusal) {
       var spec = try withID(spec)
+      let warnings = spec.optionWarnings(in: optionContext(of: spec.user, at: now))
       applyDefaults(to: &spec)
       try resolveInputSets(of: &spec)
       try checkOwner(of: spec)
@@ -20,13 +21,29 @@ extension MasterCore {
       if isResumption { try prepareResumption(&spec) }
       let duplicate = isResumption ? false : try isDuplicate(spec)
       if !duplicate { try acceptJob(spec, journalHasSpace: journalHasSpace, at: now, into: &effects) }
-      let submission = Submission(
+      var submission = Submission(
         id: spec.id,
         tasks: spec.count,
         isDuplicate: duplicate && !isRepeatedCall(spec)
       )
+      submission.warnings = warnings
       effects.append(.submitted(request, .success(submission)))
     } catch { effects.append(.submitted(request, .failure(error))) }
+  }
+
+  private func optionContext(of user: String, at now: Now) -> OptionContext {
+    let (policy, limits) = (cluster.state.policy, cluster.state.limits)
+    var context = OptionContext()
+    (context.policyName, context.preempts) = (policy.order.word, policy.preempts)
+    (context.looksAtPriorities, context.looksAtDeadlines) = (
+      policy.looksAtPriorities, policy.favours(.deadline)
+    )
+    context.submitted = now.machineWall
+    guard !limits.records.isEmpty else { return context }
+    context.priorityMax = limits.limits(of: limits[user]).priority ?? .max
+    context.hasDefaultTime = limits.defaultTime(of: user) != nil
+    context.defaultMemory = limits.defaultMemory(of: user)
+    return context
   }
 
   /// Gives a job without a chosen ID its number. A repeated call gets the number of the first one.

@@ -130,7 +130,7 @@ extension ClusterState {
       // by a drain or a role.
       if end.preemptor != TaskNumber(0), retryState.preemptions < .max { retryState.preemptions += 1 }
       retryState.preemptor = end.preemptor
-    } else if end.reason.isNodeLoss, templates[attempt.template.index].onNodeLoss != .fail {
+    } else if end.isFreeLoss(under: templates[attempt.template.index].onNodeLoss) {
       // An orderly shutdown of the node doesn't count as a loss.
       if end.reason == .exitUnknown {
         if retryState.losses < .max { retryState.losses += 1 }
@@ -140,7 +140,8 @@ extension ClusterState {
       retryState.retries &+= 1
       retryState.retriedAt = end.ended
     }
-    retryState.reason = end.reason
+    // A loss that uses a retry gets the task's own delay, and not that of `exitUnknown`.
+    retryState.reason = end.exceedsLosses ? .nodeLost : end.reason
     retryState.status = end.status
     retryState.recordAttempt(PastAttempt(end, on: attempt.rack))
     changeRetryState(of: end.task) { $0 = retryState }

@@ -30,7 +30,6 @@ extension MasterCore {
     var requeued: [TaskAttempt] = []
     var awaitedAttempts: [LostAttempt] = []
     var finalEnds: [TaskEnd] = []
-    var failed: [TaskEnd] = []
     var seenTasks: Set<TaskNumber> = []
     let interrupted = membership.interruptedNodes(in: cluster.state)
     for a in attempts {
@@ -38,7 +37,6 @@ extension MasterCore {
         seenTasks.insert(a.name.task).inserted
       else { continue }
       let choice = cluster.state.templates[activeTask.template.index].onNodeLoss
-      let losses = cluster.state.retryStates[a.name.task]?.losses ?? 0
       if activeTask.killReason != .none {
         finalEnds.append(end(of: a.name, activeTask, at: now.wall, activeTask.killReason))
       } else if choice == .wait, mayReturn(a) {
@@ -48,8 +46,10 @@ extension MasterCore {
       } else if activeTask.hasStarted, interrupted.contains(activeTask.node) {
         // The machine has ended before its agent could report. The task isn't the cause.
         finalEnds.append(end(of: a.name, activeTask, at: now.wall, .interrupted))
-      } else if activeTask.hasStarted, losses + 1 >= settings.lossesMax {
-        failed.append(end(of: a.name, activeTask, at: now.wall, .nodeLost))
+      } else if activeTask.hasStarted, hasNoLossLeft(a.name.task) {
+        var failure = end(of: a.name, activeTask, at: now.wall, .nodeLost)
+        failure.exceedsLosses = true
+        finalEnds.append(failure)
       } else {
         requeued.append(a.name)
       }
@@ -60,7 +60,11 @@ extension MasterCore {
     }
     requeue(requeued, lostAt: now.wall, into: &effects)
     finish(finalEnds, at: now, into: &effects)
-    finish(failed, mayBeRetried: false, at: now, into: &effects)
+  }
+
+  /// Whether the next loss of a node is a failure of the task, to which its retries apply.
+  func hasNoLossLeft(_ task: TaskNumber) -> Bool {
+    Int(cluster.state.retryStates[task]?.losses ?? 0) + 1 >= Int(settings.lossesMax)
   }
 
   /// Resumes attempts that returned with their lost node, if their tasks are queued again.

@@ -7,7 +7,6 @@ extension MasterCore {
   /// With an ended task, all tasks end whose dependencies can no longer be met.
   mutating func finish(
     _ ends: [TaskEnd],
-    mayBeRetried: Bool = true,
     at now: Now,
     into effects: inout [MasterEffect]
   ) {
@@ -20,7 +19,8 @@ extension MasterCore {
       if end.awaitsInputs { recovery.review(&end, in: cluster.state) }
       end.memoryStep = memoryStep(after: end)
       if end.reason == .dataMissing { namePowerCut(in: &end) }
-      if end.reason != .none, mayBeRetried, isToBeRetried(end),
+      if end.reason == .exitUnknown { end.exceedsLosses = hasNoLossLeft(end.task) }
+      if end.reason != .none, isToBeRetried(end),
         end.reason.isEviction || end.reason.isNodeLoss || end.awaitsInputs || admit(&end)
       {
         retriedEnds.append(end)
@@ -77,12 +77,8 @@ extension MasterCore {
     if end.reason.isEviction || end.memoryStep > 0 {
       return !cluster.state.templates[activeTask.template.index].hasTerminal
     }
-    if end.reason.isNodeLoss, cluster.state.templates[activeTask.template.index].onNodeLoss != .fail {
-      // A node that was shut down in order isn't the fault of its tasks.
-      return end.reason == .nodeLost
-        || (cluster.state.retryStates[end.task]?.losses ?? 0) + 1 < settings.lossesMax
-    }
-    return allowsRetry(after: end, of: activeTask)
+    return end.isFreeLoss(under: cluster.state.templates[activeTask.template.index].onNodeLoss)
+      || allowsRetry(after: end, of: activeTask)
   }
 
   private func allowsRetry(after end: TaskEnd, of activeTask: ActiveTask) -> Bool {
@@ -113,8 +109,8 @@ extension MasterCore {
     commit(.retried(ends), into: &effects)
     for end in ends {
       markChanged(end.task)
-      guard !end.reason.isEviction, end.reason != .nodeLost, end.memoryStep == 0, !end.awaitsInputs,
-        let retryState = cluster.state.retryStates[end.task]
+      guard !end.reason.isEviction, end.memoryStep == 0, !end.awaitsInputs,
+        let retryState = cluster.state.retryStates[end.task], retryState.retriedAt == end.ended
       else { continue }
       queue.suspicion.recordRetryState(retryState)
       queue.backOff(end.task, retryState, in: cluster.state, at: now)

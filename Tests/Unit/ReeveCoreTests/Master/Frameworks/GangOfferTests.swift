@@ -39,6 +39,13 @@ import Testing
     #expect(master.refusal?.field == "tasks[0].nodes")
   }
 
+  @Test mutating func `an accept rejects an option without an effect`() {
+    var spec = JobSpec.of(1, id: "f")
+    (spec.templates[0].sameRack, spec.addition) = (true, "a")
+    master.say(.accept(demand(nodes: 1), spec, hasRoom: true), on: 11)
+    #expect(master.refusal?.field == "tasks[0].sameRack")
+  }
+
   @Test mutating func `more nodes than the cluster or a rack has are rejected`() {
     _ = demand(nodes: 5)
     #expect(master.refusal?.message == "the task needs 5 nodes, but the cluster has only 4 suitable nodes")

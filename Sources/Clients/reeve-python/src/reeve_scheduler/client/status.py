@@ -1,6 +1,7 @@
 """The values that a client returns. Each is a snapshot, and doesn't change when the cluster does."""
 
 import enum
+import warnings
 from collections.abc import Iterable, Mapping
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
@@ -264,7 +265,9 @@ def _time(stamp: Timestamp) -> datetime:
 
 
 def decode_job(job: job_pb2.Job) -> Job:
-    """Converts a message of the API."""
+    """Converts a message of the API. Warns about the settings of a submission that won't act."""
+    for text in job.option_warnings:
+        warnings.warn(text, stacklevel=3)
     counts = job.task_counts
     return Job(
         id=job.job_id,
