@@ -29,7 +29,8 @@ LINK = {
     "value": [None, None, None, True],
 }
 # A loss is most telling if some readers of a random step have run, and others still need its files.
-FIRST_STEP_OF_LOSS = {"node": ["doomed"], "random": [None, "files", "files", "files", "value"]}
+FIRST_STEP_OF_LOSS = {"node": ["doomed"], "random": [None, "files", "files", "files", "value"], "tag": STEP["tag"] + ["value"] * 2}
+LINK_OF_LOSS = {"reads": ["a"] * 6 + ["*", None]}
 STEP_OF_LOSS = {"gate": [None, None, None, "inside", "inside", "before"], "attempts": STEP["attempts"] + ["once"]}
 LAST_STEP_OF_LOSS = {"gate": [None] + ["before"] * 5}
 LAST_LINK_OF_LOSS = {"reads": ["b", "b", "*"]}
@@ -57,13 +58,15 @@ def cases(draw, has_long_losses):
     def pick_each(table):
         return without_defaults({key: pick(choices) for key, choices in table.items()})
 
-    steps, has_loss, count = [], pick([False, False, False, True]), pick([1, 2, 2, 3, 3, 3, 4, 4, 4, 5])
+    steps, has_loss = [], pick([False, False, False, True])
+    count = pick([2, 3, 3, 3, 3, 4, 4, 5] if has_loss else [1, 2, 2, 2, 3, 3, 3, 4, 4, 5])
     for number in range(count):
         step, link = STEP, LINK
         sources = {pick(range(number)) for _ in range(pick([1, 1, 2]))} if number else set()
         if has_loss:
             step = STEP | (STEP_OF_LOSS | {"node": STEP["node"] + ["doomed"] * has_long_losses} if number else FIRST_STEP_OF_LOSS)
-            if 0 < number == count - 1:
+            link = LINK | LINK_OF_LOSS
+            if number == count - 1:
                 step, link, sources = step | LAST_STEP_OF_LOSS, LINK | LAST_LINK_OF_LOSS, sources | {0}
         links = {f"s{source}": pick_each(link) for source in sorted(sources, reverse=True)}
         steps.append(pick_each(step) | without_defaults({"links": links}))
@@ -77,51 +80,43 @@ class CaseFailed(Exception):
     pass
 
 
-class Generator:
-    """Hypothesis tries one case at a time, but a cluster can run many. They are therefore collected first."""
+def explore(strategy, seed, visit):
+    """Visits the plainest case, and then a random one. Further ones would be mutations of it, so each case has its own seed."""
 
-    def __init__(self, seed, count, has_long_losses):
-        self.seed, self.count, self.strategy = seed, count, cases(has_long_losses)
+    @hypothesis.seed(seed)
+    @hypothesis.settings(
+        max_examples=2,
+        phases=[hypothesis.Phase.generate, hypothesis.Phase.shrink],
+        suppress_health_check=list(hypothesis.HealthCheck),
+        report_multiple_bugs=False,
+        database=None,
+        deadline=None,
+    )
+    @hypothesis.given(strategy)
+    def test(case):
+        visit(case)
 
-    def explore(self, visit):
-        @hypothesis.seed(self.seed)
-        @hypothesis.settings(
-            max_examples=self.count * 3 // 2 + 100,
-            phases=[hypothesis.Phase.generate, hypothesis.Phase.shrink],
-            suppress_health_check=list(hypothesis.HealthCheck),
-            report_multiple_bugs=False,
-            database=None,
-            deadline=None,
-        )
-        @hypothesis.given(self.strategy)
-        def test(case):
-            visit(case)
+    test()
 
-        test()
 
-    def generate(self):
-        """Takes an even sample from the end, because the first cases are trivial, and neighbours are similar."""
-        found = {}
-        self.explore(lambda case: found.setdefault(json.dumps(case), case))
-        distinct = list(found.values())
-        assert len(distinct) >= self.count
-        return [distinct[-1 - number * len(distinct) // self.count] for number in range(self.count)]
+def generate(strategy, seed):
+    """Hypothesis would try one case at a time, but a cluster can run many. They are therefore collected first."""
+    found = []
+    explore(strategy, seed, found.append)
+    return found[-1]
 
-    def shrink(self, failed, fails, runs_max):
-        """Generates the same cases up to `failed`, and then calls `fails` for smaller ones."""
-        results, smallest = {}, json.dumps(failed)
 
-        def visit(case):
-            nonlocal smallest
-            text = json.dumps(case)
-            if case == failed:
-                results[text] = True
-            elif 0 < len(results) <= runs_max and text not in results:
-                results[text] = fails(case)
-            if results.get(text):
-                smallest = min(smallest, text, key=len)
-                raise CaseFailed
+def shrink(strategy, seed, fails, runs_max):
+    """Returns the smallest variant of a failed case for which `fails` is true."""
+    results = {json.dumps(generate(strategy, seed)): True}
 
-        with contextlib.suppress(CaseFailed):
-            self.explore(visit)
-        return json.loads(smallest)
+    def visit(case):
+        text = json.dumps(case)
+        if text not in results and len(results) <= runs_max:
+            results[text] = fails(case)
+        if results.get(text):
+            raise CaseFailed
+
+    with contextlib.suppress(CaseFailed):
+        explore(strategy, seed, visit)
+    return json.loads(min(filter(results.get, results), key=len))

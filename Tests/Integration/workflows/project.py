@@ -44,10 +44,11 @@ class Project:
                 after = None
             if reads == "*" and (after == "indirect" or other["writes"] == "published"):
                 reads = "b"
-            step["links"][source] = after, other["stem"] not in stems and reads, after != "indirect" and link.get("value")
+            uses_value = after != "indirect" and (link.get("value") or other["random"] == "value" and other["node"] == "doomed")
+            step["links"][source] = after, other["stem"] not in stems and reads, uses_value
             step["ancestors"] |= {source} | other["ancestors"]
             step["awaited"] |= other["awaited"] | (set() if after == "each" else {source})
-            other["sets_value"] = other["sets_value"] or link.get("value")
+            other["sets_value"] = other["sets_value"] or uses_value
             if reads:
                 stems.add(other["stem"])
         # A task must not overwrite its inputs.

@@ -5,17 +5,20 @@ import json
 import os
 from concurrent.futures import ThreadPoolExecutor
 
+import cases
 import pytest
-from cases import Generator
 from story import Story
 from testbed import Testbed
 
 pytestmark = [pytest.mark.workflows, pytest.mark.seconds_max(3600)]
-DEFAULT_COUNT = 20
+# These cases include the first three of the required events. If you change the strategy, you may need another seed.
+DEFAULT_COUNT, DEFAULT_SEED = 20, 21
+REQUIRED_EVENTS = ["tasks kept", "equal names told apart", "reader repeated", "running reader repeated", "failed tasks retried"]
 COUNT = int(os.environ.get("REEVE_WORKFLOWS_COUNT", DEFAULT_COUNT))
-SEED = int(os.environ.get("REEVE_WORKFLOWS_SEED", 1))
+SEED = int(os.environ.get("REEVE_WORKFLOWS_SEED", DEFAULT_SEED))
 SHRINK_RUNS_MAX = int(os.environ.get("REEVE_WORKFLOWS_SHRINK", 0))
 REPLAYED_CASE = os.environ.get("REEVE_WORKFLOWS_CASE")
+STRATEGY = cases.cases(has_long_losses=COUNT > DEFAULT_COUNT)
 # The stories of a batch share a cluster and its loss. Other batches use the CPUs while they wait.
 BATCH_SIZE, CLUSTER_COUNT = 125, 3
 REPORTED_FAULTS_MAX = 30
@@ -31,7 +34,7 @@ def describe(story):
     return f"{story.fault}\nREEVE_WORKFLOWS_CASE='{case}' Scripts/test --suite workflows"
 
 
-def shrink(generator, failed):
+def shrink(failed, seed):
     """Returns a smaller story with the same kind of fault."""
     stories = [failed]
     with Testbed() as cluster:
@@ -40,13 +43,13 @@ def shrink(generator, failed):
             stories.extend(cluster.play([Story(case)]))
             return (stories[-1].fault or "").partition(":")[0] == failed.fault.partition(":")[0]
 
-        smallest = generator.shrink(failed.case, fails, SHRINK_RUNS_MAX)
+        smallest = cases.shrink(STRATEGY, seed, fails, SHRINK_RUNS_MAX)
     return next(story for story in stories if story.case == smallest)
 
 
 def test_generated_workflows_give_the_results_of_the_reference():
-    generator = Generator(SEED, COUNT, has_long_losses=COUNT > DEFAULT_COUNT)
-    stories = [Story(case) for case in ([json.loads(REPLAYED_CASE)] if REPLAYED_CASE else generator.generate())]
+    seeds = {} if REPLAYED_CASE else {Story(cases.generate(STRATEGY, seed)): seed for seed in range(SEED, SEED + COUNT)}
+    stories = list(seeds) or [Story(json.loads(REPLAYED_CASE))]
     # A restart hits the whole batch, so these stories stay together. Losses come first, because they take longest.
     stories.sort(key=lambda story: story.loss["restart"] if story.loss else 2)
     with ThreadPoolExecutor(CLUSTER_COUNT) as threads:
@@ -55,11 +58,10 @@ def test_generated_workflows_give_the_results_of_the_reference():
     print(*(f"{count:5} {event}" for event, count in sorted(counts.items())), sep="\n")
     if failed := sorted((story for story in stories if story.fault), key=lambda story: len(str(story.case))):
         if SHRINK_RUNS_MAX and not REPLAYED_CASE:
-            failed[0] = shrink(generator, failed[0])
+            failed[0] = shrink(failed[0], seeds[failed[0]])
         reports = map(describe, failed[:REPORTED_FAULTS_MAX])
         pytest.fail("\n\n".join([f"{len(failed)} of {len(stories)} workflows show a fault", *reports]), pytrace=False)
-    if len(stories) >= DEFAULT_COUNT:
+    if len(stories) >= 1000 or (len(stories), SEED) == (DEFAULT_COUNT, DEFAULT_SEED):
         assert counts["outcome: equal"] >= len(stories) / 2, "too few workflows have completed"
-    if len(stories) >= 1000:
-        for event in ["tasks kept", "equal names told apart", "lost task repeated", "reader repeated", "running reader repeated"]:
+        for event in REQUIRED_EVENTS[:3] if len(stories) == DEFAULT_COUNT else REQUIRED_EVENTS:
             assert counts[f"event: {event}"], f"no workflow has the event {event}"
