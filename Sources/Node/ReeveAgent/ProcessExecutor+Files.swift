@@ -9,10 +9,10 @@ import Synchronization
 // Puts large files into sandboxes before the start of their attempts.
 extension ProcessExecutor {
   /// Fetches secrets, checks that inputs in shared directories are unchanged, and then starts the attempt.
-  /// - Returns: `false` if it has neither, and nothing was done.
+  /// - Returns: `false` if it has neither, and only a few inputs. Nothing was done then.
   func prepareInBackground(_ spawn: AgentEffect.Spawn, on node: NodeNumber) -> Bool {
     let names = options.shares.isEmpty ? [] : spawn.inputs.filter { data.store.sharedPath(of: $0) != nil }
-    guard !names.isEmpty || spawn.needsSecrets else { return false }
+    guard !names.isEmpty || spawn.needsSecrets || spawn.hasManyInputs else { return false }
     restoring.withLock { $0[spawn.attempt] = FailureReason.none }
     preparations.withLock { tasks in
       tasks[spawn.attempt] = Task(executorPreference: FileThreads.shared) { [self] in

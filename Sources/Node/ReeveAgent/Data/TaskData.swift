@@ -101,7 +101,8 @@ final class TaskData: Sendable {
     }
     let changed = store.markChanged(among: manifest.inputs, in: sandbox)
     // Changed inputs stay, so that a restarted agent comes to the same result.
-    store.unlink(manifest.inputs.filter { !changed.contains($0) }, from: sandbox)
+    let staying = Set(changed)
+    store.unlink(manifest.inputs.filter { !staying.contains($0) }, from: sandbox)
     if let first = changed.first {
       post(.dataLost(store.dropChanged(changed.map(\.name))))
       guard publishing else { return nil }

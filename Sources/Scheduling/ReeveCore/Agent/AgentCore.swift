@@ -123,7 +123,7 @@ package struct AgentCore: Core {
   package mutating func decide(at now: Now, into effects: inout [AgentEffect]) {
     for name in queue.takeOverdue(at: now.boot) { outbox.refuse(name) }
     startWaiting(at: now)
-    if !files.staging.isEmpty { fetchInputs(at: now) }
+    if !files.staging.isEmpty || !files.pacer.isEmpty { fetchInputs(at: now) }
     for attempt in attempts.takeOverdue(at: now.boot) {
       turn.kills.append(KillCommand(attempt: attempt, reason: .timedOut))
     }
@@ -151,7 +151,8 @@ package struct AgentCore: Core {
     [
       attempts.nextDeadline, checkpoints.nextDeadline, queue.nextDeadline, record.interruption?.nextDeadline,
       rack.isSynchronized ? reportDue : nil, identity.timeLeft?.nextDeadline,
-      files.staging.nextDeadline(after: settings.dataWait), files.writes?.nextDeadline,
+      files.staging.nextDeadline, files.pacer.nextDeadline(staged: files.staging.inputCounts),
+      files.writes?.nextDeadline,
     ].compactMap(\.self).min()
   }
 
@@ -195,7 +196,7 @@ extension AgentCore {
     // Registrations don't contain launches that haven't started, so that the rack sends them again.
     queue.removeAll()
     _ = unprepareAll()
-    files.beginSession(at: now.boot)
+    files.beginSession()
     identity.serial += 1
     var registration = NodeRegistration(
       node: node,
@@ -324,7 +325,7 @@ extension AgentCore {
     report.data = files.takeReport(at: now)
     report.awaitingDriver = files.takeAwaitingDriver(at: now)
     effects.append(.report(session, report))
-    searchStorage(for: report.data.missingInputs, into: &effects)
+    searchStorage(for: report.data.missingInputs, at: now, into: &effects)
     while files.cache.hasChanges {
       var newReport = NodeReport()
       files.cache.takeChanges(into: &newReport.data)
@@ -359,6 +360,7 @@ extension AgentCore {
   }
 
   private mutating func recordStart(_ attempt: AttemptID, _ wall: WallTime, at now: Instant) {
+    endLinking(attempt)
     guard let task = attempts.start(attempt, wall, at: now) else { return }
     scheduleCheckpoints(of: attempt, at: now)
     let start = TaskStart(attempt: attempt, task: task, node: identity.node ?? NodeNumber(0), started: wall)
@@ -370,6 +372,7 @@ extension AgentCore {
   private mutating func recordEnd(_ end: TaskEnd, at now: Now) {
     guard !outbox.has(end.attempt) else { return }
     _ = attempts.end(end.attempt)
+    endLinking(end.attempt)
     checkpoints.end(end.attempt)
     files.cleanUps.end(end.attempt)
     files.disk.end(end.attempt)

@@ -34,7 +34,7 @@ extension RackCore {
       effects.append(.refuse(olderSession, registration.node, "the node has opened a newer session"))
     }
     outbox.reset(node)
-    locality.forget(node)
+    locality.catalogue.forget(node)
     nodes.record([NodeImage](), of: node)
     recheckReservations(on: node)
     if !registration.health.isHealthy { dropReservations(on: node) }
@@ -79,7 +79,7 @@ extension RackCore {
       nodes.record(usableDisk: bytes, of: node)
       recheckReservations(on: node)
     }
-    if !report.data.isEmpty { receive(report.data, from: node, at: now.boot) }
+    if !report.data.isEmpty { receive(report.data, from: node) }
     for grant in report.sharedGPUs { nodes.confirmSharedGPU(grant, on: node) }
     for start in report.starts { receive(start, from: node, at: now) }
     for resized in report.resized { receive(resized, from: node) }
@@ -294,7 +294,7 @@ extension RackCore {
   ///   - belongsToOtherRack: whether another rack reports the running attempts. This rack then doesn't report them.
   mutating func disown(_ node: Int, belongsToOtherRack: Bool = false) {
     outbox.reset(node)
-    locality.forget(node)
+    locality.catalogue.forget(node)
     nodes.record([NodeImage](), of: node)
     dropReservations(on: node)
     releaseStrays(of: node)

@@ -14,8 +14,18 @@ extension AgentCore {
     guard settings.needsInputs, !spawn.shared.template.inputs.isEmpty else {
       return turn.spawns.append(spawn)
     }
+    // Nothing is pinned yet.
+    spawn.inputs = []
+    if !files.pacer.defers(spawn, staged: files.staging.inputCounts, at: now.boot) { stage(spawn, at: now) }
+  }
+
+  private mutating func stage(_ launch: AgentEffect.Spawn, at now: Now) {
+    var spawn = launch
+    var inputCount = spawn.template.inputs.count
+    defer { files.pacer.charge(inputs: inputCount, to: launch.shared.user, at: now.boot) }
     do throws(Refusal) {
       spawn.inputs = try spawn.inputNames()
+      inputCount = spawn.inputs.count + (spawn.objects?.count ?? 0)
     } catch {
       return abandon(spawn, .dataMissing, error.message, at: now)
     }
@@ -23,7 +33,6 @@ extension AgentCore {
     if spawn.inputs.contains(where: \.isObject) {
       guard let objects = spawn.objects else {
         let names = spawn.inputs.filter(\.isObject)
-        // Nothing is pinned yet.
         spawn.inputs = []
         return findObjects(names, for: spawn, at: now)
       }
@@ -40,12 +49,13 @@ extension AgentCore {
 
   /// Prepares a launch again whose inputs were lost, unless a kill command has arrived meanwhile.
   mutating func prepareAgain(_ spawn: AgentEffect.Spawn, at now: Now) {
+    endLinking(spawn.attempt)
     guard let row = attempts[spawn.attempt], !files.staging.has(spawn.attempt) else { return }
     guard row.kill == .none else { return abandon(spawn, row.kill, "", at: now) }
     prepare(spawn, at: now)
   }
 
-  /// Starts a launch and unpins its inputs. They are linked into its sandbox before any file is deleted.
+  /// Starts a launch. A few inputs need no more pins, because they are linked before any file is deleted.
   private mutating func spawnPrepared(_ spawn: AgentEffect.Spawn) {
     var spawn = spawn
     var counts = files.cache.countStart(with: spawn.inputs, soughtAt: spawn.inputsSoughtAt ?? 0)
@@ -53,7 +63,11 @@ extension AgentCore {
     counts.remoteBytes += spawn.locality?.remoteBytes ?? 0
     spawn.locality = counts
     turn.spawns.append(spawn)
-    unpin(spawn)
+    if spawn.hasManyInputs { files.pacer.beginLinking(spawn) } else { unpin(spawn) }
+  }
+
+  mutating func endLinking(_ attempt: AttemptID) {
+    if let spawn = files.pacer.endLinking(attempt) { unpin(spawn) }
   }
 
   private mutating func unpin(_ spawn: AgentEffect.Spawn) { turn.dropped += files.cache.unpin(spawn.inputs) }
@@ -81,17 +95,19 @@ extension AgentCore {
   }
 
   mutating func lost(_ names: [DataName], at now: Instant) {
-    for name in names {
-      files.cache.drop(name)
-      files.staging.lose(name, at: now)
-    }
+    for name in names { files.cache.drop(name) }
+    files.staging.lose(Set(names), at: now)
   }
 
   /// Starts fetches, and ends the launches whose inputs can't be fetched.
   mutating func fetchInputs(at now: Now) {
-    for abandoned in files.staging.takeAbandonedLaunches(at: now.boot, after: settings.dataWait) {
+    for abandoned in files.staging.expireTimers(at: now.boot, givingUpAfter: settings.dataWait) {
       unpin(abandoned.spawn)
       abandon(abandoned.spawn, abandoned.reason, abandoned.message, missing: abandoned.missingInputs, at: now)
+      startWaiting(at: now)
+    }
+    while let spawn = files.pacer.takeNext(staged: files.staging.inputCounts, at: now.boot) {
+      stage(spawn, at: now)
       startWaiting(at: now)
     }
     for (item, address) in files.staging.takeReady(limit: settings.fetchesMax) {
@@ -101,9 +117,9 @@ extension AgentCore {
   }
 
   /// Searches the object storage for the wanted files that no node seems to have.
-  func searchStorage(for missingNames: [DataName], into effects: inout [AgentEffect]) {
+  func searchStorage(for missingNames: [DataName], at now: Instant, into effects: inout [AgentEffect]) {
     guard settings.searchesStorage else { return }
-    let names = missingNames.filter(files.staging.isUnanswered)
+    let names = missingNames.filter { files.staging.isUnanswered($0, at: now) }
     if !names.isEmpty { effects.append(.searchStorage(names)) }
   }
 
@@ -132,7 +148,8 @@ extension AgentCore {
   /// Removes a launch that waits for its inputs or its image.
   /// - Returns: its task. `nil`: there is no such launch.
   mutating func unprepare(_ attempt: AttemptID) -> TaskNumber? {
-    let waiting = files.staging.remove(attempt) ?? files.imageStaging.remove(attempt)
+    let waiting =
+      files.staging.remove(attempt) ?? files.pacer.remove(attempt) ?? files.imageStaging.remove(attempt)
     guard let spawn = waiting ?? files.spawnsAwaitingObjects.removeValue(forKey: attempt) else { return nil }
     unpin(spawn)
     _ = attempts.end(attempt)
@@ -142,11 +159,10 @@ extension AgentCore {
   /// Removes all launches that wait for their inputs or images. Their fetches continue, so that the files are
   /// here when the launches return.
   mutating func unprepareAll() -> [TaskAttempt] {
-    (files.staging.attempts + files.imageStaging.attempts + files.spawnsAwaitingObjects.keys.sorted())
-      .compactMap {
-        attempt in
-        unprepare(attempt).map { TaskAttempt(attempt: attempt, task: $0) }
-      }
+    let waiting = files.staging.attempts + files.pacer.attempts + files.imageStaging.attempts
+    return (waiting + files.spawnsAwaitingObjects.keys.sorted()).compactMap { attempt in
+      unprepare(attempt).map { TaskAttempt(attempt: attempt, task: $0) }
+    }
   }
 }
 

@@ -4,6 +4,7 @@ import ReeveModel
 struct AgentFiles: Sendable {
   var cache: DataCache
   var staging = InputStaging()
+  var pacer = InputPacer()
   /// Launches that wait for the answer of S3 about their inputs.
   var spawnsAwaitingObjects: [AttemptID: AgentEffect.Spawn] = [:]
   var images: ImageCache
@@ -18,24 +19,22 @@ struct AgentFiles: Sendable {
 
   init(_ cache: DataCache, _ images: ImageCache) { (self.cache, self.images) = (cache, images) }
 
-  /// Marks all files as unreported and asks for missing inputs again, because a new session begins.
-  mutating func beginSession(at now: Instant) {
+  /// Marks all files as unreported, because a new session begins.
+  mutating func beginSession() {
     cache.beginSession()
     images.beginSession()
     imageStaging.beginSession()
     cleanUps.beginSession()
-    staging.askAgain(at: now)
     reportedFigures = DataFigures()
   }
 
   /// The time at which the next report is due. Changed figures alone wait for `figuresInterval`.
   func reportDue(figuresInterval: TimeSpan) -> Instant? {
-    if cache.hasChanges || images.isUnreported || imageStaging.isUnreported {
+    if cache.hasChanges || staging.hasQuestions || images.isUnreported || imageStaging.isUnreported {
       return Instant(microseconds: .min)
     }
-    let nextQuestion = staging.nextQuestion
     let figures = cache.figures == reportedFigures ? nil : figuresReportedAt + figuresInterval
-    return [nextQuestion, figures, cleanUps.reportDue].compactMap(\.self).min()
+    return [figures, cleanUps.reportDue].compactMap(\.self).min()
   }
 
   /// The attempts that wait for their drivers, sorted. `nil`: they haven't changed.
@@ -48,7 +47,7 @@ struct AgentFiles: Sendable {
     var data = NodeData()
     cache.takeChanges(into: &data)
     data.images = images.takeReport()
-    data.missingInputs = staging.takeWanted(at: now)
+    data.missingInputs = staging.takeQuestions()
     if cache.figures != reportedFigures {
       (reportedFigures, figuresReportedAt) = (cache.figures, now)
       data.figures = cache.figures

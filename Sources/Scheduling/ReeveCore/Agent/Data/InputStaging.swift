@@ -1,3 +1,5 @@
+import DequeModule
+import HeapModule
 import OrderedCollections
 package import ReeveModel
 
@@ -7,7 +9,30 @@ package import ReeveModel
 /// have failed or none is known, the rack scheduler is asked for addresses, at growing intervals.
 package struct InputStaging: Sendable {
   private var waitingSpawns: [AttemptID: WaitingSpawn] = [:]
-  private var fetches = OrderedDictionary<DataName, Fetch>()
+  private var fetches: [DataName: Fetch] = [:]
+  /// All inputs of the waiting launches, by user.
+  private(set) var inputCounts: [String: Int] = [:]
+  /// The users take turns, in this order.
+  private var users = OrderedDictionary<String, UserFetches>()
+  private var underWayCount = 0
+  /// Only the latest timer of a wanted file counts.
+  private var timers = Heap<Timer>()
+  private var lastTimer = 0
+  private var questions: [DataName] = []
+
+  private struct UserFetches: Sendable {
+    var count = 0
+    /// Files that got an address. Some may have arrived or been given up since.
+    var ready = Deque<DataName>()
+  }
+
+  private struct Timer: Comparable, Sendable {
+    let time: Instant
+    let number: Int
+    let name: DataName
+
+    static func < (a: Timer, b: Timer) -> Bool { (a.time, a.number) < (b.time, b.number) }
+  }
 
   private struct WaitingSpawn: Sendable {
     var spawn: AgentEffect.Spawn
@@ -15,6 +40,8 @@ package struct InputStaging: Sendable {
   }
 
   private struct Fetch: Sendable {
+    /// The user of the first launch that needed the file.
+    let user: String
     var attempts: [AttemptID] = []
     var location: DataLocation?
     /// The index of the address that is used now or next.
@@ -23,7 +50,8 @@ package struct InputStaging: Sendable {
     var failures = 0
     /// The time since which no address has been known.
     var missingSince: Instant
-    var nextLookupAt: Instant
+    var firstAskedAt: Instant?
+    var timer = 0
     var pause = InputStaging.firstPause
     var problem = ""
     /// Why the object storage couldn't be searched. Empty: it could.
@@ -38,8 +66,9 @@ package struct InputStaging: Sendable {
   /// The interval between two requests to the rack scheduler. It doubles each time, up to `longestPause`.
   private static let firstPause = TimeSpan.milliseconds(50)
   private static let longestPause = TimeSpan.seconds(2)
-  /// The pause after the fourth request, which leaves 350 ms after the first.
-  private static let storagePause = TimeSpan.milliseconds(800)
+  /// The time from the first request to the fourth.
+  private static let storageDelay = TimeSpan.milliseconds(350)
+  private static let timersPerTurn = 1_000
   /// A file is given up after this number of failures.
   private static let failuresMax = 8
 
@@ -51,40 +80,58 @@ package struct InputStaging: Sendable {
 
   package mutating func add(_ spawn: AgentEffect.Spawn, missing: [DataName], at now: Instant) {
     waitingSpawns[spawn.attempt] = WaitingSpawn(spawn: spawn, missing: Set(missing))
-    for name in missing { requestInput(name, for: spawn.attempt, at: now) }
+    inputCounts[spawn.shared.user, default: 0] += spawn.inputs.count
+    for name in missing { requestInput(name, for: spawn, at: now) }
   }
 
-  private mutating func requestInput(_ name: DataName, for attempt: AttemptID, at now: Instant) {
-    fetches[name, default: Fetch(missingSince: now, nextLookupAt: now)].attempts.append(attempt)
-    if let oldest = waitingSpawns[attempt]?.spawn.oldestVersions[name], let known = fetches[name]?.oldest {
+  private mutating func requestInput(_ name: DataName, for spawn: AgentEffect.Spawn, at now: Instant) {
+    if fetches[name] == nil {
+      fetches[name] = Fetch(user: spawn.shared.user, missingSince: now)
+      users[spawn.shared.user, default: UserFetches()].count += 1
+      setTimer(of: name, to: now)
+    }
+    fetches[name]?.attempts.append(spawn.attempt)
+    if let oldest = spawn.oldestVersions[name], let known = fetches[name]?.oldest {
       fetches[name]?.oldest = max(known, oldest)
     }
     // Objects always come from S3.
-    guard let size = waitingSpawns[attempt]?.spawn.objects?[name] else { return }
+    guard let size = spawn.objects?[name] else { return }
     located(DataLocation(DataItem(name: name, size: size, checksum: .zero), at: [name.url], isRemote: true))
   }
 
-  /// Removes a launch that won't start.
-  package mutating func remove(_ attempt: AttemptID) -> AgentEffect.Spawn? {
-    guard let removedSpawn = waitingSpawns.removeValue(forKey: attempt) else { return nil }
-    for name in removedSpawn.missing.sorted() {
-      fetches[name]?.attempts.removeAll { $0 == attempt }
-      // A fetch in progress continues, because the file may be needed again.
-      guard let index = fetches.index(forKey: name), fetches.values[index].attempts.isEmpty,
-        !fetches.values[index].isUnderWay
-      else { continue }
-      // A removal in the middle would move all later fetches.
-      fetches.swapAt(index, fetches.count - 1)
-      fetches.removeLast()
-    }
-    return removedSpawn.spawn
+  private mutating func setTimer(of name: DataName, to time: Instant) {
+    lastTimer += 1
+    fetches[name]?.timer = lastTimer
+    timers.insert(Timer(time: time, number: lastTimer, name: name))
   }
 
-  /// Notes that a file of the store is lost. Waiting launches that need it wait for another copy.
-  package mutating func lose(_ name: DataName, at now: Instant) {
-    for attempt in attempts where waitingSpawns[attempt]?.spawn.inputs.contains(name) == true {
-      if waitingSpawns[attempt]?.missing.insert(name).inserted == true {
-        requestInput(name, for: attempt, at: now)
+  @discardableResult private mutating func removeFetch(_ name: DataName) -> Fetch? {
+    guard let fetch = fetches.removeValue(forKey: name) else { return nil }
+    if fetch.isUnderWay { underWayCount -= 1 }
+    users[fetch.user]?.count -= 1
+    if users[fetch.user]?.count == 0 { users[fetch.user] = nil }
+    if fetches.isEmpty { (timers, questions) = (Heap(), []) }
+    return fetch
+  }
+
+  package mutating func remove(_ attempt: AttemptID) -> AgentEffect.Spawn? {
+    guard let removed = waitingSpawns.removeValue(forKey: attempt) else { return nil }
+    inputCounts[removed.spawn.shared.user]? -= removed.spawn.inputs.count
+    for name in removed.missing {
+      fetches[name]?.attempts.removeAll { $0 == attempt }
+      // A fetch in progress continues, because the file may be needed again.
+      if let fetch = fetches[name], fetch.attempts.isEmpty, !fetch.isUnderWay { removeFetch(name) }
+    }
+    return removed.spawn
+  }
+
+  /// Notes that files of the store are lost. Waiting launches that need them wait for other copies.
+  package mutating func lose(_ names: Set<DataName>, at now: Instant) {
+    for spawn in attempts.compactMap({ waitingSpawns[$0]?.spawn }) {
+      for name in spawn.inputs where names.contains(name) {
+        if waitingSpawns[spawn.attempt]?.missing.insert(name).inserted == true {
+          requestInput(name, for: spawn, at: now)
+        }
       }
     }
   }
@@ -97,6 +144,7 @@ package struct InputStaging: Sendable {
       return
     }
     guard !isOutdated(location.item) else { return }
+    if fetch.location == nil { users[fetch.user]?.ready.append(location.item.name) }
     fetches[location.item.name]?.location = location
     fetches[location.item.name]?.nextAddressIndex = 0
   }
@@ -104,7 +152,9 @@ package struct InputStaging: Sendable {
   /// Whether so many requests for a file were in vain that the object storage should be searched.
   ///
   /// Nodes come first, because one of them may have a newer version that it hasn't copied yet.
-  package func isUnanswered(_ name: DataName) -> Bool { fetches[name]?.pause ?? .zero >= Self.storagePause }
+  package func isUnanswered(_ name: DataName, at now: Instant) -> Bool {
+    (fetches[name]?.firstAskedAt ?? now) + Self.storageDelay <= now
+  }
 
   /// Notes that the object storage has a file, unless a node has offered it meanwhile.
   package mutating func foundInStorage(_ item: DataItem) {
@@ -121,14 +171,15 @@ package struct InputStaging: Sendable {
   /// - Parameter limit: the maximum number of fetches in progress.
   /// - Returns: the files to fetch, with their addresses.
   package mutating func takeReady(limit: Int) -> [(item: DataItem, address: String)] {
-    var freeFetchSlots = limit - fetches.values.count { $0.isUnderWay }
-    guard freeFetchSlots > 0 else { return [] }
     var readyFetches: [(item: DataItem, address: String)] = []
-    for name in fetches.keys where freeFetchSlots > 0 {
+    while underWayCount < limit, let index = users.values.firstIndex(where: { !$0.ready.isEmpty }) {
+      let name = users.values[index].ready.removeFirst()
       guard let fetch = fetches[name], !fetch.isUnderWay, let location = fetch.location else { continue }
       fetches[name]?.isUnderWay = true
       readyFetches.append((location.item, location.addresses[fetch.nextAddressIndex]))
-      freeFetchSlots -= 1
+      underWayCount += 1
+      let served = users.remove(at: index)
+      users[served.key] = served.value
     }
     return readyFetches
   }
@@ -136,11 +187,11 @@ package struct InputStaging: Sendable {
   /// Notes the arrival of a file.
   /// - Returns: the launches that can start now.
   package mutating func arrived(_ name: DataName) -> [AgentEffect.Spawn] {
-    guard let fetch = fetches.removeValue(forKey: name) else { return [] }
+    guard let fetch = removeFetch(name) else { return [] }
     return fetch.attempts.compactMap { attempt in
       waitingSpawns[attempt]?.missing.remove(name)
       guard waitingSpawns[attempt]?.missing.isEmpty == true else { return nil }
-      return waitingSpawns.removeValue(forKey: attempt)?.spawn
+      return remove(attempt)
     }
   }
 
@@ -164,6 +215,7 @@ package struct InputStaging: Sendable {
   ) {
     guard var fetch = fetches[name], fetch.isUnderWay else { return }
     fetch.isUnderWay = false
+    underWayCount -= 1
     if !isBusy { fetch.failures += 1 }
     fetch.nextAddressIndex += 1
     fetch.problem = "\(address): \(problem)"
@@ -172,26 +224,21 @@ package struct InputStaging: Sendable {
     if fetch.nextAddressIndex >= fetch.location?.addresses.count ?? 0 {
       fetch.location = nil
       fetch.missingSince = now
-      fetch.nextLookupAt = now + fetch.pause
     }
-    fetches[name] = fetch.attempts.isEmpty ? nil : fetch
+    fetches[name] = fetch
+    if fetch.attempts.isEmpty {
+      removeFetch(name)
+    } else if fetch.location == nil {
+      setTimer(of: name, to: fetch.failures >= Self.failuresMax ? now : now + fetch.pause)
+    } else {
+      users[fetch.user]?.ready.prepend(name)
+    }
   }
+
+  package var hasQuestions: Bool { !questions.isEmpty }
 
   /// The files to ask the rack scheduler about now.
-  package mutating func takeWanted(at now: Instant) -> [DataName] {
-    var missingNames: [DataName] = []
-    for (name, fetch) in fetches where fetch.isWanted && fetch.nextLookupAt <= now {
-      fetches[name]?.nextLookupAt = now + fetch.pause
-      fetches[name]?.pause = min(fetch.pause + fetch.pause, Self.longestPause)
-      missingNames.append(name)
-    }
-    return missingNames
-  }
-
-  /// Asks about all files again, because a new session won't answer old requests.
-  package mutating func askAgain(at now: Instant) {
-    for name in fetches.keys where fetches[name]?.isWanted == true { fetches[name]?.nextLookupAt = now }
-  }
+  package mutating func takeQuestions() -> [DataName] { exchange(&questions, with: []) }
 
   package struct GivenUp: Sendable {
     package let spawn: AgentEffect.Spawn
@@ -200,32 +247,49 @@ package struct InputStaging: Sendable {
     package let missingInputs: [String]
   }
 
-  /// Removes and returns the launches whose inputs are on no node, or can't be fetched.
-  package mutating func takeAbandonedLaunches(at now: Instant, after wait: TimeSpan) -> [GivenUp] {
+  /// Chooses the questions of this turn.
+  /// - Returns: the removed launches, whose inputs were on no node for `wait`, or can't be fetched.
+  package mutating func expireTimers(at now: Instant, givingUpAfter wait: TimeSpan) -> [GivenUp] {
     var abandonedLaunches: [GivenUp] = []
-    for (name, fetch) in fetches where fetch.isWanted {
-      guard fetch.failures >= Self.failuresMax || now >= fetch.missingSince + wait else { continue }
-      let reason = fetch.failures > 0 ? FailureReason.dataUnavailable : .dataMissing
-      var message =
-        fetch.failures > 0
-        ? "The input \(name) couldn't be fetched. The last try was from \(fetch.problem)."
-        : name.isUpload
-          ? Self.missingUploadMessage
-          : "The input \(name) isn't on any node that is up. \(Self.missingInputAdvice)"
-      if name.isObject { message = "An input couldn't be fetched: \(fetch.problem)." }
-      if !fetch.storageProblem.isEmpty {
-        message += " The object storage couldn't be searched: \(fetch.storageProblem)."
+    questions = []
+    for _ in 0..<Self.timersPerTurn {
+      guard let timer = timers.min, timer.time <= now else { break }
+      let name = timers.removeMin().name
+      guard var fetch = fetches[name], fetch.timer == timer.number, fetch.isWanted else { continue }
+      if fetch.failures >= Self.failuresMax || now >= fetch.missingSince + wait {
+        abandonedLaunches += giveUp(name, fetch)
+        continue
       }
-      for attempt in fetch.attempts {
-        let paths = missingOutputs(for: attempt, first: name)
-        if let spawn = remove(attempt) {
-          abandonedLaunches.append(
-            GivenUp(spawn: spawn, reason: reason, message: message, missingInputs: paths)
-          )
-        }
-      }
+      // A user repeats about 1,000 requests per second, because each one reaches all racks.
+      let spread = min(1_000 * Int64(users[fetch.user]?.count ?? 0), wait.microseconds / 3)
+      let next = min(now + max(fetch.pause, .microseconds(spread)), fetch.missingSince + wait)
+      fetch.pause = min(fetch.pause + fetch.pause, Self.longestPause)
+      fetch.firstAskedAt = fetch.firstAskedAt ?? now
+      fetches[name] = fetch
+      setTimer(of: name, to: next)
+      questions.append(name)
     }
     return abandonedLaunches
+  }
+
+  private mutating func giveUp(_ name: DataName, _ fetch: Fetch) -> [GivenUp] {
+    let reason = fetch.failures > 0 ? FailureReason.dataUnavailable : .dataMissing
+    var message =
+      fetch.failures > 0
+      ? "The input \(name) couldn't be fetched. The last try was from \(fetch.problem)."
+      : name.isUpload
+        ? Self.missingUploadMessage
+        : "The input \(name) isn't on any node that is up. \(Self.missingInputAdvice)"
+    if name.isObject { message = "An input couldn't be fetched: \(fetch.problem)." }
+    if !fetch.storageProblem.isEmpty {
+      message += " The object storage couldn't be searched: \(fetch.storageProblem)."
+    }
+    return fetch.attempts.compactMap { attempt in
+      let paths = missingOutputs(for: attempt, first: name)
+      return remove(attempt).map {
+        GivenUp(spawn: $0, reason: reason, message: message, missingInputs: paths)
+      }
+    }
   }
 
   /// The paths of the inputs from a launch's own job that have no address. Empty: `first` is from elsewhere.
@@ -249,13 +313,7 @@ package struct InputStaging: Sendable {
     "Check that a job of yours or a shared directory has this file, and that it wasn't deleted and hasn't expired. "
     + "A node with a full disk also removes the files of its largest user."
 
-  /// The time of the next request to the rack scheduler.
-  package var nextQuestion: Instant? { fetches.values.lazy.filter(\.isWanted).map(\.nextLookupAt).min() }
-
-  /// The time at which the next launch is given up.
-  package func nextDeadline(after wait: TimeSpan) -> Instant? {
-    fetches.values.lazy.filter(\.isWanted).map { $0.missingSince + wait }.min()
-  }
+  package var nextDeadline: Instant? { timers.min?.time }
 
   package func violations() -> [String] {
     var violations: [String] = []

@@ -3,7 +3,7 @@ import ReeveModel
 
 /// Where the inputs of the next tasks are, and the racks' open lookups of each other's data.
 struct DataLocality: Sendable {
-  private var lookups = DataLookupRouter()
+  private var lookups = PendingDataLookups<RackNumber>()
   var searches = FileSearches()
   var windows: [ReadyQueue.LaneIndex: InputWindow] = [:]
   /// The lanes of the queries that some rack may still answer, each with its last ID.
@@ -39,14 +39,14 @@ struct DataLocality: Sendable {
       windows[openQueries[index].lane]?.addHolder(node, bytes: holder.bytes, of: holder.query)
     }
     cluster.racks[rack].noteAnswers(upTo: exchange.lastAnswered)
-    for name in exchange.soughtNames { lookups.ask(name, for: rack) }
+    for name in exchange.soughtNames { lookups.add(rack, for: name) }
     for other in cluster.state.registry.rackList
     where !exchange.soughtNames.isEmpty && other != rack && cluster.racks[other].isSynchronized {
       cluster.racks.requestLocation(exchange.soughtNames, on: other)
     }
     for location in exchange.located {
       if location.item.predates(cluster.state.versions.oldest(of: location.item.name)) { continue }
-      for asker in lookups.answer(location.item.name)
+      for asker in lookups.takeAskers(of: location.item.name)
       where asker != rack && cluster.racks[asker].isSynchronized {
         cluster.racks.send(location, to: asker)
       }

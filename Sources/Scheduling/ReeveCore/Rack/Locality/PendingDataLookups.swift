@@ -1,33 +1,23 @@
-package import ReeveModel
+import ReeveModel
 
-/// Nodes that wait for the location of a file. They repeat the request while they need it.
-package struct PendingDataLookups: Sendable {
-  private var nodes: [DataName: [Int]] = [:]
-  private var askedAt: [DataName: Instant] = [:]
-  /// Age at which a request is dropped. Agents repeat it every 2 s while they need the file.
-  private static let lifeTime = TimeSpan.seconds(10)
-  /// Number of requested files from which old requests are dropped.
-  private static let pruneThreshold = 256
+/// The nodes or racks that wait for the location of a file.
+///
+/// Only the latest requests are kept, in two generations. Agents repeat a request while they need the file.
+struct PendingDataLookups<Asker: Equatable & Sendable>: Sendable {
+  private var recent: [DataName: [Asker]] = [:]
+  private var older: [DataName: [Asker]] = [:]
 
-  package init() {}
+  private static var generationSize: Int { 5 * Limits.dataNames }
 
-  package mutating func add(_ node: Int, for name: DataName, at now: Instant) {
-    if askedAt.count >= Self.pruneThreshold { dropOld(at: now) }
-    askedAt[name] = now
-    if nodes[name]?.contains(node) != true { nodes[name, default: []].append(node) }
+  mutating func add(_ asker: Asker, for name: DataName) {
+    var askers = takeAskers(of: name)
+    if !askers.contains(asker) { askers.append(asker) }
+    if recent.count >= Self.generationSize { (older, recent) = (recent, [:]) }
+    recent[name] = askers
   }
 
-  private mutating func dropOld(at now: Instant) {
-    for (name, time) in askedAt where time + Self.lifeTime < now { _ = takeWaitingNodes(name) }
-  }
-
-  package mutating func takeWaitingNodes(_ name: DataName) -> [Int] {
-    guard !nodes.isEmpty else { return [] }
-    askedAt[name] = nil
-    return nodes.removeValue(forKey: name) ?? []
-  }
-
-  package mutating func forget(_ node: Int) {
-    for name in nodes.filter({ $0.value.contains(node) }).keys { nodes[name]?.removeAll { $0 == node } }
+  mutating func takeAskers(of name: DataName) -> [Asker] {
+    guard !recent.isEmpty || !older.isEmpty else { return [] }
+    return recent.removeValue(forKey: name) ?? older.removeValue(forKey: name) ?? []
   }
 }

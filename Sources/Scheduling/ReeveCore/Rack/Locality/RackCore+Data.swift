@@ -2,7 +2,7 @@ import ReeveModel
 
 // Locates files for nodes, for other racks and for the master.
 extension RackCore {
-  mutating func receive(_ data: NodeData, from node: Int, at now: Instant) {
+  mutating func receive(_ data: NodeData, from node: Int) {
     for outdatedCopy in locality.catalogue.recordItems(data.stored, on: node)
     where nodes[outdatedCopy.node].isConnected {
       outbox.supersede(outdatedCopy.name, on: outdatedCopy.node)
@@ -12,15 +12,15 @@ extension RackCore {
     if !data.stored.isEmpty, !backlog.isEmpty { backlog.hasGrown = true }
     if let images = data.images { receive(images, from: node) }
     if let figures = data.figures { nodes.record(figures, of: node) }
-    for name in data.missingInputs { locateInput(name, for: node, at: now) }
+    for name in data.missingInputs { locateInput(name, for: node) }
   }
 
   /// Locates a file for a node. If this rack has none, the master asks the others.
-  private mutating func locateInput(_ name: DataName, for node: Int, at now: Instant) {
+  private mutating func locateInput(_ name: DataName, for node: Int) {
     // If the catalogue lists a copy on this node, it is outdated.
     locality.catalogue.drop([name], on: node)
     if let location = location(of: name, for: node) { return outbox.locate(location, for: node) }
-    locality.lookups.add(node, for: name, at: now)
+    locality.lookups.add(node, for: name)
     master.requestLocation(name)
   }
 
@@ -37,9 +37,11 @@ extension RackCore {
   }
 
   private static let addressesMax = 8
+  /// Only the first inputs of a launch choose its node, because each pass over the backlog examines them.
+  private static let placedInputsMax = 128
 
   private mutating func answerDataLookups(of name: DataName) {
-    for node in locality.lookups.takeWaitingNodes(name) where nodes[node].isConnected {
+    for node in locality.lookups.takeAskers(of: name) where nodes[node].isConnected {
       if let location = location(of: name, for: node) { outbox.locate(location, for: node) }
     }
   }
@@ -56,7 +58,7 @@ extension RackCore {
     }
     for var location in exchange.located {
       location.isRemote = true
-      for node in locality.lookups.takeWaitingNodes(location.item.name) where nodes[node].isConnected {
+      for node in locality.lookups.takeAskers(of: location.item.name) where nodes[node].isConnected {
         outbox.locate(location, for: node)
       }
     }
@@ -91,7 +93,7 @@ extension RackCore {
       try DataName(parsing: $0, of: sharedTemplate.fileID)
     }
     guard let names, !names.isEmpty else { return .none }
-    let number = locality.catalogue.retain(names)
+    let number = locality.catalogue.retain(Array(names.prefix(Self.placedInputsMax)))
     locality.catalogue.ignoreCopies(
       before: ReferredOutput.oldestVersions(of: names, in: batch.outputs(of: line))
     )
