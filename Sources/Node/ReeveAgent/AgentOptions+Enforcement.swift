@@ -17,7 +17,7 @@ extension AgentOptions {
 
   /// The filter for the node's GPUs. `nil`: tasks can open all of them.
   func gpuFilter(with controls: HostControls) -> GPUFilter? {
-    guard isWanted(.gpus), controls.supports(.gpus), let gpus = GPUs.discover() else { return nil }
+    guard isWanted(.gpus), controls.supports(.gpus), let gpus = GPUs.local else { return nil }
     return GPUFilter(GPUs(gpus.platform, ids: membership.units.gpuIDs))
   }
 
@@ -26,7 +26,7 @@ extension AgentOptions {
     case .accounts: rights.runAs == nil
     case .memory, .cpus, .processes: limits != .none
     case .gpus:
-      isolatesGPUs && limits != .none && (!membership.units.gpuIDs.isEmpty || GPUs.discover() != nil)
+      isolatesGPUs && limits != .none && (!membership.units.gpuIDs.isEmpty || GPUs.local != nil)
     case .ipc: true
     }
   }
@@ -38,7 +38,7 @@ extension AgentOptions {
       let reason = SupervisorLog.limitsProblem(in: data) ?? "see spawn.log"
       log.warning("task limits not enforced", metadata: ["missing": "\(names)", "reason": "\(reason)"])
     } else {
-      let lacksFiles = missing.contains(.gpus) && (controls.supports(.gpus) || GPUs.discover() == nil)
+      let lacksFiles = missing.contains(.gpus) && (controls.supports(.gpus) || GPUs.local == nil)
       let hostReason = lacksFiles ? "the device files of an offered GPU are unknown" : "see spawn.log"
       let reason = geteuid() == 0 ? hostReason : "the agent isn't root"
       log.notice("tasks not fully isolated", metadata: ["missing": "\(names)", "reason": "\(reason)"])

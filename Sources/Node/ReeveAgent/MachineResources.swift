@@ -27,13 +27,13 @@ package func freeDisk(data: String) throws -> Int64 {
 
 /// The GPUs of this machine as a custom resource, which an agent offers by default. `nil`: there are none.
 package func discoverGPUs() -> CustomResourceAmount? {
-  guard let gpus = GPUs.discover(), !gpus.ids.isEmpty else { return nil }
+  guard let gpus = GPUs.local, !gpus.ids.isEmpty else { return nil }
   return CustomResourceAmount("gpu", ids: gpus.ids)
 }
 
 /// Gives IDs to a number of GPUs: the first that the agent may use, or else the numbers from 0 on.
 package func numberGPUs(count: Int) throws(Refusal) -> CustomResourceAmount {
-  let platform = GPUs.discover()?.platform ?? .cuda
+  let platform = GPUs.local?.platform ?? .cuda
   let ids = GPUs.selectedIDs(of: platform) ?? (0..<count).map(String.init)
   guard ids.count >= count else {
     throw Refusal(

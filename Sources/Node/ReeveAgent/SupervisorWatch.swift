@@ -198,7 +198,7 @@ extension AgentOptions {
       executable: supervisor,
       isOwned: isOwned,
       // The supervisor outlives this agent, and the next one may have other options.
-      needsDevices: geteuid() == 0 && GPUs.discover() != nil,
+      needsDevices: geteuid() == 0 && GPUs.local != nil,
       onScopeProblem: { log.warning("tasks have no systemd scope", metadata: ["reason": "\($0)"]) },
       onEvents: onEvents
     )

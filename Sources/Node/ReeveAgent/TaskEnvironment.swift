@@ -80,7 +80,7 @@ struct TaskEnvironment {
     shortPath = ShortSlotsPath(in: directory)
     slurm = SlurmCommands(in: directory, cpuMillis: cpuMillis)
     // The operator may know of GPUs that aren't found.
-    gpus = GPUs.discover() ?? (units["gpu"] == nil ? nil : GPUs(.cuda))
+    gpus = GPUs.local ?? (units["gpu"] == nil ? nil : GPUs(.cuda))
   }
 
   /// - Parameters:

@@ -22,10 +22,8 @@ package struct GPUs: Equatable, Sendable {
     self.ids = ids
   }
 
-  /// Finds the GPUs of this machine. `nil`: there are none.
-  package static func discover() -> GPUs? {
-    discover(root: "") { name in getenv(name).map { String(cString: $0) } }
-  }
+  /// The GPUs of this machine. `nil`: there are none.
+  package static let local = discover(root: "") { name in getenv(name).map { String(cString: $0) } }
 
   /// The GPUs to which this process is restricted. `nil`: it may use all.
   package static func selectedIDs(of platform: Platform) -> [String]? {
