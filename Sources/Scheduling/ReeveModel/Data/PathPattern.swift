@@ -62,8 +62,10 @@ package struct PathPattern: Sendable {
       // After a mismatch, the last star takes one more byte.
       var star: (position: Int, i: Int)?
       while i < path.count {
-        guard budget.spend(steps: 2) else { return false }
-        if position < bytes.count, bytes[position] == UInt8(ascii: "*") {
+        guard budget.spend(steps: 4) else { return false }
+        if position < bytes.count, bytes[position] == path[i], !Self.isSign(path[i]) {
+          (position, i) = (position + 1, i + 1)
+        } else if position < bytes.count, bytes[position] == UInt8(ascii: "*") {
           guard isWild(i) || path[i] == UInt8(ascii: "/") else { return false }
           position += 1
           star = (position, i)
@@ -82,6 +84,7 @@ package struct PathPattern: Sendable {
 
   /// The position after the element of the pattern that matches a byte. `nil`: it doesn't match.
   private func step(from position: Int, over byte: UInt8, isWild: Bool, _ budget: inout WorkBudget) -> Int? {
+    budget.spend(steps: 4)
     guard position < bytes.count else { return nil }
     switch bytes[position] {
     case UInt8(ascii: "?"): return isWild ? position + 1 : nil
