@@ -9,8 +9,7 @@ extension MasterCore {
   /// - Returns: the jobs that need their files, with the reasons.
   func fileNeeds(of jobs: [JobID], withInputs: Bool, at now: WallTime) -> FileNeeds {
     var needs = FileNeeds(keptFor: settings.keepFinished)
-    let users = cluster.state.jobs.jobs.lazy.map { $0.spec.user }.filter { !$0.isEmpty }
-    if let first = users.first { needs.hasSeveralUsers = users.contains { $0 != first } }
+    needs.hasSeveralUsers = cluster.state.jobs.users.countWithJobs > 1
     let inputs = withInputs && !jobs.isEmpty ? inputSets() : []
     for id in jobs {
       guard let job = cluster.state.jobs[files: id] else {

@@ -34,6 +34,8 @@ struct UserTable: Equatable, Sendable {
 
   var all: [UserNumber] { users.indices.map { UserNumber(UInt32($0) + 1) } }
 
+  var countWithJobs: Int { users.count { !$0.name.isEmpty && $0.stored.total > 0 } }
+
   subscript(number: UserNumber) -> RegisteredUser {
     get { users[number.index - 1] }
     _modify { yield &users[number.index - 1] }
