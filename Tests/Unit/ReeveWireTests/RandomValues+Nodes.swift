@@ -104,7 +104,8 @@ extension RandomValues {
           name: $0.word(),
           total: $0.nodeResources(),
           units: $0.nodeUnits(),
-          attributes: $0.attributes()
+          attributes: $0.attributes(),
+          excludedUser: $0.word()
         )
       }
     )

@@ -191,6 +191,7 @@ extension RackCore {
       of: role,
       priority: launch.priority,
       kind: kind,
+      user: launches.templates.user(of: launch.template),
       shape: shape,
       payload: payload
     )
@@ -252,11 +253,12 @@ extension RackCore {
     takeBackUnstarted(on: node)
   }
 
-  /// Recalls the launches that haven't started on a node.
-  mutating func takeBackUnstarted(on node: Int) {
+  /// Recalls the launches that haven't started on a node. `nil`: those of all users.
+  mutating func takeBackUnstarted(on node: Int, of user: FailureTracker.User? = nil) {
     guard nodes[node].isConnected else { return }
     for index in attempts.occupying(on: node)
     where attempts[index].phase == .sent && attempts[index].kill == .none {
+      guard user == nil || attempts[index].user == user else { continue }
       outbox.recall(attempts[index].name.attempt, on: node)
     }
   }

@@ -65,7 +65,8 @@ extension RackCore {
     into effects: inout [RackEffect]
   ) {
     guard let index = attempts.index(of: suggestion.attempt), attempts[index].phase == .waiting,
-      let suggested = nodes.index(ofSuggested: suggestion.node, for: attempts[index].shape)
+      let suggested = nodes.index(ofSuggested: suggestion.node, for: attempts[index].shape),
+      !nodes.excludes(attempts[index].user, from: suggested)
     else { return }
     let nearer = nodeWithMoreInput(of: attempts[index], than: suggested)
     let node = nearer ?? suggested

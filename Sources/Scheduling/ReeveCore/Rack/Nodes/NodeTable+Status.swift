@@ -37,7 +37,8 @@ extension NodeTable {
       name: rows[node].name,
       total: rooms[node].total,
       units: rows[node].units.map { CustomResourceAmount($0.name, $0.count) },
-      attributes: constraints.attributes(of: node)
+      attributes: constraints.attributes(of: node),
+      excludedUser: rows[node].trust.takesLaunches ? "" : rows[node].onlyFailingUser?.name ?? ""
     )
   }
 
