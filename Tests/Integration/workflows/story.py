@@ -32,7 +32,7 @@ class Story:
     """After `play`, `fault` is `None` or a text that starts with the kind of the fault and a colon."""
 
     def __init__(self, case):
-        self.case, self.loss, self.fault = case, case.get("loss"), None
+        self.case, self.loss, self.fault, self.symptom = case, case.get("loss"), None, None
         self.events, self.is_ready_for_loss = set(), threading.Event()
         # The tasks as Reeve lists them, and as the reference has run them.
         self.actual, self.expected = {}, []
@@ -52,7 +52,8 @@ class Story:
             self.events.add(f"outcome: {end}")
         except (AssertionError, OSError) as error:
             self.fault = f"{error}\n(in action {number}, {action}, of {self.project.directory})"
-            self.events.add(f"outcome: FAULT, {self.fault.partition(':')[0][:40]}")
+            self.symptom = f"{self.fault.partition(':')[0][:40]} in {action}{' with a loss' if self.is_loss_due else ''}"
+            self.events.add(f"outcome: FAULT, {self.symptom}")
         finally:
             self.is_ready_for_loss.set()
 

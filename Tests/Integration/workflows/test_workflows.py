@@ -35,13 +35,13 @@ def describe(story):
 
 
 def shrink(failed, seed):
-    """Returns a smaller story with the same kind of fault."""
+    """Returns a smaller story with the same symptom."""
     stories = [failed]
     with Testbed() as cluster:
 
         def fails(case):
             stories.extend(cluster.play([Story(case)]))
-            return (stories[-1].fault or "").partition(":")[0] == failed.fault.partition(":")[0]
+            return stories[-1].symptom == failed.symptom
 
         smallest = cases.shrink(STRATEGY, seed, fails, SHRINK_RUNS_MAX)
     return next(story for story in stories if story.case == smallest)
