@@ -74,13 +74,44 @@ int reeve_cancel(reeve_client *client, const char *job, struct reeve_job_status 
 
 // MARK: Submitting
 
+/// Whether Reeve has set this value for the task in which we run. GeneratedVariables.swift describes the marks.
+static bool is_generated(const char *name, size_t name_length, const char *value) {
+  if (getenv("REEVE_GENERATED") == NULL) return false;
+  char *marks, *with_value, *without_value;
+  gpr_asprintf(&marks, " %s ", getenv("REEVE_GENERATED"));
+  gpr_asprintf(&with_value, " %.*s:%s ", (int)name_length, name, value);
+  gpr_asprintf(&without_value, " %.*s ", (int)name_length, name);
+  bool is_marked = strstr(marks, with_value) != NULL || strstr(marks, without_value) != NULL;
+  gpr_free(marks);
+  gpr_free(with_value);
+  gpr_free(without_value);
+  return is_marked;
+}
+
 static bool is_inherited(const char *entry) {
   static const char *const prefixes[] = {
       "CONDA_PREFIX=", "LANG=", "LANGUAGE=", "LD_LIBRARY_PATH=", "PATH=", "PYTHONPATH=", "VIRTUAL_ENV=", "LC_"};
   for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++) {
-    if (strncmp(entry, prefixes[i], strlen(prefixes[i])) == 0) return strchr(entry, '=') != NULL;
+    if (strncmp(entry, prefixes[i], strlen(prefixes[i])) != 0) continue;
+    size_t length = strcspn(entry, "=");
+    return entry[length] != 0 && !is_generated(entry, length, entry + length + 1);
   }
   return false;
+}
+
+static void *inherited_variables(size_t *count) {
+  Reeve__Api__V1__TaskSpec__EnvEntry **variables = make_variables((const char *const *)environ, is_inherited, count);
+  for (size_t i = 0; i < *count; i++) {
+    if (strcmp(variables[i]->key, "PATH") != 0) continue;
+    char *rest = variables[i]->value, *end = rest;
+    for (char *part; (part = strsep(&rest, ":")) != NULL;) {
+      if (is_generated("PATH", strlen("PATH"), part)) continue;
+      while (*part != 0) *end++ = *part++;
+      *end++ = ':';
+    }
+    end[end == variables[i]->value ? 0 : -1] = 0;
+  }
+  return variables;
 }
 
 static int create_job(reeve_client *client, Reeve__Api__V1__CreateJobRequest *request, struct reeve_job_status *out) {
@@ -107,7 +138,7 @@ int reeve_submit_file(reeve_client *client, const char *file, const char *upload
   reeve__api__v1__submitter__init(&submitter);
   if (find_umask(&submitter.umask)) submitter.optional_umask_case = REEVE__API__V1__SUBMITTER__OPTIONAL_UMASK_UMASK;
   submitter.directory = directory;
-  submitter.env = make_variables((const char *const *)environ, is_inherited, &submitter.n_env);
+  submitter.env = inherited_variables(&submitter.n_env);
   Reeve__Api__V1__CreateJobRequest request = REEVE__API__V1__CREATE_JOB_REQUEST__INIT;
   request.job_file = text(file);
   request.submitter = &submitter;
@@ -158,7 +189,7 @@ int reeve_submit(reeve_client *client, const struct reeve_job *job, struct reeve
   Google__Protobuf__Duration limit = make_duration(job->time_limit_micros);
   if (job->time_limit_micros != 0) task.time_limit = &limit;
   task.env = make_variables(job->env, NULL, &task.n_env);
-  task.inherited_env = make_variables((const char *const *)environ, is_inherited, &task.n_inherited_env);
+  task.inherited_env = inherited_variables(&task.n_inherited_env);
 
   Reeve__Api__V1__JobSpec spec = REEVE__API__V1__JOB_SPEC__INIT;
   spec.name = text(job->name);

@@ -29,6 +29,8 @@ struct TaskEnvironment {
     var hasThreads: Bool
     /// The variables that turn off the binding of Open MPI, unless they are inherited.
     var unbinding: [String]
+    /// The marks of `GeneratedVariables` for `variables` and `unbinding`.
+    var marks: [String]
   }
 
   /// Programs with OpenMP, and many libraries for linear algebra, start as many threads as this says. By
@@ -44,6 +46,7 @@ struct TaskEnvironment {
     names.compactMap { name in ProcessInfo.processInfo.environment[name].map { "\(name)=\($0)" } }
   }
 
+  private static let defaultPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
   private static let identity = ["HOME", "USER", "LOGNAME"]
 
   /// The directory of this program. Each search path has it, because tasks can call `reeve`.
@@ -69,7 +72,7 @@ struct TaskEnvironment {
     cpuMillis: Int64,
     filtersGPUs: Bool
   ) {
-    let path = Self.searchPath("/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin")
+    let path = Self.searchPath(Self.defaultPath)
     defaultVariables = ["PATH=\(path)"] + Self.agentVariables(["LANG", "TZ"] + Self.identity)
     overridingVariables =
       ["REEVE_NODE=\(node)", "REEVE_LOGIN_SOCKET=\(TaskLogins.path(in: directory))"]
@@ -102,7 +105,7 @@ struct TaskEnvironment {
     let temporary = isOnNode ? shortPath.temporary(of: slot) : "\(directory)/\(slot.temporary)"
     let cores = max(1, template.resources.cpuMillis / 1_000)
     let inherited = shared(inheriting: template.inheritedEnvironment, as: account)
-    var variables = inherited.variables
+    var (variables, marks) = (inherited.variables, inherited.marks)
     variables += [
       "REEVE_JOB_ID=\(spawn.job)", "REEVE_TASK_ID=\(spawn.name)", "REEVE_ATTEMPT=\(spawn.attempt)",
       "REEVE_SANDBOX=\(sandbox)", "REEVE_MESSAGES=\(directory)/\(slot.messages)", "REEVE_CPUS=\(cores)",
@@ -116,6 +119,10 @@ struct TaskEnvironment {
     if !inherited.hasThreads, !isExclusive || ranks > 1 || processCPUs != nil {
       let threads = processCPUs ?? max(1, (isExclusive ? nodeCPUs : cores) / ranks)
       variables.append("\(Self.threadCountVariable)=\(threads)")
+      // Only the command shows whether the user has chosen the same number.
+      if !spawn.mentions(variables[variables.count - 1]), !spawn.mentions("export OMP_NUM_THREADS=") {
+        marks.append("\(Self.threadCountVariable):\(threads)")
+      }
       // `srun -c` replaces this default. It couldn't tell if the user had chosen the same number.
       if isForSlurm, !spawn.mentions("\(Self.threadCountVariable)="),
         !template.environment.contains(where: { $0.name == Self.threadCountVariable })
@@ -134,15 +141,28 @@ struct TaskEnvironment {
     }
     // Scripts bring their own `SLURM_SUBMIT_DIR`, unless they work on uploaded files.
     if isForSlurm { variables = variables.overridden(by: slurm.variables + ["SLURM_SUBMIT_DIR=\(sandbox)"]) }
-    let mergedVariables = variables.overridden(by: customResourceVariables(of: spawn)).overridden(
-      by: taskVariables
-    )
-    guard isForSlurm else { return mergedVariables }
-    return slurm.prependingToPath(
-      by: spawn.member == nil
-        ? mergedVariables : SlurmCommands.withNumericJobID(mergedVariables, of: spawn.task),
-      of: spawn
-    )
+    let unitVariables = customResourceVariables(of: spawn)
+    variables = variables.overridden(by: unitVariables).overridden(by: taskVariables)
+    // Drivers and `srun` renumber the GPUs, so these marks have no values.
+    marks += unitVariables.map { String($0.variableName) } + template.secrets
+    if isForSlurm {
+      if spawn.member != nil { variables = SlurmCommands.withNumericJobID(variables, of: spawn.task) }
+      variables = slurm.prependingToPath(by: variables, of: spawn)
+      let added = Set(variables).subtracting(inherited.variables).sorted()
+      marks += added.filter { $0.hasPrefix("SLURM") || $0.hasPrefix("BASH_FUNC_") }.map(\.mark)
+    }
+    return variables + [list(of: marks, for: template)]
+  }
+
+  /// The variable for `GeneratedVariables`, without the marks for variables that the user has set.
+  private func list(of marks: [String], for template: TaskTemplate) -> String {
+    var marks = marks
+    if !template.environment.isEmpty {
+      let chosen = Set(template.chosenEnvironment.map { $0.name[...] })
+      marks.removeAll { chosen.contains(Substring($0.utf8.prefix { $0 != UInt8(ascii: ":") })) }
+      if template.isForSlurm { marks.append("PATH:\(slurm.directory)") }
+    }
+    return "\(GeneratedVariables.listName)=\(marks.joined(separator: " "))"
   }
 
   /// The variables of the process that submitted the task, with those that all tasks have.
@@ -156,14 +176,21 @@ struct TaskEnvironment {
       "\(variable.name)=\(variable.name == "PATH" ? Self.searchPath(variable.value) : variable.value)"
     }
     let identity = account.map { ["HOME=\($0.home)", "USER=\($0.name)", "LOGNAME=\($0.name)"] } ?? []
+    let variables = defaultVariables.overridden(by: texts).overridden(by: identity + overridingVariables)
+    let unbinding = Self.bindingVariables.filter { name in !inherited.contains { $0.name == name } }.map {
+      "\($0)=none"
+    }
+    let added = Set(variables + unbinding).subtracting(texts + overridingVariables)
+    var marks = ["PWD", "TMPDIR"] + added.filter { !$0.hasPrefix("PATH=") }.map(\.mark).sorted()
+    let path = inherited.first { $0.name == "PATH" }?.value ?? Self.defaultPath
+    if let programs = Self.programs, Self.searchPath(path) != path { marks.append("PATH:\(programs)") }
     let sharedVariables = SharedVariables(
       inherited: inherited,
       account: account,
-      variables: defaultVariables.overridden(by: texts).overridden(by: identity + overridingVariables),
+      variables: variables,
       hasThreads: inherited.contains { $0.name == Self.threadCountVariable },
-      unbinding: Self.bindingVariables.filter { name in !inherited.contains { $0.name == name } }.map {
-        "\($0)=none"
-      }
+      unbinding: unbinding,
+      marks: marks
     )
     cachedVariables.value = sharedVariables
     return sharedVariables
@@ -190,6 +217,12 @@ extension [String] {
 }
 
 extension String {
+  /// `NAME=value` as a mark of `GeneratedVariables`.
+  fileprivate var mark: String {
+    let value = Substring(utf8[variableName.endIndex...].dropFirst())
+    return value.contains(" ") ? String(variableName) : "\(variableName):\(value)"
+  }
+
   /// The part before the equals sign.
   fileprivate var variableName: Substring { Substring(utf8.prefix { $0 != UInt8(ascii: "=") }) }
 }

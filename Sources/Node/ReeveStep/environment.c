@@ -6,12 +6,27 @@
 
 // The positions of a rank's GPUs. Only the runner knows their IDs.
 #define GPU_POSITIONS "REEVE_STEP_GPUS="
+#define GENERATED_LIST "REEVE_GENERATED"
+// Lists of hosts could make the list of marks too long for a variable.
+#define MARKED_VALUE_MAX 256
 
 static char *name_of(const char *assignment) { return strndup(assignment, strcspn(assignment, "=")); }
 
 static bool describes_node(const char *name) {
   return has_prefix(name, "REEVE_") || strstr(name, "_VISIBLE_DEVICES") != NULL ||
          is_listed(name, "CUDA_DEVICE_ORDER SLURMD_NODENAME SLURM_NODEID SLURM_CPUS_ON_NODE BASH_FUNC_srun%% BASH_FUNC_command_not_found_handle%%");
+}
+
+void add_generated_mark(const char *mark) {
+  const char *list = variable(GENERATED_LIST, "");
+  if (!is_listed(mark, list)) setenv(GENERATED_LIST, formatted("%s %s", list, mark), true);
+}
+
+void generate_variable(const char *name, const char *value, bool replaces) {
+  if (!replaces && getenv(name) != NULL) return;
+  setenv(name, value, true);
+  bool is_plain = strlen(value) <= MARKED_VALUE_MAX && strchr(value, ' ') == NULL;
+  add_generated_mark(is_plain ? formatted("%s:%s", name, value) : name);
 }
 
 // MARK: In the client
@@ -32,7 +47,7 @@ static void limit_exports(const char *list) {
 }
 
 static void set_numbers(const char *names, int value) {
-  for (char **name = words_split(names, " ").items; *name != NULL; name++) setenv(*name, formatted("%d", value), true);
+  for (char **name = words_split(names, " ").items; *name != NULL; name++) generate_variable(*name, formatted("%d", value), true);
 }
 
 static void describe_step(const struct step_options *options) {
@@ -45,8 +60,8 @@ static void describe_step(const struct step_options *options) {
     if (repeats > 1) buffer_join(&counts, "", "(x%d)", repeats);
     repeats = 0;
   }
-  setenv("SLURM_STEP_NODELIST", hosts.bytes, true);
-  setenv("SLURM_STEP_TASKS_PER_NODE", counts.bytes, true);
+  generate_variable("SLURM_STEP_NODELIST", hosts.bytes, true);
+  generate_variable("SLURM_STEP_TASKS_PER_NODE", counts.bytes, true);
   set_numbers("SLURM_NTASKS SLURM_NPROCS SLURM_STEP_NUM_TASKS", layout.size);
   set_numbers("SLURM_STEP_ID SLURM_STEPID", layout.id);
   set_numbers("SLURM_STEP_NUM_NODES", layout.node_count);
@@ -69,10 +84,10 @@ void environment_prepare(const struct step_options *options) {
   if (options->is_whole_task) set_numbers("WORLD_SIZE", layout.size);
   if (options->flags == 0) return;
   // Open MPI 4 would otherwise guess from Slurm's variables whether it has a PMIx server.
-  setenv("OMPI_MCA_schizo", "ompi", false);
+  generate_variable("OMPI_MCA_schizo", "ompi", false);
   set_numbers("PMI_SIZE", layout.size);
   // MPICH 5 aborts if it finds both protocols.
-  setenv("MPIR_CVAR_PMI_VERSION", "1", false);
+  generate_variable("MPIR_CVAR_PMI_VERSION", "1", false);
 }
 
 struct words environment_of_rank(const struct step_options *options, int index, int local_rank) {
@@ -115,6 +130,7 @@ void environment_adopt(struct words variables, int origin) {
   clearenv();
   for (int index = 0; index < variables.count; index++) putenv(translate_paths(variables.items[index], origin));
   unsetenv("REEVE_CHECKPOINT");
+  const char *client_marks = formatted("%s", variable(GENERATED_LIST, ""));
   // The interface differs between hosts, unless the user has chosen it.
   bool has_default_interface = is_equal(variable("GLOO_SOCKET_IFNAME", "none"), variable("REEVE_STEP_INTERFACE", ""));
   if (has_default_interface) unsetenv("GLOO_SOCKET_IFNAME");
@@ -122,6 +138,7 @@ void environment_adopt(struct words variables, int origin) {
     const char *name = name_of(local.items[index]);
     if (describes_node(name) || (has_default_interface && is_equal(name, "GLOO_SOCKET_IFNAME"))) putenv(local.items[index]);
   }
+  add_generated_mark(client_marks);
 }
 
 static void select_gpus(const char *name, const char *positions) {
@@ -130,7 +147,7 @@ static void select_gpus(const char *name, const char *positions) {
   for (int index = 0; index < all.count; index++) {
     if (is_listed(formatted("%d", index), positions)) buffer_join(&selected, ",", "%s", all.items[index]);
   }
-  if (selected.length > 0) setenv(name, selected.bytes, true);
+  if (selected.length > 0) generate_variable(name, selected.bytes, true);
 }
 
 void environment_enter(struct words variables) {
@@ -139,8 +156,8 @@ void environment_enter(struct words variables) {
     if (has_prefix(assignment, GPU_POSITIONS)) {
       select_gpus("CUDA_VISIBLE_DEVICES", assignment + strlen(GPU_POSITIONS));
       select_gpus("HIP_VISIBLE_DEVICES", assignment + strlen(GPU_POSITIONS));
-    } else {
-      putenv(assignment);
+    } else if (strchr(assignment, '=') != NULL) {
+      generate_variable(name_of(assignment), strchr(assignment, '=') + 1, true);
     }
   }
 }

@@ -5,6 +5,12 @@
 
 #include "options.h"
 
+/// Extends the list of the variables that clients don't pass on. GeneratedVariables.swift describes its marks.
+void add_generated_mark(const char *mark);
+
+/// Like `setenv`, but also marks the variable.
+void generate_variable(const char *name, const char *value, bool replaces);
+
 // MARK: In the client
 
 /// Gives this process the variables that all ranks share.

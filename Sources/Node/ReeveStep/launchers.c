@@ -3,6 +3,7 @@
 
 #include <sys/stat.h>
 
+#include "environment.h"
 #include "gang.h"
 #include "network.h"
 #include "step.h"
@@ -14,7 +15,7 @@
 
 /// Sets each of the variables, unless the user has.
 static void set_defaults(const char *names, const char *value) {
-  for (char **name = words_split(names, " ").items; *name != NULL; name++) setenv(*name, value, false);
+  for (char **name = words_split(names, " ").items; *name != NULL; name++) generate_variable(*name, value, false);
 }
 
 // MARK: Preparing a member
@@ -47,10 +48,10 @@ static void describe_hosts(void) {
   setenv("REEVE_HOSTS", hosts.bytes, true);
   setenv("REEVE_HOSTFILE", gang_file("hosts"), true);
   if (getenv("SLURM_JOB_ID") == NULL) return;
-  setenv("SLURM_JOB_NODELIST", hosts.bytes, true);
-  setenv("SLURM_NODELIST", hosts.bytes, true);
-  setenv("SLURMD_NODENAME", gang.members[gang.rank].host, true);
-  setenv("SLURM_NODEID", formatted("%d", gang.rank), true);
+  generate_variable("SLURM_JOB_NODELIST", hosts.bytes, true);
+  generate_variable("SLURM_NODELIST", hosts.bytes, true);
+  generate_variable("SLURMD_NODENAME", gang.members[gang.rank].host, true);
+  generate_variable("SLURM_NODEID", formatted("%d", gang.rank), true);
 }
 
 /// Searches the PATH, but skips links to this program. NULL: not found.
@@ -75,7 +76,7 @@ static bool is_in_sandbox(void) {
 static void define_launcher(const char *name) {
   if (symlink(own_program(), gang_file(name)) != 0) fail("cannot create %s: %m", gang_file(name));
   const char *body = formatted("() {  REEVE_STEP_SUBSHELL=$BASH_SUBSHELL \"$REEVE_STEP_DIRECTORY/%s\" \"$@\"\n}", name);
-  setenv(formatted("BASH_FUNC_%s%%%%", name), body, false);
+  generate_variable(formatted("BASH_FUNC_%s%%%%", name), body, false);
 }
 
 /// A member that mpirun can't tell from an earlier one. 0: none.
@@ -99,6 +100,7 @@ static void link_programs(void) {
     }
     if (symlink(own_program(), path) != 0) fail("cannot create %s: %m", path);
   }
+  add_generated_mark(formatted("PATH:%s", directory));
   setenv("PATH", formatted("%s:%s", directory, variable("PATH", "/usr/local/bin:/usr/bin:/bin")), true);
 }
 

@@ -2,6 +2,7 @@
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 
+#include "environment.h"
 #include "gang.h"
 #include "launchers.h"
 #include "network.h"
@@ -77,7 +78,7 @@ static bool fork_pmix(void) {
 static void separate_shared_memory(const char *directory) {
   for (int other = 0; other < gang.rank; other++) {
     if (!is_equal(gang.members[other].address, gang.members[gang.rank].address)) continue;
-    setenv("OMPI_MCA_btl_vader_backing_directory", directory, false);
+    generate_variable("OMPI_MCA_btl_vader_backing_directory", directory, false);
   }
 }
 
@@ -96,7 +97,7 @@ static bool start_pmix(void) {
 
 /// Without PMIx, each rank of Open MPI would run as a job of its own, and succeed. It fails with this name instead.
 static void prevent_separate_jobs(const char *advice) {
-  if (number_variable("PMI_SIZE", 1) > 1) setenv("OMPI_MCA_pml", advice, true);
+  if (number_variable("PMI_SIZE", 1) > 1) generate_variable("OMPI_MCA_pml", advice, true);
   unsetenv("OMPI_MCA_schizo");
 }
 
@@ -112,7 +113,7 @@ static noreturn void become_rank(const struct rank *rank, const int *files, int 
   for (int channel = CHANNEL_INPUT; channel <= CHANNEL_ERROR; channel++) {
     if (files[channel] >= 0) dup2(files[channel], channel);
   }
-  if (files[CHANNEL_PMI] >= 0) setenv("PMI_FD", formatted("%d", fcntl(files[CHANNEL_PMI], F_DUPFD, PMI_DESCRIPTOR_MIN)), true);
+  if (files[CHANNEL_PMI] >= 0) generate_variable("PMI_FD", formatted("%d", fcntl(files[CHANNEL_PMI], F_DUPFD, PMI_DESCRIPTOR_MIN)), true);
   environment_enter(rank->variables);
   limits_apply(&request.limits);
   signals_reset();

@@ -250,7 +250,7 @@ class TestContainers(EngineTest):
         assert re.search("^out-of-memory ", self.report.read_text())
 
     def test_gpus(self):
-        script = "env | grep -E 'GPU|VISIBLE' | sort"
+        script = "env | grep -E '^[^=]*(GPU|VISIBLE)' | sort"
         assert self.output(self.shell(script)) == "NVIDIA_VISIBLE_DEVICES=void\n"
         output = self.output(self.shell(script, GPUS="1,3", variables={"CUDA_VISIBLE_DEVICES": "1,3"}))
         devices = "HAS_GPU_1=yes\nHAS_GPU_3=yes\n" * (DRIVER == "podman")

@@ -71,7 +71,8 @@ public final class ClusterClient: Sendable {
       variables["REEVE_CLUSTER"] = cluster
     }
     outagePolicy = OutagePolicy(limit: outageLimit)
-    inherited = environment.filter { SubmitterContext.isUsual(variable: $0.key) }
+    inherited = GeneratedVariables.removing(environment[GeneratedVariables.listName], from: environment)
+      .filter { SubmitterContext.isUsual(variable: $0.key) }
     convert = { ClusterError($0) }
     do {
       connection = ReeveClient(try ClusterAddress.find { variables[$0] }, outagePolicy: outagePolicy)

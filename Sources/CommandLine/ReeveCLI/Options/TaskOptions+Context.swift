@@ -30,7 +30,10 @@ extension TaskOptions {
     if sandbox, directory != nil { throw UsageError.conflict("--sandbox", "--directory") }
     let choice = envAll ? .all : choice
     let explicitNames = Set(environment.map { String($0.prefix { $0 != "=" }) })
-    let variables = try ProcessEnvironment.all { choice.includes($0) && !explicitNames.contains($0) }
+    let variables = GeneratedVariables.removing(
+      getenv(GeneratedVariables.listName).map { String(cString: $0) },
+      from: try ProcessEnvironment.all { choice.includes($0) && !explicitNames.contains($0) }
+    )
     // Tasks that start elsewhere can do without the current directory.
     let needsDirectory = !sandbox && directory?.hasPrefix("/") != true
     return SubmitterContext(

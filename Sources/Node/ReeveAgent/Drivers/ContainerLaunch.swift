@@ -17,11 +17,6 @@ struct ContainerLaunch {
   let stepMounts: [ContainerMount]
   let drivers: NodeDrivers
 
-  /// The beginnings of inherited variables that describe the programs of a machine. They would break an image.
-  private static let machinePrefixes = [
-    "PATH=", "MANPATH=", "SHELL=", "BASH_ENV=", "LD_", "XDG_", "SSL_CERT_", "PYTHON", "CONDA",
-    "VIRTUAL_ENV", "PERL5LIB=", "R_LIBS", "R_HOME=", "JAVA_HOME=", "NODE_PATH=",
-  ]
   /// The variables for which the agent only has defaults.
   private static let defaultVariableNames: Set<String> = ["PATH", "LANG", "TZ", "USER", "LOGNAME"]
   private static let agentUser = NSUserName()
@@ -43,7 +38,7 @@ struct ContainerLaunch {
     settings["MOUNTS"] = try Self.lines(of: mounts)
     settings["TASK_MOUNTS"] = try Self.lines(of: container.mounts)
     settings["DIRECTORY"] = directory
-    settings["DIRECTORY_IS_DEFAULT"] = namesDirectory ? "" : "yes"
+    settings["DIRECTORY_IS_DEFAULT"] = spawn.template.namesDirectory ? "" : "yes"
     settings["TEMPORARY"] = temporary
     settings["USER"] = account?.name ?? Self.agentUser
     settings["DISK"] = "\(spawn.template.resources.disk)"
@@ -77,17 +72,11 @@ struct ContainerLaunch {
     }
   }
 
-  /// Whether the user has chosen the start directory. Clients pass on `PWD` if they have filled in their own.
-  private var namesDirectory: Bool {
-    guard let directory = spawn.template.directory, !directory.isEmpty else { return false }
-    return !spawn.template.inheritedEnvironment.contains { $0.name == "PWD" && $0.value == directory }
-  }
-
   /// Whether the task can start although the node lacks its directory.
   private func mayStartInImage(_ request: SpawnRequest) -> Bool {
     let files = [request.outputFiles.stdout, request.outputFiles.stderr]
     return !container.image.isEmpty && !request.directory.isEmpty
-      && (namesDirectory || request.arguments.isEmpty)
+      && (spawn.template.namesDirectory || request.arguments.isEmpty)
       && container.mount(containing: request.directory) == nil
       && files.allSatisfy { $0?.hasPrefix("/") ?? true }
   }
@@ -143,12 +132,15 @@ struct ContainerLaunch {
         directory == nil,
         !name.hasPrefix("REEVE_"), !name.hasSuffix("_VISIBLE_DEVICES")
       {
-        if !container.image.isEmpty, Self.machinePrefixes.contains(where: variable.hasPrefix) { continue }
+        if !container.image.isEmpty, TaskTemplate.machinePrefixes.contains(where: variable.hasPrefix) {
+          continue
+        }
         defaults.append(name)
       }
       names.append(name)
       settings["SET_\(name)"] = replaced[name] ?? directory ?? value
     }
+    settings["SET_\(GeneratedVariables.listName)"]? += " HOME:\(temporary)/home"
     settings["VARIABLES"] = names.joined(separator: " ")
     settings["DEFAULTS"] = defaults.joined(separator: " ")
     return settings

@@ -10,7 +10,7 @@ struct SlurmCommands: Sendable {
 
   /// The variables that depend on the node. Those of the task replace them.
   let variables: [String]
-  private let directory: String
+  let directory: String
   /// Whether this machine also has the `srun` of Slurm.
   private let hasOtherSrun: Bool
 
@@ -80,8 +80,6 @@ extension AgentEffect.Spawn {
 }
 
 extension TaskTemplate {
-  var isForSlurm: Bool { environment.contains { $0.name == SlurmCommands.mark } }
-
   /// `nil`: the script requests only one process per node.
   var cpusOfEachSlurmProcess: Int64? {
     func firstNumber(of name: String) -> Int64 {

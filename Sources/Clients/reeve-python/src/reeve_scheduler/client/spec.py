@@ -256,9 +256,23 @@ def split(target: Target) -> tuple[str, str]:
     return job, task
 
 
+def user_environment() -> Mapping[str, str]:
+    """Returns the variables of this process, without those that Reeve has set for the task in which it runs."""
+    if "REEVE_GENERATED" not in os.environ:
+        return os.environ
+    # GeneratedVariables.swift describes the marks.
+    marks = f" {os.environ['REEVE_GENERATED']} "
+    kept = {
+        key: value for key, value in os.environ.items() if f" {key} " not in marks and f" {key}:{value} " not in marks
+    }
+    if "PATH" in kept:
+        kept["PATH"] = ":".join(part for part in kept["PATH"].split(":") if f" PATH:{part} " not in marks)
+    return kept
+
+
 def inherited_environment() -> dict[str, str]:
     """Returns the variables that tasks inherit from this process."""
-    return {name: value for name, value in os.environ.items() if name in _INHERITED or name.startswith("LC_")}
+    return {name: value for name, value in user_environment().items() if name in _INHERITED or name.startswith("LC_")}
 
 
 def inherited_umask() -> int | None:
