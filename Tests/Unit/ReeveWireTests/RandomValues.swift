@@ -179,6 +179,11 @@ extension RandomValues {
     spec.failuresMax = u32()
     spec.isHeld = bool()
     spec.mayWaitForNodes = bool()
+    spec.localFiles.isComplete = bool()
+    spec.localFiles.stamps = list {
+      let time = WallTime(microseconds: Int64($0.u32()))
+      return LocalFiles.Stamp(name: $0.word(), bytes: Int64($0.u32()), modified: time, isParameter: $0.bool())
+    }
     spec.isOpen = bool()
     spec.addition = word()
     spec.key = word()

@@ -277,11 +277,71 @@ public nonisolated struct Reeve_Api_V1_JobSpec: Sendable {
   /// The tasks and arrays of the job. Required, unless the job is open. At most 10,000,000 tasks in all.
   public var tasks: [Reeve_Api_V1_TaskSpec] = []
 
+  /// Your files that the tasks name. Default: none, so that you get a warning when you resume the job.
+  public var localFiles: Reeve_Api_V1_LocalFiles {
+    get {_localFiles ?? Reeve_Api_V1_LocalFiles()}
+    set {_localFiles = newValue}
+  }
+  /// Returns true if `localFiles` has been explicitly set.
+  public var hasLocalFiles: Bool {self._localFiles != nil}
+  /// Clears the value of `localFiles`. Subsequent reads from it will return its default value.
+  public mutating func clearLocalFiles() {self._localFiles = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _defaults: Reeve_Api_V1_TaskSpec? = nil
+  fileprivate var _localFiles: Reeve_Api_V1_LocalFiles? = nil
+}
+
+/// The files on your machine that a job names. When you resume the job, the tasks of changed files run again.
+public nonisolated struct Reeve_Api_V1_LocalFiles: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// At most 2,000 files.
+  public var files: [Reeve_Api_V1_LocalFile] = []
+
+  /// Set it if you have looked up each program, argument, variable, parameter and value of an array.
+  public var complete: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The state of a file at the submission.
+public nonisolated struct Reeve_Api_V1_LocalFile: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The word by which tasks name the file, with `%{index}` and `%{value}` replaced. At most 4,095 bytes.
+  public var name: String = String()
+
+  /// The size of the file.
+  public var sizeBytes: Int64 = 0
+
+  /// The time of its last change.
+  public var modifyTime: SwiftProtobuf.Google_Protobuf_Timestamp {
+    get {_modifyTime ?? SwiftProtobuf.Google_Protobuf_Timestamp()}
+    set {_modifyTime = newValue}
+  }
+  /// Returns true if `modifyTime` has been explicitly set.
+  public var hasModifyTime: Bool {self._modifyTime != nil}
+  /// Clears the value of `modifyTime`. Subsequent reads from it will return its default value.
+  public mutating func clearModifyTime() {self._modifyTime = nil}
+
+  /// If true, the name also counts as a part of a word, like the value of a parameter.
+  public var parameter: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _modifyTime: SwiftProtobuf.Google_Protobuf_Timestamp? = nil
 }
 
 /// The description of one task, or of an array of similar tasks.
@@ -1340,7 +1400,7 @@ nonisolated extension Reeve_Api_V1_JobState: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{3}max_failures\0\u{1}hold\0\u{3}allow_pending\0\u{1}open\0\u{1}defaults\0\u{1}tasks\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}labels\0\u{3}max_failures\0\u{1}hold\0\u{3}allow_pending\0\u{1}open\0\u{1}defaults\0\u{1}tasks\0\u{3}local_files\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1356,6 +1416,7 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
       case 6: try { try decoder.decodeSingularBoolField(value: &self.`open`) }()
       case 7: try { try decoder.decodeSingularMessageField(value: &self._defaults) }()
       case 8: try { try decoder.decodeRepeatedMessageField(value: &self.tasks) }()
+      case 9: try { try decoder.decodeSingularMessageField(value: &self._localFiles) }()
       default: break
       }
     }
@@ -1390,6 +1451,9 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
     if !self.tasks.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.tasks, fieldNumber: 8)
     }
+    try { if let v = self._localFiles {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1402,6 +1466,91 @@ nonisolated extension Reeve_Api_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf
     if lhs.`open` != rhs.`open` {return false}
     if lhs._defaults != rhs._defaults {return false}
     if lhs.tasks != rhs.tasks {return false}
+    if lhs._localFiles != rhs._localFiles {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_LocalFiles: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".LocalFiles"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}files\0\u{1}complete\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedMessageField(value: &self.files) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.complete) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.files.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.files, fieldNumber: 1)
+    }
+    if self.complete != false {
+      try visitor.visitSingularBoolField(value: self.complete, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_LocalFiles, rhs: Reeve_Api_V1_LocalFiles) -> Bool {
+    if lhs.files != rhs.files {return false}
+    if lhs.complete != rhs.complete {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_Api_V1_LocalFile: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".LocalFile"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}size_bytes\0\u{3}modify_time\0\u{1}parameter\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.sizeBytes) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._modifyTime) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.parameter) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.sizeBytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.sizeBytes, fieldNumber: 2)
+    }
+    try { if let v = self._modifyTime {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.parameter != false {
+      try visitor.visitSingularBoolField(value: self.parameter, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Reeve_Api_V1_LocalFile, rhs: Reeve_Api_V1_LocalFile) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.sizeBytes != rhs.sizeBytes {return false}
+    if lhs._modifyTime != rhs._modifyTime {return false}
+    if lhs.parameter != rhs.parameter {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

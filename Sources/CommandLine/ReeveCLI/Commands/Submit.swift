@@ -176,6 +176,7 @@ struct Submit: Command {
     job.isOpen = options.opening.open
     if let addition { job.add(to: addition, name: task.name) }
     try job.validate()
+    job.localFiles = LocalFileSearch.files(of: job)
     return job
   }
 

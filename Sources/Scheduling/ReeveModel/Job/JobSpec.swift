@@ -35,6 +35,7 @@ package struct JobSpec: Hashable, Sendable {
   package var arrays: [TaskArray]
   /// Sorted by entry.
   package var externalDependencies: [ExternalDependency]
+  package var localFiles = LocalFiles()
   var boxedFiles = JobFiles.Box.absent
 
   package init(id: JobID, name: String = "", user: String = "", labels: [TaskTemplate.Variable] = []) {
@@ -69,13 +70,14 @@ package struct JobSpec: Hashable, Sendable {
   /// Whether both are the same job.
   ///
   /// Inherited variables and the umask don't count, because each shell has its own. Neither does standard
-  /// input that a client sends, because it isn't known. Keys differ between submissions.
+  /// input that a client sends, because it isn't known. Keys and local files differ between submissions.
   package func isSame(as other: JobSpec) -> Bool { comparable(with: other) == other.comparable(with: self) }
 
   private func comparable(with other: JobSpec) -> JobSpec {
     var job = self
     job.key = ""
     job.boxedFiles = .absent
+    job.localFiles = LocalFiles()
     for i in job.templates.indices {
       job.templates[i].inheritedEnvironment = []
       job.templates[i].umask = nil
@@ -162,7 +164,7 @@ extension JobSpec {
     ) {
       $0 + $1.wireBytesMax
     }
-    return totalBytes - sharedEnvironmentBytes + (hasFiles ? files.wireBytesMax : 0)
+    return totalBytes - sharedEnvironmentBytes + localFiles.wireBytesMax + (hasFiles ? files.wireBytesMax : 0)
   }
 
   /// Size of inherited variables that a template shares with the previous one. They are sent only once.

@@ -21,6 +21,7 @@ extension JobSpec {
     try validateCount()
     try validateColumns()
     try validateHead()
+    try localFiles.validate()
     try validateTemplates()
     try validateNames()
     try validateCommands()

@@ -45,10 +45,8 @@ package func readJob(
   submitter: SubmitterContext? = nil,
   options: JobFileOptions = JobFileOptions()
 ) throws(Refusal) -> JobSpec {
-  var reader = JobFileReader(
-    document: try document.replacingParameters(options.parameters),
-    submitter: submitter
-  )
+  let (expanded, values) = try document.replacingParameters(options.parameters)
+  var reader = JobFileReader(document: expanded, submitter: submitter)
   reader.job.user = user
   reader.job.addition = addition
   try reader.readHead()
@@ -59,6 +57,7 @@ package func readJob(
   try reader.readTasks()
   try reader.apply(options)
   try reader.validate()
+  reader.job.localFiles = options.findLocalFiles(reader.job, values)
   return reader.job
 }
 

@@ -1,5 +1,6 @@
 import FoundationEssentials
 package import ReeveModel
+import SwiftProtobuf
 
 extension Reeve_V1_JobSpec {
   package init(_ spec: JobSpec) {
@@ -21,6 +22,13 @@ extension Reeve_V1_JobSpec {
     mayWaitForNodes = spec.mayWaitForNodes
     open = spec.isOpen
     addition = spec.addition
+    localFilesComplete = spec.localFiles.isComplete
+    localFiles = spec.localFiles.stamps.map { stamp in
+      .with {
+        ($0.name, $0.bytes) = (stamp.name, stamp.bytes)
+        ($0.modifiedMicros, $0.parameter) = (stamp.modified.microseconds, stamp.isParameter)
+      }
+    }
     if spec.hasFiles { files = Reeve_V1_JobFiles(spec.files) }
     outerDependencies = spec.externalDependencies.map { Reeve_V1_OuterDependency($0) }
   }
@@ -47,6 +55,11 @@ extension JobSpec {
     mayWaitForNodes = wire.mayWaitForNodes
     isOpen = wire.open
     addition = wire.addition
+    localFiles.isComplete = wire.localFilesComplete
+    localFiles.stamps = wire.localFiles.map {
+      let modified = WallTime(microseconds: $0.modifiedMicros)
+      return LocalFiles.Stamp(name: $0.name, bytes: $0.bytes, modified: modified, isParameter: $0.parameter)
+    }
     if wire.hasFiles { files = try JobFiles(wire: wire.files) }
     templates = try [TaskTemplate](wire: wire.templates)
     externalDependencies = try parts(

@@ -872,11 +872,42 @@ package nonisolated struct Reeve_V1_JobSpec: @unchecked Sendable {
   /// Clears the value of `files`. Subsequent reads from it will return its default value.
   package mutating func clearFiles() {_uniqueStorage()._files = nil}
 
+  package var localFiles: [Reeve_V1_LocalFile] {
+    get {_storage._localFiles}
+    set {_uniqueStorage()._localFiles = newValue}
+  }
+
+  /// the client has looked up all words of the job
+  package var localFilesComplete: Bool {
+    get {_storage._localFilesComplete}
+    set {_uniqueStorage()._localFilesComplete = newValue}
+  }
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// A file of the submitter that a job names.
+package nonisolated struct Reeve_V1_LocalFile: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var name: String = String()
+
+  package var bytes: Int64 = 0
+
+  package var modifiedMicros: Int64 = 0
+
+  /// the name can also be a part of a word
+  package var parameter: Bool = false
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
 }
 
 /// An entry waits for another job, for a part of it, or for one task of an array of its own job.
@@ -2344,7 +2375,7 @@ nonisolated extension Reeve_V1_TimeWarning: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".JobSpec"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}templates\0\u{1}tasks\0\u{3}failures_max\0\u{1}held\0\u{3}may_wait_for_nodes\0\u{3}outer_dependencies\0\u{1}open\0\u{1}addition\0\u{2}:files\0\u{2}\u{14}key\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}name\0\u{1}user\0\u{1}labels\0\u{1}templates\0\u{1}tasks\0\u{3}failures_max\0\u{1}held\0\u{3}may_wait_for_nodes\0\u{3}outer_dependencies\0\u{1}open\0\u{1}addition\0\u{3}local_files\0\u{3}local_files_complete\0\u{2}8files\0\u{2}\u{14}key\0")
 
   fileprivate class _StorageClass {
     var _id: String = String()
@@ -2361,6 +2392,8 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _addition: String = String()
     var _key: String = String()
     var _files: Reeve_V1_JobFiles? = nil
+    var _localFiles: [Reeve_V1_LocalFile] = []
+    var _localFilesComplete: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2385,6 +2418,8 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
       _addition = source._addition
       _key = source._key
       _files = source._files
+      _localFiles = source._localFiles
+      _localFilesComplete = source._localFilesComplete
     }
   }
 
@@ -2415,6 +2450,8 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 10: try { try decoder.decodeRepeatedMessageField(value: &_storage._outerDependencies) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._open) }()
         case 12: try { try decoder.decodeSingularStringField(value: &_storage._addition) }()
+        case 13: try { try decoder.decodeRepeatedMessageField(value: &_storage._localFiles) }()
+        case 14: try { try decoder.decodeSingularBoolField(value: &_storage._localFilesComplete) }()
         case 70: try { try decoder.decodeSingularMessageField(value: &_storage._files) }()
         case 90: try { try decoder.decodeSingularStringField(value: &_storage._key) }()
         default: break
@@ -2465,6 +2502,12 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
       if !_storage._addition.isEmpty {
         try visitor.visitSingularStringField(value: _storage._addition, fieldNumber: 12)
       }
+      if !_storage._localFiles.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._localFiles, fieldNumber: 13)
+      }
+      if _storage._localFilesComplete != false {
+        try visitor.visitSingularBoolField(value: _storage._localFilesComplete, fieldNumber: 14)
+      }
       try { if let v = _storage._files {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 70)
       } }()
@@ -2494,10 +2537,57 @@ nonisolated extension Reeve_V1_JobSpec: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._addition != rhs_storage._addition {return false}
         if _storage._key != rhs_storage._key {return false}
         if _storage._files != rhs_storage._files {return false}
+        if _storage._localFiles != rhs_storage._localFiles {return false}
+        if _storage._localFilesComplete != rhs_storage._localFilesComplete {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_LocalFile: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".LocalFile"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}bytes\0\u{3}modified_micros\0\u{1}parameter\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 2: try { try decoder.decodeSingularInt64Field(value: &self.bytes) }()
+      case 3: try { try decoder.decodeSingularInt64Field(value: &self.modifiedMicros) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.parameter) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    }
+    if self.bytes != 0 {
+      try visitor.visitSingularInt64Field(value: self.bytes, fieldNumber: 2)
+    }
+    if self.modifiedMicros != 0 {
+      try visitor.visitSingularInt64Field(value: self.modifiedMicros, fieldNumber: 3)
+    }
+    if self.parameter != false {
+      try visitor.visitSingularBoolField(value: self.parameter, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_LocalFile, rhs: Reeve_V1_LocalFile) -> Bool {
+    if lhs.name != rhs.name {return false}
+    if lhs.bytes != rhs.bytes {return false}
+    if lhs.modifiedMicros != rhs.modifiedMicros {return false}
+    if lhs.parameter != rhs.parameter {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

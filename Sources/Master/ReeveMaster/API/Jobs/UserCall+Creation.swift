@@ -25,7 +25,8 @@ extension UserCall {
     let key = try creationKey(jobID: request.jobID, requestID: request.requestID)
     if request.hasSpec, request.hasSubmitter { throw .mutuallyExclusive("submitter", and: "spec") }
     if request.hasSpec, request.hasFileOptions { throw .mutuallyExclusive("file_options", and: "spec") }
-    let options = try JobFileOptions(request.fileOptions)
+    var options = try JobFileOptions(request.fileOptions)
+    options.findLocalFiles = { _, _ in LocalFiles(request.submitter.localFiles) }
     let submitter = request.hasSubmitter ? try SubmitterContext(request.submitter) : nil
     let uploads = try DataName.uploads(request.submitter.uploads, field: "submitter.uploads")
     let source: JobSource =

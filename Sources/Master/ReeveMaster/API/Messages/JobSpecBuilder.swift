@@ -2,6 +2,7 @@ package import ReeveAPI
 import ReeveJobFile
 package import ReeveModel
 import ReeveReplication
+import SwiftProtobuf
 
 /// Builds the columns of a job from plain messages, which may arrive in parts.
 ///
@@ -30,6 +31,7 @@ package struct JobSpecBuilder: Sendable {
     job.isHeld = spec.hold
     job.mayWaitForNodes = spec.allowPending
     job.isOpen = spec.open
+    job.localFiles = LocalFiles(spec.localFiles)
     do throws(Refusal) { try readDefaults(spec.defaults) } catch { throw error.below("defaults") }
     try append(spec.tasks)
   }
@@ -217,5 +219,19 @@ extension ExternalDependency {
       }
     let kind = DependencyKind(condition, isEach: message.each)
     self.init(entry: entry, job: JobID(message.jobID), task: message.taskID, kind)
+  }
+}
+
+extension LocalFiles {
+  init(_ message: Reeve_Api_V1_LocalFiles) {
+    self.init()
+    isComplete = message.complete
+    stamps = message.files.map {
+      // A file can have any time, and times are only compared.
+      let time = WallTime(
+        microseconds: $0.modifyTime.seconds &* 1_000_000 &+ Int64($0.modifyTime.nanos / 1_000)
+      )
+      return Stamp(name: $0.name, bytes: $0.sizeBytes, modified: time, isParameter: $0.parameter)
+    }
   }
 }

@@ -2,8 +2,15 @@ import ReeveModel
 
 // Compares the settings and the dependencies of both jobs.
 extension ResumePlan {
-  static let indexWords = ["%{index}", "%{task}", "REEVE_ARRAY_INDEX", "REEVE_TASK_ID"]
+  static let indexWords = [
+    "%{index}", "%{task}", "REEVE_ARRAY_INDEX", "REEVE_TASK_ID", "SLURM_ARRAY_TASK_ID",
+  ]
   private static let jobWords = ["%{job}", "REEVE_JOB_ID"]
+  static let slurmJobWords = ["%{job}", "SLURM_JOB_ID", "SLURM_JOBID", "SLURM_ARRAY_JOB_ID"]
+  /// Generated variables that choose the work of a script, with the words that show their use.
+  private static let workVariables: [(name: String, words: [String])] =
+    ["ARRAY_TASK_COUNT", "ARRAY_TASK_MAX", "ARRAY_TASK_MIN", "ARRAY_TASK_STEP", "JOB_NAME", "SUBMIT_DIR"]
+    .map { ("SLURM_\($0)", ["SLURM_\($0)"]) } + [("SLURM_TASKS_PER_NODE", ["srun", "mpirun", "mpiexec"])]
 
   static func mentions(_ words: [String], in texts: [String]) -> Bool {
     texts.contains { mentions(words, in: Array($0.utf8)) }
@@ -11,7 +18,7 @@ extension ResumePlan {
 
   private static func mentions(_ words: [String], in bytes: [UInt8]) -> Bool {
     words.map { Array($0.utf8) }.contains { word in
-      bytes.indices.contains { bytes[$0] == word[0] && bytes[$0...].starts(with: word) }
+      bytes.indices.contains { bytes[$0] == word.first && bytes[$0...].starts(with: word) }
     }
   }
 
@@ -28,7 +35,9 @@ extension ResumePlan {
       let (i, j) = (Int(new.taskTemplates[entry]), Int(old.taskTemplates[oldEntry]))
       if known[i].old != j {
         known[i] = (
-          j, new.templates[i].command == old.templates[j].command,
+          j,
+          ScriptCall.withoutDirectives(new.templates[i].command)
+            == ScriptCall.withoutDirectives(old.templates[j].command),
           change(from: old.templates[j], to: new.templates[i])
         )
       }
@@ -54,13 +63,24 @@ extension ResumePlan {
     {
       return "variable \(name)"
     }
+    if now.isForSlurm {
+      let names = Set(now.environment).symmetricDifference(before.environment).map(\.name)
+      let used = Self.workVariables.first {
+        names.contains($0.name) && Self.mentions($0.words, in: now.command)
+      }
+      if let used { return "variable \(used.name)" }
+    }
+    if now.umask != before.umask { return "umask" }
     if now.nodes != before.nodes { return "number of nodes" }
     if now.ranksPerNode != before.ranksPerNode { return "ranks per node" }
     if now.secrets != before.secrets { return "secrets" }
     if now.container?.image != before.container?.image { return "image" }
     if now.container?.mounts != before.container?.mounts { return "mounts" }
     if now.container?.driver != before.container?.driver { return "driver" }
-    if now.directory != before.directory { return "directory" }
+    if now.container?.network != before.container?.network { return "network" }
+    if now.directory != before.directory || now.hasImage && now.namesDirectory != before.namesDirectory {
+      return "directory"
+    }
     if now.inputs != before.inputs {
       if now.uploads != before.uploads { return "upload" }
       if now.inputPaths != before.inputPaths { return "inputs" }
@@ -69,7 +89,10 @@ extension ResumePlan {
     // A client has sent such an input while the task ran.
     let isStreamed = now.standardInput == .stream && now.uploads.isEmpty || before.hasTerminal
     if now.standardInput != before.standardInput || isStreamed { return "standard input" }
-    return spec.id != old.spec.id && Self.mentions(Self.jobWords, in: now.expandedTexts) ? "job ID" : nil
+    guard spec.id != old.spec.id else { return nil }
+    // Most scripts for Slurm name their logs by the job's number. They get a warning instead.
+    return Self.mentions(Self.jobWords, in: now.expandedTexts + (now.isForSlurm ? [] : now.logNames))
+      ? "job ID" : nil
   }
 
   /// Finds tasks that wait for other tasks than before, such as for an array that has lost a sample.
@@ -135,8 +158,10 @@ extension ResumePlan {
 extension TaskTemplate {
   /// The texts in which placeholders can change the result.
   var expandedTexts: [String] {
-    [command, environment.map(\.value), inputs, outputs, [directory ?? ""]].flatMap(\.self)
+    [command, chosenEnvironment.map(\.value), inputs, outputs, [directory ?? ""]].flatMap(\.self)
   }
+
+  var logNames: [String] { [outputFiles.stdout, outputFiles.stderr].compactMap(\.self) }
 
   fileprivate var uploads: Set<String> {
     inputsByContent.filter { $0.hasPrefix("#") || DataName.isUpload($0) }
@@ -152,27 +177,8 @@ extension TaskTemplate {
     )
   }
 
-  private static let sessionNames: Set = [
-    "_", "COLORTERM", "COLUMNS", "DISPLAY", "GPG_TTY", "KRB5CCNAME", "LINES", "LS_COLORS", "MOTD_SHOWN",
-    "OLDPWD",
-    "PWD", "SHLVL", "STY", "TERM", "WINDOW", "WINDOWID", "XAUTHORITY",
-  ]
-  private static let sessionPrefixes = [
-    "DBUS_", "GNOME_TERMINAL_", "LC_TERMINAL", "SSH_", "TERM_", "TMUX", "VSCODE_", "XDG_SESSION_",
-  ]
-
-  /// Whether a variable describes a terminal or a login. `--env-all` passes those on, too.
-  private static func isOfSession(_ name: String) -> Bool {
-    sessionNames.contains(name) || sessionPrefixes.contains { name.hasPrefix($0) }
-  }
-
-  /// The variables that the task gets from its job.
-  fileprivate var variables: Set<Variable> {
-    let names = Set(environment.map(\.name) + secrets)
-    return Set(
-      environment + inheritedEnvironment.filter { !names.contains($0.name) && !Self.isOfSession($0.name) }
-    )
-  }
+  /// The variables that the task gets from its user.
+  fileprivate var variables: Set<Variable> { Set(chosenEnvironment + effectiveInheritance) }
 }
 
 extension PackedLists {

@@ -27,6 +27,8 @@ package struct ResumePlan: Sendable {
   var readers: [Int: [Range<Int>]] = [:]
   /// Arrays in which reused tasks have another index than before.
   private var movedEntries: Set<Int> = []
+  /// Tasks with a local file that is gone, or that changed while the earlier job ran.
+  var doubtfulFiles: [(indices: Range<Int>, name: String)] = []
   /// See `JobFiles.values`.
   var values: [Int: TaskOutputs] = [:]
   /// The attempts whose published files the new job takes over.
@@ -55,6 +57,7 @@ package struct ResumePlan: Sendable {
     }
     matchTasks()
     compareSettings()
+    compareLocalFiles()
     if spec.hasDependencies || old.spec.hasDependencies { compareDependencies() }
   }
 
@@ -112,7 +115,10 @@ package struct ResumePlan: Sendable {
     guard array.values.isEmpty == oldArray.values.isEmpty else { return }
     var unused = Dictionary(grouping: (0..<oldArray.values.count).reversed()) { oldArray.values[$0] }
     let template = spec.templates[Int(spec.taskTemplates[entry])]
-    let usesIndex = Self.mentions(Self.indexWords, in: template.expandedTexts + spec.arguments[entry])
+    let usesIndex = Self.mentions(
+      Self.indexWords,
+      in: template.expandedTexts + template.logNames + spec.arguments[entry]
+    )
     for i in 0..<array.count {
       let match =
         array.values.isEmpty ? oldArray.element(ofIndex: array.index(i)) : unused[array.values[i]]?.popLast()
@@ -212,13 +218,27 @@ extension ResumePlan {
       return "\(problem): \(names)"
         + (entries.count > shownMax ? " and \(entries.count - shownMax) more" : "")
     }
-    let seesFiles = spec.templates.map { $0.directory != nil || $0.container?.mounts.isEmpty == false }
+    let seesFiles = reachesLocalFiles
+    let unchecked =
+      spec.localFiles.isComplete && old.spec.localFiles.isComplete
+      ? "that Reeve can't check" : "that the client hasn't recorded"
+    let doubts = doubtfulFiles.filter { reasons[$0.indices].contains(nil) }
+    let doubtfulEntries = Set(doubts.map { layout.entry(at: $0.indices.lowerBound) })
+    let hasOldID = spec.templates.map {
+      spec.id != old.spec.id && $0.isForSlurm
+        && Self.mentions(Self.slurmJobWords, in: $0.command + $0.logNames)
+    }
     let hasTag = spec.templates.map(\.hasMutableImage)
     let hasSecrets = spec.templates.map { !$0.secrets.isEmpty }
     return [
-      warning("reused steps ran in your directory, where Reeve can't notice changed files") {
-        seesFiles[Int(templates[$0])]
+      warning("reused steps may read files in your directory \(unchecked)") { seesFiles[$0] },
+      doubts.first.flatMap {
+        warning(
+          "reused steps name files that are gone or changed while the earlier job ran, such as \($0.name.quoted)",
+          doubtfulEntries.contains
+        )
       },
+      warning("reused steps keep the earlier job's ID in their files") { hasOldID[Int(templates[$0])] },
       warning("reused steps name their image without a digest, so it may have changed") {
         hasTag[Int(templates[$0])]
       },

@@ -146,7 +146,7 @@ class JobProgress(_message.Message):
     def __init__(self, unit: _Optional[str] = ..., total: _Optional[int] = ..., running: _Optional[int] = ..., completed: _Optional[int] = ..., failed: _Optional[int] = ...) -> None: ...
 
 class JobSpec(_message.Message):
-    __slots__ = ["allow_pending", "defaults", "hold", "labels", "max_failures", "name", "open", "tasks"]
+    __slots__ = ["allow_pending", "defaults", "hold", "labels", "local_files", "max_failures", "name", "open", "tasks"]
     class LabelsEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -158,6 +158,7 @@ class JobSpec(_message.Message):
     DEFAULTS_FIELD_NUMBER: _ClassVar[int]
     HOLD_FIELD_NUMBER: _ClassVar[int]
     LABELS_FIELD_NUMBER: _ClassVar[int]
+    LOCAL_FILES_FIELD_NUMBER: _ClassVar[int]
     MAX_FAILURES_FIELD_NUMBER: _ClassVar[int]
     NAME_FIELD_NUMBER: _ClassVar[int]
     OPEN_FIELD_NUMBER: _ClassVar[int]
@@ -166,11 +167,32 @@ class JobSpec(_message.Message):
     defaults: TaskSpec
     hold: bool
     labels: _containers.ScalarMap[str, str]
+    local_files: LocalFiles
     max_failures: int
     name: str
     open: bool
     tasks: _containers.RepeatedCompositeFieldContainer[TaskSpec]
-    def __init__(self, name: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., max_failures: _Optional[int] = ..., hold: bool = ..., allow_pending: bool = ..., open: bool = ..., defaults: _Optional[_Union[TaskSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[TaskSpec, _Mapping]]] = ...) -> None: ...
+    def __init__(self, name: _Optional[str] = ..., labels: _Optional[_Mapping[str, str]] = ..., max_failures: _Optional[int] = ..., hold: bool = ..., allow_pending: bool = ..., open: bool = ..., defaults: _Optional[_Union[TaskSpec, _Mapping]] = ..., tasks: _Optional[_Iterable[_Union[TaskSpec, _Mapping]]] = ..., local_files: _Optional[_Union[LocalFiles, _Mapping]] = ...) -> None: ...
+
+class LocalFile(_message.Message):
+    __slots__ = ["modify_time", "name", "parameter", "size_bytes"]
+    MODIFY_TIME_FIELD_NUMBER: _ClassVar[int]
+    NAME_FIELD_NUMBER: _ClassVar[int]
+    PARAMETER_FIELD_NUMBER: _ClassVar[int]
+    SIZE_BYTES_FIELD_NUMBER: _ClassVar[int]
+    modify_time: _timestamp_pb2.Timestamp
+    name: str
+    parameter: bool
+    size_bytes: int
+    def __init__(self, name: _Optional[str] = ..., size_bytes: _Optional[int] = ..., modify_time: _Optional[_Union[_timestamp_pb2.Timestamp, _Mapping]] = ..., parameter: bool = ...) -> None: ...
+
+class LocalFiles(_message.Message):
+    __slots__ = ["complete", "files"]
+    COMPLETE_FIELD_NUMBER: _ClassVar[int]
+    FILES_FIELD_NUMBER: _ClassVar[int]
+    complete: bool
+    files: _containers.RepeatedCompositeFieldContainer[LocalFile]
+    def __init__(self, files: _Optional[_Iterable[_Union[LocalFile, _Mapping]]] = ..., complete: bool = ...) -> None: ...
 
 class ResourceChange(_message.Message):
     __slots__ = ["added_cpus", "added_disk_bytes", "added_memory_bytes", "added_time_limit", "cpus", "disk_bytes", "memory_bytes", "time_limit"]

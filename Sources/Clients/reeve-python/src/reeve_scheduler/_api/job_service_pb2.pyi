@@ -293,7 +293,7 @@ class SetSecretRequest(_message.Message):
     def __init__(self, name: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
 
 class Submitter(_message.Message):
-    __slots__ = ["directory", "env", "umask", "uploads"]
+    __slots__ = ["directory", "env", "local_files", "umask", "uploads"]
     class EnvEntry(_message.Message):
         __slots__ = ["key", "value"]
         KEY_FIELD_NUMBER: _ClassVar[int]
@@ -303,13 +303,15 @@ class Submitter(_message.Message):
         def __init__(self, key: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
     DIRECTORY_FIELD_NUMBER: _ClassVar[int]
     ENV_FIELD_NUMBER: _ClassVar[int]
+    LOCAL_FILES_FIELD_NUMBER: _ClassVar[int]
     UMASK_FIELD_NUMBER: _ClassVar[int]
     UPLOADS_FIELD_NUMBER: _ClassVar[int]
     directory: str
     env: _containers.ScalarMap[str, str]
+    local_files: _job_pb2.LocalFiles
     umask: int
     uploads: _containers.RepeatedScalarFieldContainer[str]
-    def __init__(self, directory: _Optional[str] = ..., env: _Optional[_Mapping[str, str]] = ..., umask: _Optional[int] = ..., uploads: _Optional[_Iterable[str]] = ...) -> None: ...
+    def __init__(self, directory: _Optional[str] = ..., env: _Optional[_Mapping[str, str]] = ..., umask: _Optional[int] = ..., uploads: _Optional[_Iterable[str]] = ..., local_files: _Optional[_Union[_job_pb2.LocalFiles, _Mapping]] = ...) -> None: ...
 
 class UpdateJobRequest(_message.Message):
     __slots__ = ["job_id", "priority"]

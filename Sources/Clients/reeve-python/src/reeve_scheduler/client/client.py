@@ -15,7 +15,7 @@ from .._api import node_service_pb2 as nodes_pb
 from .._api import task_service_pb2 as tasks_pb
 from ..cluster import Cluster
 from ..errors import ReeveError
-from . import spec, submission
+from . import local_files, spec, submission
 from .connection import Connection
 from .files import Sandbox, TaskFile
 from .logs import LogReader
@@ -114,6 +114,7 @@ class Client:
         uploads = [] if upload is None else send_directory(self._connection, upload, text.encode())
         request = submission.create_job_from_file(text, id, uploads)
         request.file_options.CopyFrom(options)
+        request.submitter.local_files.CopyFrom(local_files.of_job_file(request))
         request.MergeFrom(jobs_pb.CreateJobRequest(resume=submission.encode_resume(resume)))
         return decode_job(self._connection.call("JobService/CreateJob", request, job_pb2.Job))
 

@@ -11,7 +11,7 @@ from google.protobuf.message import Message
 from .._api import job_pb2
 from .._api import job_service_pb2 as pb
 from ..errors import ReeveError
-from . import spec
+from . import local_files, spec
 from .connection import Connection
 from .spec import Command, Dependencies, TaskSpec
 from .upload import send_directory
@@ -69,6 +69,8 @@ def create_job(
     own = {key: settings.pop(key) for key in _JOB_FIELDS if key in settings}
     defaults, messages = prepare_tasks(connection, tasks, settings)
     job = job_pb2.JobSpec(defaults=defaults, tasks=messages[:_TASKS_PER_MESSAGE], **own)
+    if not job.open:
+        job.local_files.CopyFrom(local_files.of_tasks(defaults, messages))
     if len(messages) <= _TASKS_PER_MESSAGE:
         request = pb.CreateJobRequest(spec=job, job_id=job_id, request_id=request_id, resume=resume)
         return "JobService/CreateJob", request
