@@ -18,6 +18,7 @@ static const struct {
     [FILE_MEMORY_USAGE] = {CONTROL_MEMORY, O_RDONLY, {"memory.usage_in_bytes", "memory.current"}},
     [FILE_MEMORY_PEAK] = {CONTROL_MEMORY, O_RDWR, {"memory.max_usage_in_bytes", NULL}},
     [FILE_CPU_TIME] = {CONTROL_CPU_TIME, O_RDONLY, {"cpuacct.usage", "cpu.stat"}},
+    [FILE_PROCESSES] = {CONTROL_PROCESSES, O_RDONLY, {"pids.current", "pids.current"}},
 };
 
 void group_files_prepare(struct group_files *files, const char *group) {

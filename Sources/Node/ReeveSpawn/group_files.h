@@ -8,7 +8,7 @@
 #include "hierarchies.h"
 
 /// FILE_DOOR is the first of one file per hierarchy. See `hierarchy_door`.
-enum group_file { FILE_MEMORY_EVENTS, FILE_MEMORY_USAGE, FILE_MEMORY_PEAK, FILE_CPU_TIME, FILE_DOOR };
+enum group_file { FILE_MEMORY_EVENTS, FILE_MEMORY_USAGE, FILE_MEMORY_PEAK, FILE_CPU_TIME, FILE_PROCESSES, FILE_DOOR };
 
 struct group_files {
   const char *group;

@@ -260,7 +260,16 @@ bool group_change(struct group *group, const struct limits *limits) {
   return set_limits(group, &all);
 }
 
+/// Whether the kernel counts no process in the group. That is much cheaper than listing them. False if it is unknown.
+static bool counts_no_process(struct group *group) {
+  char text[32];
+  group_files_read(&group->files, FILE_PROCESSES, text, sizeof text);
+  return strcmp(text, "\n0\n") == 0;
+}
+
 bool group_kill(struct group *group) {
+  group->is_leaf = counts_no_process(group) && members_is_leaf(group->name);
+  if (group->is_leaf) return false;
   const struct hierarchy *processes = hierarchy_of(CONTROL_PROCESSES);
   if (!members_kill(group->name, &group->is_leaf)) return false;
   // Block new processes. Otherwise the task might fork faster than its processes are killed.

@@ -64,8 +64,7 @@ void members_each_in(const struct hierarchy *hierarchy, const char *group, void 
   members_each_group(hierarchy, group, visit_processes, &visitor);
 }
 
-/// Whether a group exists in all hierarchies, and has no subgroups.
-static bool is_leaf_group(const char *group) {
+bool members_is_leaf(const char *group) {
   for (int i = 0; i < hierarchy_count; i++) {
     struct stat found;
     if (fstatat(hierarchies[i].place, group, &found, 0) != 0 || found.st_nlink > 2) return false;
@@ -76,7 +75,7 @@ static bool is_leaf_group(const char *group) {
 bool members_each(const char *group, void (*visit)(pid_t pid, void *context), void *context) {
   struct process_visitor visitor = {visit, context};
   visit_processes(&hierarchies[0], group, &visitor);
-  if (is_leaf_group(group)) return true;
+  if (members_is_leaf(group)) return true;
   for (int i = 0; i < hierarchy_count; i++) members_each_group(&hierarchies[i], group, visit_processes, &visitor);
   return false;
 }

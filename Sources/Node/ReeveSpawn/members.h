@@ -25,3 +25,6 @@ bool members_kill(const char *group, bool *is_leaf);
 
 /// Removes a group with all its subgroups and processes. False: a killed process hasn't exited yet.
 bool members_remove(const struct hierarchy *hierarchy, const char *group);
+
+/// Whether a group exists in all hierarchies, and has no subgroups.
+bool members_is_leaf(const char *group);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "buffer.h"
+#include "group_files.h"
 #include "group_limits.h"
 
 struct user_group {
@@ -16,6 +17,7 @@ struct user_group {
   char name[sizeof "user-4294967295"];
   uint64_t cpu;                // the sum of the requests, in thousandths of a core
   uint64_t weight, processes;  // as the kernel has them. UINT64_MAX: unknown
+  struct group_files files;
 };
 
 static struct user_group *users;
@@ -32,6 +34,7 @@ struct user_group *user_group_retain(uint32_t user) {
   group = must_allocate(sizeof *group);
   *group = (struct user_group){.next = users, .user = user, .subgroup_count = 1, .weight = UINT64_MAX, .processes = UINT64_MAX};
   snprintf(group->name, sizeof group->name, "user-%u", user);
+  group_files_prepare(&group->files, group->name);
   users = group;
   for (int i = 0; i < hierarchy_count; i++) {
     if (hierarchy_make_parent(&hierarchies[i], group->name)) continue;
@@ -44,6 +47,7 @@ struct user_group *user_group_retain(uint32_t user) {
 void user_group_release(struct user_group *group) {
   if (--group->subgroup_count > 0) return;
   int error = errno;
+  group_files_close(&group->files);
   for (int i = 0; i < hierarchy_count; i++) unlinkat(hierarchies[i].place, group->name, AT_REMOVEDIR);
   struct user_group **link = &users;
   while (*link != group) link = &(*link)->next;
@@ -56,9 +60,8 @@ bool user_group_limit_processes(struct user_group *group, uint64_t most) {
   return limit_processes(group->name, &group->processes, most);
 }
 
-bool user_group_is_full(const struct user_group *group) {
-  const struct hierarchy *hierarchy = hierarchy_of(CONTROL_PROCESSES);
-  return hierarchy != NULL && group->processes > 0 && hierarchy_number(hierarchy, group->name, "pids.current", "") >= group->processes;
+bool user_group_is_full(struct user_group *group) {
+  return group->processes > 0 && group_files_number(&group->files, FILE_PROCESSES, "") >= group->processes;
 }
 
 /// Gives the kernel the weights of the users that compete. The tasks of a single user cause no writes.

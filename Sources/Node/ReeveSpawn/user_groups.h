@@ -20,7 +20,7 @@ const char *user_group_name(const struct user_group *group);
 bool user_group_limit_processes(struct user_group *group, uint64_t most);
 
 /// Whether the user has reached the limit of processes. The kernel then blocks forks, but still lets processes join.
-bool user_group_is_full(const struct user_group *group);
+bool user_group_is_full(struct user_group *group);
 
 /// Replaces one subgroup's part of the user's weight. Both are in thousandths of a core.
 void user_group_change_cpu(struct user_group *group, uint64_t before, uint64_t after);
