@@ -87,11 +87,21 @@ def test_costly_launches_leave_time_for_others(site, kind):
         "values": {"command": ["true"] + ["%{first.text}" * 30] * 50},
         "inputs": {"inputs": [f"%{{index}}-{n}" for n in range(10_000)]},
     }[kind]
+    # Tasks that wait for inputs hold their resources, so all of them would fill the node.
+    array = "1-1000%100" if kind == "inputs" else "1-1000"
     with site.attack(f"launches-{kind}"):
-        job = site.eve.submit(*job_file(site, first, task("many", array="1-1000", after=["first"], **keys)))
+        job = site.eve.submit(*job_file(site, first, task("many", array=array, after=["first"], **keys)))
         await_ends(site, job, 10)
         site.eve.reeve("cancel", job)
         site.eve.try_reeve("wait", job)
+
+
+@pytest.mark.long
+def test_many_present_inputs_leave_time_for_others(site):
+    make = task("make", command="touch $(seq 3000)", outputs=["[0-9]*"], memory="128MiB")
+    read = task("read", command="test -e 3000", array="1-20", after=["make"], inputs=[str(n + 1) for n in range(3000)])
+    with site.attack("present-inputs"):
+        site.eve.reeve("wait", site.eve.submit(*job_file(site, make, read)))
 
 
 def test_a_user_with_a_limit_for_memory_gets_no_unlimited_task(site, request):
