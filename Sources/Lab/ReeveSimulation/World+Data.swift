@@ -7,20 +7,21 @@ extension World {
   static var cacheBytes: Int64 { 64 << 10 }
 
   /// Stores the output files of a task, before its end is reported.
-  mutating func publish(_ spawn: AgentEffect.Spawn, on agentIndex: Int) {
-    guard !spawn.template.outputs.isEmpty, let paths = try? spawn.outputPatterns() else { return }
+  mutating func publish(_ spawn: AgentEffect.Spawn, on agentIndex: Int) -> [WrittenFile] {
+    guard !spawn.template.outputs.isEmpty, let paths = try? spawn.outputPatterns() else { return [] }
     var storedData: [HeldData] = []
     for path in paths {
       guard let name = try? DataName(set: spawn.fileID.text, path: path),
         let checksum = DataChecksum(bytes: (0..<32).map { _ in UInt8(random.below(256)) })
       else { continue }
       let size = Int64(random.pick([0, 1, 1 << 10, 20 << 10]))
-      let item = DataItem(name: name, size: size, checksum: checksum, origin: spawn.attempt)
+      let item = DataItem(name: name.bound(to: spawn.attempt), size: size, checksum: checksum)
       storedData.append(HeldData(item, isCopy: false))
     }
     for data in storedData { agents[agentIndex].machine.data[data.item.name] = data }
     if agents[agentIndex].lifecycle.isUp { post(.stored(storedData), to: .agent(agentIndex)) }
     if faults.losesOutputs, now < faults.healsAt, random.chance(0.3) { loseOutputs(of: spawn.fileID) }
+    return storedData.map { WrittenFile($0.item) }
   }
 
   /// Deletes about half of a job's files on each node.
@@ -43,7 +44,7 @@ extension World {
   mutating func transferred(_ item: DataItem, from address: String, to agentIndex: Int) {
     let source = agents.firstIndex { $0.name == address }
     let isServed = source.map { agent in
-      agents[agent].lifecycle.isUp && agents[agent].machine.data[item.name]?.item.isSame(as: item) == true
+      agents[agent].lifecycle.isUp && agents[agent].machine.data[item.name]?.item == item
         && !isPartitioned(.agent(agent), .agent(agentIndex))
     }
     guard isServed == true, random.chance(0.9) else {

@@ -91,12 +91,12 @@ extension World {
       ? TaskEnd.Detail(outputs: References.outputs(of: process.spawn))
       : TaskEnd.Detail(message: "as it was told to")
     if let reaction, process.kill == .none { end.apply(reaction) }
+    if end.reason == .none { end.detail?.outputs.set(files: publish(process.spawn, on: agentIndex)) }
     disconnect(process, inOrder: process.lossReason == .none)
     agents[agentIndex].machine.ends.append(end)
     if options.hasPowerCuts { agents[agentIndex].machine.writes.unsynced.append(end.attempt) }
     addTrace(.agent(agentIndex), 41, "\(end.attempt) of task \(end.task) ends: \(end.reason)")
     observe(.exited(agent: agentIndex, end))
-    if end.reason == .none { publish(process.spawn, on: agentIndex) }
     if agents[agentIndex].lifecycle.isUp { post(.ended(end), to: .agent(agentIndex)) }
   }
 

@@ -21,15 +21,10 @@ extension World {
     let originals = agents[i].machine.data.values.filter { !$0.isCopy }.sorted { $0.item.name < $1.item.name }
     if let address = request.keeper {
       guard let keeper = agent(at: address), cloud.machines[keeper] == nil else { return false }
-      let newData = originals.filter {
-        agents[keeper].machine.data[$0.item.name]?.item.supersedes($0.item) != true
-      }
-      for data in newData { agents[keeper].machine.data[data.item.name] = data }
-      post(.stored(newData), to: .agent(keeper))
+      for data in originals { agents[keeper].machine.data[data.item.name] = data }
+      post(.stored(originals), to: .agent(keeper))
     } else {
-      for data in originals where cloud.bucket[data.item.name]?.supersedes(data.item) != true {
-        cloud.bucket[data.item.name] = data.item
-      }
+      for data in originals { cloud.bucket[data.item.name] = data.item }
     }
     invariants.tally[request.keeper == nil ? .savedToStorage : .savedToNode] += 1
     observe(.filesSaved(agent: i, running: agents[i].machine.running.map(\.spawn.attempt)))

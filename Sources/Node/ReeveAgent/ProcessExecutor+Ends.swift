@@ -83,7 +83,7 @@ extension ProcessExecutor {
         attempt,
         in: sandboxes.workDirectory(of: attempt, name: tag.name),
         publishing: end.reason == .none,
-        report: { outputs.files = $0 }
+        report: { outputs.set(files: $0) }
       )
       if let problem { (end.reason, end.detail) = (.dataMissing, TaskEnd.Detail(message: problem)) }
       if problem != nil, let reason = data.stopReason(of: attempt) {

@@ -148,7 +148,8 @@ extension Numbered {
 
   /// Parses the format of `description`.
   package init?(text: some StringProtocol) {
-    let numbers = text.split(separator: ".", omittingEmptySubsequences: false)
+    let numbers = text.utf8.split(separator: UInt8(ascii: "."), omittingEmptySubsequences: false)
+      .map { String(decoding: $0, as: UTF8.self) }
     guard numbers.count == 2, let term = UInt32(numbers[0]), term < 1 << 24, let number = UInt64(numbers[1]),
       number < 1 << 40
     else { return nil }

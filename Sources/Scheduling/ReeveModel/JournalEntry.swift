@@ -35,10 +35,10 @@ package enum JournalEntry: Hashable, Sendable {
   case prioritySet([TaskRange], Int32)
   /// Later attempts of the tasks request other resources.
   indirect case resized([TaskRange], ResourceChange)
-  /// Ended tasks run again, because a user retries them or because their outputs were lost.
+  /// Ended tasks run again, because a user retries them or because of lost or changed files.
   case roundBegan([TaskRange])
-  /// The reason for the round that has just begun.
-  case outputsLost([NumberedTask<LostOutput>])
+  /// The reasons for the round that has just begun.
+  case repeatsCounted([NumberedTask<RepeatRecord>])
   case policySet(PolicySetting)
   /// A new framework, or new settings of a known one.
   indirect case frameworkSubscribed(SubscribedFramework)
@@ -54,6 +54,8 @@ package enum JournalEntry: Hashable, Sendable {
   case jobClosed(JobNumber, FailureReason, at: WallTime)
   /// A user has deleted the files of the job.
   case filesDeleted(JobNumber)
+  /// Adds or replaces records of a task's files, apart from its result.
+  case filesRecorded(TaskNumber, [WrittenFile])
   /// Finished jobs leave the state. The leader's archive already has them.
   case jobsArchived([JobNumber])
   /// An archived job returns, because a request changes it or depends on it.

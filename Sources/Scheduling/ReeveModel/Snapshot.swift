@@ -69,7 +69,7 @@ package struct SnapshotHead: Hashable, Sendable {
   /// In the order of their numbers.
   package var resizedTemplates: [ResizedTemplate] = []
   /// In the order of the tasks' numbers.
-  package var lostOutputs: [NumberedTask<LostOutput>] = []
+  package var repeats: [NumberedTask<RepeatRecord>] = []
   /// The next numbers. The tables lack some lower ones.
   package var nextJob = JobNumber(1)
   package var nextTask = TaskNumber(1)

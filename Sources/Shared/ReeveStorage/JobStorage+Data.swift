@@ -18,18 +18,18 @@ package struct StoredData: Hashable, Sendable {
   fileprivate init?(_ object: S3Object, of name: DataName) {
     let parts = object.name.split(separator: "=")
     let words = (parts.first ?? "").split(separator: "-")
-    guard words.count >= 2, let origin = UInt64(words[0], radix: 16),
-      let checksum = DataChecksum(hexadecimal: words[1])
+    guard words.count >= 2, let checksum = DataChecksum(hexadecimal: words[1])
     else { return nil }
-    item = DataItem(name: name, size: object.size, checksum: checksum, origin: AttemptID(origin))
+    item = DataItem(name: name, size: object.size, checksum: checksum)
     (isExecutable, stored) = (words.count > 2, object.stored)
     if parts.count == 3, let size = Int64(parts[1]) { (item.size, keeper) = (size, JobID(String(parts[2]))) }
   }
 
   /// The key, relative to the job.
-  package var key: String {
-    let origin = String(item.origin.rawValue, radix: 16)
-    return "\(Self.directory(of: item.name.path))/\(origin)-\(item.checksum)\(isExecutable ? "-x" : "")"
+  package var key: String { "\(Self.keyPrefix(of: item.name))\(item.checksum)\(isExecutable ? "-x" : "")" }
+
+  fileprivate static func keyPrefix(of name: DataName) -> String {
+    "\(directory(of: name.path))/\(String(name.origin.rawValue, radix: 16))-"
   }
 
   /// A path may be longer than a key.
@@ -90,13 +90,14 @@ extension JobStorage {
     return isIntact ? archive.size : nil
   }
 
-  /// All versions of a file. That of the latest attempt is last.
+  /// The objects with a file, or with a reference to it.
   package func versions(of name: DataName) async throws -> [StoredData] {
-    try await objects(under: directory(of: JobID(name.set)).appending(StoredData.directory(of: name.path)))
-      .compactMap { StoredData($0, of: name) }.sorted { $0.item.origin < $1.item.origin }
+    try await s3.list(directory(of: JobID(name.set)).appending(StoredData.keyPrefix(of: name))).compactMap {
+      StoredData($0, of: name)
+    }
   }
 
-  /// The latest version of each file that the storage has.
+  /// Those of the files that the storage has.
   package func find(_ names: [DataName]) async throws -> [DataItem] {
     try await names.concurrentMap(atMost: Self.searchesMax) { try await versions(of: $0).last?.item }
       .compactMap(\.self)

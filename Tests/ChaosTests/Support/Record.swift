@@ -98,11 +98,12 @@ struct Accounts {
     case .calledOff(let runs, let reason, let wall): for run in runs { endUnstarted(run, reason, wall) }
     case .endOrdered(let numbers, _): for n in numbers { tasks[n.index - 1].isCancelOrdered = true }
     case .nodePlaced(let node, _): nodeNames[node.number] = node.name
-    case .started, .held, .released, .prioritySet, .roundBegan, .resized, .outputsLost, .policySet,
+    case .started, .held, .released, .prioritySet, .roundBegan, .resized, .repeatsCounted, .policySet,
       .jobClosed, .gangAssigned, .membersStarted, .membersEnded,
       .rackGranted,
       .nodeMarked,
-      .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .jobsArchived, .jobUnarchived,
+      .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .filesRecorded, .jobsArchived,
+      .jobUnarchived,
       .jobsForgotten, .nodeKept, .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,

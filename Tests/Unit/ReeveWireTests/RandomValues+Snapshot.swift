@@ -46,8 +46,8 @@ extension RandomValues {
   mutating func archivedJob() -> ArchivedJob {
     var job = ArchivedJob(parts: [snapshotJob(), snapshotJob()])
     let head = snapshotHead()
-    (job.framework, job.resizedTemplates, job.lostOutputs) = (
-      head.frameworks.first, head.resizedTemplates, head.lostOutputs
+    (job.framework, job.resizedTemplates, job.repeats) = (
+      head.frameworks.first, head.resizedTemplates, head.repeats
     )
     job.relatives = list { JobNumber($0.u32()) }
     job.cancellations = list { $0.commandRecord() }
@@ -205,7 +205,7 @@ extension RandomValues {
     (head.nextTemplate, head.nextFramework) = (TemplateNumber(u32()), FrameworkNumber(u32()))
     head.removed.forgottenSets[job()] = head.nextJob
     (head.removed.jobs, head.removed.dependencyFailures, head.removed.tasks[.failed]) = (1, 2, 3)
-    head.lostOutputs = lostOutputs()
+    head.repeats = repeats()
     head.ledger.add(usageSum(), on: 3, user: "ann", role: "batch", labels: [])
     head.ledger.add(usageSum(), on: 3, user: "ann", role: "batch", labels: [.init(name: "team", value: "a")])
     head.unsuccessful = [.exitCode: 3, .dataMissing: 500]

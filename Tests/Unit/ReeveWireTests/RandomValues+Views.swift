@@ -73,7 +73,7 @@ extension RandomValues {
     case 36...43: .poolChanged(poolChange(kind - 36))
     case 44: .writesSettled(node(), nodeWrites())
     case 45: .resized(runs(), resourceChange())
-    case 46: .outputsLost(lostOutputs())
+    case 46: .repeatsCounted(repeats())
     case 47: .filesDeleted(JobNumber(UInt32(count(1...9))))
     case 48: .jobsArchived(list { JobNumber($0.u32()) })
     case 49: .jobUnarchived(archivedJob())
@@ -112,11 +112,11 @@ extension RandomValues {
     )
   }
 
-  mutating func lostOutputs() -> [NumberedTask<LostOutput>] {
+  mutating func repeats() -> [NumberedTask<RepeatRecord>] {
     list {
       NumberedTask(
         task: $0.task(),
-        value: LostOutput(path: $0.word(), repeats: UInt8($0.bits(8)), remadeBefore: $0.attempt())
+        value: RepeatRecord(path: $0.word(), repeats: UInt8($0.bits(8)), remadeBefore: $0.attempt())
       )
     }
   }

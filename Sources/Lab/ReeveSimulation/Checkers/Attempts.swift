@@ -39,9 +39,10 @@ struct Attempts: Checker {
     case .jobClosed: return []
     case .nodeAwaited(let attempts):
       return attempts.flatMap { mustBeCurrent($0.name.attempt, of: $0.name.task, "awaited", ledger) }
-    case .endOrdered, .held, .released, .prioritySet, .roundBegan, .resized, .outputsLost, .policySet,
+    case .endOrdered, .held, .released, .prioritySet, .roundBegan, .resized, .repeatsCounted, .policySet,
       .rackGranted, .nodePlaced,
-      .nodeMarked, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .jobsArchived, .jobUnarchived,
+      .nodeMarked, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .filesRecorded, .jobsArchived,
+      .jobUnarchived,
       .jobsForgotten, .nodeKept, .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged,

@@ -178,12 +178,13 @@ struct ReferenceLedger: Sendable {
     case .frameworkSubscribed(let framework):
       guard frameworkJobs.insert(framework.jobID).inserted else { return }
       add(framework.openJob(before: TaskNumber(UInt64(tasks.count)), TemplateNumber(0)))
-    case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .jobsArchived,
+    case .nodeMarked, .nodeAwaited, .nodeReturned, .nodeDrained, .nodeResumed, .filesDeleted, .filesRecorded,
+      .jobsArchived,
       .jobUnarchived, .jobsForgotten, .nodeKept,
       .nodeForgotten,
       .frameworkRemoved, .endsAcknowledged,
       .roleSet, .roleForgotten, .accessChanged, .commanded, .poolChanged, .writesSettled,
-      .outputsLost:
+      .repeatsCounted:
       break
     }
   }

@@ -11,9 +11,9 @@ struct RemadeOutputs: Checker {
   mutating func observe(_ event: SimulationEvent, _ ledger: ReferenceLedger) -> [String] {
     switch event {
     case .durable(.retried(let ends)):
-      for end in ends { missingByReader[end.task.index] = end.detail?.missingInputs }
-    case .durable(.outputsLost(let rows)):
-      return rows.compactMap { check($0.task.index, $0.value.path, ledger) }
+      for end in ends { missingByReader[end.task.index] = end.detail?.missingInputs.map(\.path) }
+    case .durable(.repeatsCounted(let rows)):
+      return rows.compactMap { check($0.task.index, $0.value.lostPath, ledger) }
     case .durable(.ended(let ends)):
       for end in ends { missingByReader[end.task.index] = nil }
       return ends.filter { [.dataMissing, .dataUnavailable].contains($0.reason) && isAvoidable($0, ledger) }
@@ -32,7 +32,7 @@ struct RemadeOutputs: Checker {
     let count = repeats(of: producer, upTo: task.round - 1) + 1
     repeatsByProducer[producer] = (count, task.round)
     if task.template.onNodeLoss != .requeue { return "task \(producer) is repeated, and must not run twice" }
-    if count > LostOutput.repeatsMax { return "task \(producer) is repeated \(count) times" }
+    if count > RepeatRecord.lossesMax { return "task \(producer) is repeated \(count) times" }
     let isOwn = ledger.selector(at: producer - 1)?.task.map { "\($0).out" } == path
     let isNeeded = task.dependents.contains { missingByReader[$0]?.contains(path) == true }
     return isOwn && isNeeded ? nil : "task \(producer) is repeated for \(path), which no task lacks from it"
@@ -48,7 +48,7 @@ struct RemadeOutputs: Checker {
       && producers.allSatisfy { number in
         let producer = ledger.tasks[number - 1]
         return producer.state == .succeeded && producer.template.onNodeLoss == .requeue
-          && repeats(of: number, upTo: producer.round) < LostOutput.repeatsMax
+          && repeats(of: number, upTo: producer.round) < RepeatRecord.lossesMax
       }
   }
 }

@@ -135,7 +135,7 @@ extension InvariantChecks {
     case .held(let runs): tally[.held] += runs.taskCount
     case .roundBegan(let runs): tally[.reopened] += runs.taskCount
     case .resized(let runs, _): tally[.requestChanged] += runs.taskCount
-    case .outputsLost(let rows): tally[.outputRemade] += rows.count
+    case .repeatsCounted(let rows): tally[.outputRemade] += rows.count
     case .prioritySet(let runs, _): tally[.prioritised] += runs.taskCount
     case .policySet: tally[.policySet] += 1
     case .jobsArchived(let jobs): tally[.archived] += jobs.count
@@ -150,7 +150,8 @@ extension InvariantChecks {
       let urgencies = ledger.urgencies
       if !ledger.tasksAtLimit.isEmpty { tally[.passedLimitedUser] += 1 }
       tally[.inherited] += tasks.count { urgencies[$0.index - 1] > ledger.tasks[$0.index - 1].priority }
-    case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .filesDeleted, .nodeKept,
+    case .termBegan, .started, .nodePlaced, .nodeMarked, .nodeResumed, .filesDeleted, .filesRecorded,
+      .nodeKept,
       .nodeForgotten,
       .frameworkSubscribed,
       .frameworkRemoved, .endsAcknowledged, .roleForgotten, .limitChanged, .accessChanged, .commanded,

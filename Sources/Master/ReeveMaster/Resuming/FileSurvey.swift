@@ -8,11 +8,11 @@ import ReeveWire
 
 /// The outputs of a job and some inputs, as nodes and the object storage have them now.
 struct FileSurvey: Sendable {
-  /// `DataName.digest` of the inputs that exist.
+  /// `DataName.digest` of the inputs that exist. Those that tasks have written have bound names.
   private(set) var digests: [DataName: UInt64] = [:]
   private let runtime: MasterRuntime
-  /// The latest version of each output on nodes, by its path. Originals take precedence over copies.
-  private var outputs: [String: (item: DataItem, node: String)] = [:]
+  /// A node for each output. Originals take precedence over copies.
+  private var outputs: [DataName: (item: DataItem, node: String)] = [:]
   private var stored: [ListedData] = []
 
   /// The number of nodes or objects that are asked at the same time.
@@ -41,10 +41,8 @@ struct FileSurvey: Sendable {
         for held in list where !held.isCopy || held.item.origin != .none {
           let item = held.item
           versions.append(item)
-          guard item.name.set == fileID.text else { continue }
-          let known = outputs[item.name.path]?.item.origin ?? AttemptID.none
-          if item.origin > known || item.origin == known && !held.isCopy {
-            outputs[item.name.path] = (item, node)
+          if item.name.set == fileID.text, !held.isCopy || outputs[item.name] == nil {
+            outputs[item.name] = (item, node)
           }
         }
       }
@@ -56,10 +54,8 @@ struct FileSurvey: Sendable {
     } catch { throw Self.refusal(error) }
     let byName = Dictionary(grouping: files.isEmpty ? [] : versions, by: \.name)
     for name in files {
-      guard let items = byName[name], let latest = items.max(by: { $0.origin < $1.origin }),
-        items.allSatisfy({ latest.supersedes($0) || latest.checksum == $0.checksum })
-      else { continue }
-      digests[name] = name.digest(latest.checksum)
+      guard let items = byName[name], items.allSatisfy({ $0 == items[0] }) else { continue }
+      digests[name] = name.digest(items[0].checksum)
     }
     let objects = inputs.filter(\.isObject)
     for (name, digest) in zip(objects, await Self.digests(ofObjects: objects)) { digests[name] = digest }
@@ -69,9 +65,8 @@ struct FileSurvey: Sendable {
   var evidence: ResumePlan.Evidence {
     var evidence = ResumePlan.Evidence()
     if !stored.isEmpty { evidence.key = { StoredData.directory(of: $0) } }
-    let origins =
-      outputs.map { (evidence.key($0.key), $0.value.item.origin) } + stored.map { ($0.directory, $0.origin) }
-    evidence.published = Dictionary(origins) { max($0, $1) }
+    for name in outputs.keys { evidence.published[name.origin, default: []].insert(evidence.key(name.path)) }
+    for file in stored { evidence.published[file.origin, default: []].insert(file.directory) }
     return evidence
   }
 
@@ -79,13 +74,13 @@ struct FileSurvey: Sendable {
   /// - Returns: the jobs to which the object storage now refers.
   func link(_ attempts: Set<AttemptID>, into job: JobID) async throws(Refusal) -> [JobID] {
     let references = stored.filter { attempts.contains($0.origin) }
-    let directories = Set(references.map(\.directory))
+    let directories = Dictionary(grouping: references, by: \.origin).mapValues { Set($0.map(\.directory)) }
     let byNode = Dictionary(grouping: outputs.values.filter { attempts.contains($0.item.origin) }) { $0.node }
     do {
       try await runtime.storage?.files.link(references, into: job)
       try await Array(byNode).concurrentMap(atMost: Self.callsMax) { node, files in
         let groups = Dictionary(grouping: files.map { $0.item }) {
-          !directories.isEmpty && directories.contains(StoredData.directory(of: $0.name.path))
+          directories[$0.origin]?.contains(StoredData.directory(of: $0.name.path)) == true
         }
         for (isStored, items) in groups {
           for start in stride(from: 0, to: items.count, by: Self.filesMax) {

@@ -73,6 +73,7 @@ extension UserCall {
       }
     }
     var storedNames: [DataName: DataName] = [:]
+    var origins: [String: [String: [AttemptID]]] = [:]
     for name in inputs {
       guard let job = jobs[JobID(name.set)]?.first else {
         // The set is a shared directory, unless the files of another user's job have its name.
@@ -85,7 +86,10 @@ extension UserCall {
         continue
       }
       try caller.authorize(.readJob, on: job.spec.id, of: job.user)
-      storedNames[name] = try DataName(set: job.spec.fileID.text, path: name.path)
+      if origins[name.set] == nil { origins[name.set] = await fileOrigins(in: jobs[JobID(name.set)] ?? []) }
+      // With several writers, the reader runs again.
+      guard let attempts = origins[name.set]?[name.path], attempts.count == 1 else { continue }
+      storedNames[name] = try DataName(set: job.spec.fileID.text, path: name.path).bound(to: attempts[0])
     }
     let survey = try await FileSurvey(of: old.spec, inputs: Array(storedNames.values), in: runtime)
     var evidence = survey.evidence
@@ -99,6 +103,22 @@ extension UserCall {
       var plan = draft
       plan.check(evidence)
       return (plan, survey)
+    }
+  }
+
+  /// The attempts that have written each path for the completed tasks of a job.
+  private func fileOrigins(in parts: [JobCopy]) async -> [String: [AttemptID]] {
+    await onThread { [history = runtime.history] in
+      var origins: [String: [AttemptID]] = [:]
+      for part in parts {
+        for i in 0..<part.layout.count where part.states[i] == .succeeded {
+          let task = part.spec.files.origin(of: i) ?? TaskNumber(part.firstTask.rawValue + UInt64(i))
+          for file in history.result(of: task)?.detail?.outputs.files ?? [] {
+            origins[file.path, default: []].append(file.origin)
+          }
+        }
+      }
+      return origins
     }
   }
 

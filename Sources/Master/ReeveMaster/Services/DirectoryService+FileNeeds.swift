@@ -1,8 +1,20 @@
 import GRPCCore
 import ReeveModel
+import ReeveRuntime
 import ReeveWire
 
 extension DirectoryService {
+  @concurrent func recordFiles(request: Reeve_V1_RecordFilesRequest, context: ServerContext) async throws
+    -> Reeve_V1_RecordFilesReply
+  {
+    try context.peer.check(isNode: request.node)
+    let files = request.files.map { WrittenFile(wire: $0) }
+    _ = try await runtime.access(
+      .publishFiles(TaskNumber(request.task), AttemptID(request.attempt), files, node: request.node)
+    )
+    return Reeve_V1_RecordFilesReply()
+  }
+
   @concurrent func findFileNeeds(request: Reeve_V1_FindFileNeedsRequest, context: ServerContext) async throws
     -> Reeve_V1_FileNeeds
   {

@@ -12,7 +12,7 @@ import ReeveWire
 enum HistoryDetail {
   static let headBytes = 16
   /// All details are shorter, so a larger length is damaged.
-  private static let bytesMax = 1 << 20
+  private static let bytesMax = 1 << 20 + 2 * Limits.writtenFileBytes
 
   static func encode(_ detail: TaskEnd.Detail, of task: TaskNumber) throws -> [UInt8] {
     let checked = bytes(of: task.rawValue) + (try detail.serialized())

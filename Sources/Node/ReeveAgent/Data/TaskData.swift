@@ -88,13 +88,13 @@ final class TaskData: Sendable {
 
   /// Removes the inputs from a sandbox, and publishes its outputs.
   ///
-  /// If the outputs have a wildcard, `report` gets their paths.
+  /// `report` gets the published files.
   /// - Returns: The reason why a command's success doesn't count. `nil`: there is no problem.
   func collect(
     _ attempt: AttemptID,
     in sandbox: String,
     publishing: Bool,
-    report: ([String]) -> Void = { _ in }
+    report: ([WrittenFile]) -> Void = { _ in }
   ) -> String? {
     guard let manifest = manifests.read(attempt) else {
       return publishing ? "The task's outputs are unknown, because its manifest is missing." : nil
@@ -120,9 +120,7 @@ final class TaskData: Sendable {
         limit: limit(of: attempt)
       )
       try announce(storedData)
-      if manifest.outputs.contains(where: PathPattern.hasWildcard) {
-        report(storedData.map(\.item.name.path))
-      }
+      report(storedData.map { WrittenFile($0.item) })
       return nil
     } catch {
       return "The command succeeded, but its output couldn't be published: \(error)."
@@ -166,32 +164,31 @@ final class TaskData: Sendable {
     store.unlink(links.filter(\.name.isUpload), from: sandbox)
   }
 
-  /// Publishes files of a running task.
+  /// Moves files of a running task into the store. Other tasks can read them when the master has recorded them.
   /// - Throws: The reason why that failed. No file is published then.
   func publish(
     _ paths: [String],
     of attempt: AttemptID,
     in sandbox: String,
     set: JobID
-  ) async throws(Refusal) {
+  ) async throws(Refusal) -> [WrittenFile] {
     var patterns: [String] = []
     for path in paths { patterns.append(try DataName(parsing: path, of: set, field: "publish").path) }
-    let reply = Promise<Result<Void, Refusal>>()
+    let reply = Promise<Result<[WrittenFile], Refusal>>()
     FileThreads.newQueue().async { [self, patterns] in
       do throws(DataError) {
-        try announce(
-          try store.publish(
-            patterns,
-            from: sandbox,
-            set: set.text,
-            origin: attempt,
-            limit: limit(of: attempt)
-          )
+        let storedData = try store.publish(
+          patterns,
+          from: sandbox,
+          set: set.text,
+          origin: attempt,
+          limit: limit(of: attempt)
         )
-        reply.fulfill(.success(()))
+        try announce(storedData)
+        reply.fulfill(.success(storedData.map { WrittenFile($0.item, isDeclared: false) }))
       } catch { reply.fulfill(.failure(Refusal(.invalid, field: "publish", "\(error)"))) }
     }
-    try await reply.value.get()
+    return try await reply.value.get()
   }
 
   func forget(_ attempts: [AttemptID]) {

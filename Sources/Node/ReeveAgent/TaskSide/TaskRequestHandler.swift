@@ -1,4 +1,6 @@
 import Foundation
+import GRPCCore
+import GRPCNIOTransportHTTP2
 import Glibc
 import ReeveCore
 import ReeveModel
@@ -64,8 +66,14 @@ final class TaskRequestHandler: Sendable {
           throw Refusal(.unavailable, "the task has ended")
         }
         defer { close(sandbox) }
-        try await data.publish(files.paths, of: attempt, in: "/proc/self/fd/\(sandbox)/.", set: tag.job)
+        let written = try await data.publish(
+          files.paths,
+          of: attempt,
+          in: "/proc/self/fd/\(sandbox)/.",
+          set: tag.job
+        )
         await sandboxes.syncOutput(ofRunning: attempt, name: tag.name)
+        try await record(written, of: attempt, tag.task)
       case nil: throw Refusal(.invalid, field: "request", "the request is empty, or unknown to this node")
       }
     } catch {
@@ -85,6 +93,35 @@ final class TaskRequestHandler: Sendable {
       )
     default: break
     }
+  }
+
+  /// The pause before a master is asked again to record files.
+  private static let recordingPause = Duration.milliseconds(500)
+
+  /// Lets the master record published files. While there is no master, the task waits.
+  @concurrent private func record(_ files: [WrittenFile], of attempt: AttemptID, _ task: TaskNumber)
+    async throws(Refusal)
+  {
+    let membership = data.fetcher.membership
+    var request = Reeve_V1_RecordFilesRequest()
+    (request.task, request.attempt, request.node) = (task.rawValue, attempt.rawValue, membership.node)
+    request.files = files.map { Reeve_V1_WrittenFile($0) }
+    var options = callOptions
+    options.timeout = .seconds(10)
+    while runningAttempts[attempt] != nil, !Task.isCancelled {
+      do {
+        return try await membership.masters.withChannel(credentials: membership.credentials) {
+          [request, options] in
+          _ = try await Reeve_V1_Directory.Client(wrapping: $0).recordFiles(request, options: options)
+        }
+      } catch {
+        if let refusal = Refusal(error), !MasterEndpoints.isGone(error), refusal.code != .rateLimited {
+          throw refusal
+        }
+      }
+      try? await Task.sleep(for: Self.recordingPause)
+    }
+    throw Refusal(.unavailable, "the task has ended")
   }
 
   private func save(_ attempt: AttemptID, _ tag: AttemptMetadata) async throws(Refusal) {

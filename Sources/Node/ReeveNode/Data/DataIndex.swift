@@ -3,7 +3,7 @@ import ReeveModel
 
 /// A log of the files in a store's `objects`. A new agent reads this log instead of the files.
 ///
-/// The first line contains the boot ID. Each other line adds or removes a file: `+ CHECKSUM SIZE ORIGIN KIND
+/// The first line contains the boot ID. Each other line adds or removes a file: `+ CHECKSUM SIZE KIND
 /// INODE MODIFIED NAME` or `- NAME`.
 struct DataIndex: Sendable {
   struct IndexedFile: Sendable {
@@ -59,19 +59,19 @@ extension DataIndex.IndexedFile {
   fileprivate var line: String {
     let item = held.item
     return
-      "\(item.checksum) \(item.size) \(item.origin.rawValue) \(held.isCopy ? "copy" : "own") \(stamp.inode) "
+      "\(item.checksum) \(item.size) \(held.isCopy ? "copy" : "own") \(stamp.inode) "
       + "\(stamp.modifiedNanos) \(item.name)"
   }
 
   /// - Returns: `nil` if the line is incomplete.
   fileprivate init?(line: Substring) {
-    let words = line.split(separator: " ", maxSplits: 6)
-    guard words.count == 7, let checksum = DataChecksum(hexadecimal: words[0]), let size = Int64(words[1]),
-      let origin = UInt64(words[2]), let inode = UInt64(words[4]), let modified = Int64(words[5]),
-      let name = try? DataName(parsing: String(words[6]))
+    let words = line.split(separator: " ", maxSplits: 5)
+    guard words.count == 6, let checksum = DataChecksum(hexadecimal: words[0]), let size = Int64(words[1]),
+      let inode = UInt64(words[3]), let modified = Int64(words[4]),
+      let name = try? DataName(parsing: String(words[5]))
     else { return nil }
-    let item = DataItem(name: name, size: size, checksum: checksum, origin: AttemptID(origin))
-    held = HeldData(item, isCopy: words[3] == "copy")
+    let item = DataItem(name: name, size: size, checksum: checksum)
+    held = HeldData(item, isCopy: words[2] == "copy")
     stamp = FileStamp(inode: inode, size: size, modifiedNanos: modified)
   }
 }

@@ -22,18 +22,15 @@ extension DataStore {
   /// The published data that is the same file as one in a sandbox. `nil`: there is none.
   package func published(_ file: borrowing FileReader, as name: DataName, by attempt: AttemptID) -> DataItem?
   {
-    guard let row = row(name), row.held.item.origin == attempt, row.stamp == file.stamp else { return nil }
+    guard let row = row(name.bound(to: attempt)), row.stamp == file.stamp else { return nil }
     return row.held.item
   }
 
-  /// Keeps a file like an original, if the store has it or a newer version.
+  /// Keeps a file like an original, if the store has it.
   /// - Returns: the file that the store has. `nil`: it must be fetched.
   package func keepAsOriginal(_ item: DataItem) throws(DataError) -> HeldData? {
     try uploading.withLock { (_) throws(DataError) in
-      guard let storedItem = row(item.name)?.held.item,
-        storedItem.isSame(as: item) || storedItem.supersedes(item),
-        let row = matchingRow(storedItem)
-      else { return nil }
+      guard let row = matchingRow(item) else { return nil }
       return row.held.isCopy ? try keepForGood(row) : row.held
     }
   }

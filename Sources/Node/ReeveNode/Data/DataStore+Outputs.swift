@@ -23,15 +23,18 @@ extension DataStore {
     limit: ReadingLimit = ReadingLimit()
   ) throws(DataError) -> [HeldData] {
     let files = SandboxFiles(root: sandbox)
-    var paths: [String] = []
+    var (paths, seenPaths): ([String], Set<String>) = ([], [])
     for pattern in patterns {
       var matchingPaths = try files.paths(matching: pattern)
-      // Otherwise old results in the user's directory would replace those of other tasks.
+      // Otherwise old results in the user's directory would count as outputs of each task.
       if PathPattern.hasWildcard(pattern), let upload = UploadMark(of: sandbox) {
         matchingPaths.removeAll { upload.isUnchanged($0, in: files) }
       }
       guard !matchingPaths.isEmpty else { throw missing(pattern, in: files) }
-      paths += matchingPaths.filter { !paths.contains($0) }
+      paths += matchingPaths.filter { seenPaths.insert($0).inserted }
+    }
+    do throws(Refusal) { try WrittenFile.checkSize(of: paths) } catch {
+      throw DataError(.missing, error.text)
     }
     var rows: [Row] = []
     var limit = limit
@@ -60,15 +63,15 @@ extension DataStore {
     _ limit: inout ReadingLimit
   ) throws(DataError) -> Row {
     let name: DataName
-    do throws(Refusal) { name = try DataName(set: set, path: path) } catch {
+    do throws(Refusal) { name = try DataName(set: set, path: path).bound(to: origin) } catch {
       throw DataError(.missing, error.message)
     }
     let file = try files.openOwn(path)
     defer { close(file) }
-    if let storedRow = row(name), storedRow.isShared(in: directory) {
+    if let storedRow = row(name.unbound), storedRow.isShared(in: directory) {
       throw DataError(
         .missing,
-        "\(path.quoted) would become \(name), which this node shares from \(storedRow.path.quoted); give "
+        "\(path.quoted) would become \(name.unbound), which this node shares from \(storedRow.path.quoted); give "
           + "the job another ID"
       )
     }
@@ -89,8 +92,8 @@ extension DataStore {
     guard linkat(AT_FDCWD, "/proc/self/fd/\(file)", AT_FDCWD, staged, AT_SYMLINK_FOLLOW) == 0 else {
       throw DataError(.system, "\(path.quoted) can't be linked: \(String(cString: strerror(errno)))")
     }
-    let item = DataItem(name: name, size: size, checksum: try sum.value(), origin: origin)
-    if let storedItem = row(name)?.held.item, storedItem.origin == origin, !storedItem.isSame(as: item) {
+    let item = DataItem(name: name, size: size, checksum: try sum.value())
+    if let storedItem = row(name)?.held.item, storedItem != item {
       Glibc.unlink(staged)
       throw DataError(
         .damaged,

@@ -21,7 +21,7 @@ extension DataStore {
     guard var row = matchingRow(item), let name = try? DataName(set: job.text, path: item.name.path) else {
       throw DataError(.missing, "\(item.name) not found in the node's store")
     }
-    row.held.item.name = name
+    row.held.item.name = name.bound(to: item.origin)
     return try keepForGood(row)
   }
 }

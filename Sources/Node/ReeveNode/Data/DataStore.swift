@@ -94,7 +94,7 @@ package final class DataStore: Sendable {
     return (try? sum.value())?.description ?? ""
   }
 
-  /// Moves a complete file into the store. If the store has a newer one, the file is deleted.
+  /// Moves a complete file into the store.
   func install(_ staged: Row) throws(DataError) {
     let name = staged.held.item.name
     var row = staged
@@ -102,14 +102,12 @@ package final class DataStore: Sendable {
     do {
       // Renames and updates the table under one lock, so that readers never see a mixture.
       try state.withLock { state in
-        if state.rows[name]?.held.item.supersedes(row.held.item) != true {
-          guard rename(staged.path, row.path) == 0 else {
-            throw FileError(action: "move \(name) into place", errno: errno)
-          }
-          row.held = row.held.replacing(state.rows[name]?.held)
-          try state.index.append(DataIndex.IndexedFile(held: row.held, stamp: row.stamp))
-          state.rows[name] = row
+        guard rename(staged.path, row.path) == 0 else {
+          throw FileError(action: "move \(name) into place", errno: errno)
         }
+        row.held = row.held.replacing(state.rows[name]?.held)
+        try state.index.append(DataIndex.IndexedFile(held: row.held, stamp: row.stamp))
+        state.rows[name] = row
       }
     } catch { throw DataError(.system, "\(error)") }
     // `rename` does nothing if both names belong to the same file.
@@ -191,7 +189,7 @@ package final class DataStore: Sendable {
   /// - Throws: `.missing` if there is no file with this name and checksum. `.damaged` if it was changed.
   package func read(_ name: DataName, _ checksum: DataChecksum) throws(DataError) -> FileReader {
     guard let row = row(name), row.held.item.checksum == checksum else {
-      throw DataError(.missing, "\(name) with the checksum \(checksum) not found on this node")
+      throw DataError(.missing, "\(name.unbound) with the checksum \(checksum) not found on this node")
     }
     let file = open(row.path, O_RDONLY | O_NOFOLLOW | O_CLOEXEC)
     guard file >= 0 else { throw changed(name) }
@@ -203,7 +201,7 @@ package final class DataStore: Sendable {
   }
 
   func changed(_ name: DataName) -> DataError {
-    DataError(.damaged, "\(name) was changed or removed by another process")
+    DataError(.damaged, "\(name.unbound) was changed or removed by another process")
   }
 }
 

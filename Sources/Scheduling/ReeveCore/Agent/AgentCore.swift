@@ -93,7 +93,7 @@ package struct AgentCore: Core {
     case .started(let attempt, let wall): recordStart(attempt, wall, at: now.boot)
     case .ended(let end): recordEnd(end, at: now)
     case .stored(let data): for heldData in data { stored(heldData) }
-    case .fetched(let item): fetched(item, at: now.boot)
+    case .fetched(let item): fetched(item)
     case .fetchFailed(let item, let address, let problem, let isBusy):
       files.staging.failed(item.name, at: address, problem, isBusy: isBusy, at: now.boot)
     case .objectsFound(let attempt, let result): finishObjectSearch(result, for: attempt, at: now)
@@ -234,7 +234,7 @@ extension AgentCore {
   }
 
   private mutating func apply(_ commands: NodeCommands, at now: Now) {
-    if !commands.data.isEmpty { apply(commands.data, at: now.boot) }
+    if !commands.data.isEmpty { apply(commands.data, at: now) }
     if commands.recordedPowerCut != .none { acknowledgePowerCut(commands.recordedPowerCut) }
     for template in commands.launches.newTemplates { rack.add(template) }
     for i in commands.launches.launches.indices { launch(i, of: commands.launches, at: now) }

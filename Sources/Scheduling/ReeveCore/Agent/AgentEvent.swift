@@ -115,8 +115,8 @@ package enum AgentEffect: Equatable, Sendable {
     package var outputs: [ReferredOutput]
     /// Files of the store to link into the sandbox.
     package var inputs: [DataName] = []
-    /// The oldest valid attempts of the inputs whose producers were repeated.
-    var oldestVersions: [DataName: AttemptID] = [:]
+    /// The origins of the inputs that the master has bound after the launch.
+    var lateOrigins: [DataName: AttemptID] = [:]
     /// The sizes of the inputs in S3, by their names with versions. `nil`: S3 hasn't been asked.
     package var objects: [DataName: Int64]?
     /// The value of `DataCache.useClock` when the launch first looked for its inputs.

@@ -88,4 +88,6 @@ package enum AccessRequest: Hashable, Sendable {
   case admitUpload(UploadedArchive, AccessLevel)
   /// Counts the new resources of an attempt towards its owner's limits.
   case admitResize(TaskNumber, AttemptID, Resources, node: String)
+  /// Lets other tasks read files of a running attempt.
+  case publishFiles(TaskNumber, AttemptID, [WrittenFile], node: String)
 }

@@ -4,26 +4,15 @@ package struct DataItem: Hashable, Sendable {
   /// Bytes.
   package var size: Int64
   package var checksum: DataChecksum
-  /// The attempt that wrote the file. `.none`: it is in a shared directory.
-  package var origin: AttemptID
 
-  package init(name: DataName, size: Int64, checksum: DataChecksum, origin: AttemptID = .none) {
+  package init(name: DataName, size: Int64, checksum: DataChecksum) {
     self.name = name
     self.size = size
     self.checksum = checksum
-    self.origin = origin
   }
 
-  /// Whether this file replaces `other`, which has the same name.
-  ///
-  /// Files of later attempts replace those of earlier ones. Files in shared directories are never replaced,
-  /// even if a job has the name of their set.
-  package func supersedes(_ other: DataItem) -> Bool { other.origin != .none && origin > other.origin }
-
-  /// Whether both files have the same content and come from the same attempt.
-  package func isSame(as other: DataItem) -> Bool {
-    origin == other.origin && checksum == other.checksum && size == other.size
-  }
+  /// The attempt that wrote the file. `.none`: it comes from outside the cluster's tasks.
+  package var origin: AttemptID { name.origin }
 }
 
 /// The SHA-256 of a file.
@@ -115,7 +104,7 @@ package struct HeldData: Hashable, Sendable {
 
   /// The entry that replaces `oldData` in a store. An original stays one if a fetch of the same file ends later.
   package func replacing(_ oldData: HeldData?) -> HeldData {
-    guard let oldData, oldData.item.isSame(as: item) else { return self }
+    guard let oldData, oldData.item == item else { return self }
     return HeldData(item, isCopy: isCopy && oldData.isCopy)
   }
 }

@@ -21,12 +21,14 @@ package struct NodeData: Hashable, Sendable {
 package struct NodeDataCommands: Hashable, Sendable {
   /// Locations of the requested inputs.
   package var located: [DataLocation] = []
+  /// The files that the master has chosen for requested inputs with unbound names.
+  package var bound: [DataName] = []
   /// Files on this node that a later attempt has replaced.
   package var superseded: [DataName] = []
 
   package init() {}
 
-  package var isEmpty: Bool { located.isEmpty && superseded.isEmpty }
+  package var isEmpty: Bool { located.isEmpty && bound.isEmpty && superseded.isEmpty }
 }
 
 /// Messages about data between racks. The master relays them in both directions.
@@ -40,14 +42,16 @@ package struct DataExchange: Hashable, Sendable {
   package var holders: [InputHolder] = []
   /// From a rack: the ID of the last query that it has answered. 0: none in this message.
   package var lastAnswered: UInt64 = 0
-  /// From the master: outputs of tasks that run again, which nodes must delete. Paths can have wildcards.
+  /// From the master: outputs of tasks that run again, which nodes must delete.
   package var withdrawn: [DataName] = []
+  /// From the master: the files that tasks have written under sought names.
+  package var bound: [DataName] = []
 
   package init() {}
 
   package var isEmpty: Bool {
     soughtNames.isEmpty && located.isEmpty && queries.isEmpty && holders.isEmpty && lastAnswered == 0
-      && withdrawn.isEmpty
+      && withdrawn.isEmpty && bound.isEmpty
   }
 }
 

@@ -3,9 +3,13 @@
 /// The set is the job that wrote the file, or the name of a directory that agents share. The path is relative
 /// to that directory, and to the sandbox of a task that reads the file. Tasks can omit the set of their own
 /// job.
+///
+/// The name of a task's file includes its attempt. So no other task, and no repeat, can replace its content.
 package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible {
   package let set: String
   package let path: String
+  /// The attempt that wrote the file. `.none`: no task wrote it, or the master hasn't bound the name yet.
+  package private(set) var origin = AttemptID.none
 
   /// Longest file name in a directory, in bytes.
   private static let partBytes = 255
@@ -25,6 +29,16 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
   }
 
   package var isImage: Bool { path.isEmpty }
+
+  /// The name of the file that an attempt has written at this path.
+  package func bound(to origin: AttemptID) -> DataName {
+    var name = self
+    name.origin = origin
+    return name
+  }
+
+  /// The name as users write it.
+  package var unbound: DataName { bound(to: .none) }
 
   /// Parses `SET:PATH`, an S3 URL or a path of the job itself. A path that contains a colon needs a `:` in front.
   package init(parsing text: String, of job: JobID, field: String = "") throws(Refusal) {
@@ -67,14 +81,26 @@ package struct DataName: Hashable, Comparable, Sendable, CustomStringConvertible
     }
     if Self.isObject(text) {
       try self.init(object: text, allowsVersion: true, field: "")
+    } else if text.utf8.first == UInt8(ascii: "/"),
+      let slash = text.utf8.dropFirst().firstIndex(of: UInt8(ascii: "/")),
+      let attempt = AttemptID(text: text[..<slash].dropFirst())
+    {
+      try self.init(parsing: String(text[slash...].dropFirst()), of: JobID(""))
+      origin = attempt
     } else {
       try self.init(parsing: text, of: JobID(""))
     }
   }
 
-  package var description: String { isObject ? "\(set)/\(key)" : "\(set):\(path)" }
+  /// `SET:PATH`, `/ATTEMPT/SET:PATH` or a URL.
+  package var description: String {
+    if isObject { return "\(set)/\(key)" }
+    return origin == .none ? "\(set):\(path)" : "/\(origin)/\(set):\(path)"
+  }
 
-  package static func < (a: DataName, b: DataName) -> Bool { (a.set, a.path) < (b.set, b.path) }
+  package static func < (a: DataName, b: DataName) -> Bool {
+    (a.set, a.path, a.origin) < (b.set, b.path, b.origin)
+  }
 
   /// Checks the name of a set by the rule for job IDs.
   package static func validate(set: String, field: String) throws(Refusal) {

@@ -35,7 +35,7 @@ package struct PathPattern: Sendable {
   package static func text(ofInput input: String) -> String? { hasWildcard(input) ? ownPath(of: input) : nil }
 
   /// Whether two paths with wildcards and placeholders may name the same file, judged by their fixed ends.
-  static func mayOverlap(_ a: String, _ b: String, _ budget: inout WorkBudget) -> Bool {
+  package static func mayOverlap(_ a: String, _ b: String, _ budget: inout WorkBudget) -> Bool {
     func agree(_ pairs: some Sequence<(UInt8, UInt8)>) -> Bool {
       for (first, second) in pairs {
         budget.spend(steps: 4)

@@ -8,7 +8,7 @@ package struct ArchivedJob: Hashable, Sendable {
   package var relatives: [JobNumber] = []
   package var resizedTemplates: [ResizedTemplate] = []
   package var outputs: [NumberedTask<TaskOutputs>] = []
-  package var lostOutputs: [NumberedTask<LostOutput>] = []
+  package var repeats: [NumberedTask<RepeatRecord>] = []
   package var cancellations: [CommandRecord] = []
   /// The tasks that a power cut has hit. Only `node` and `marked` are set.
   package var writes: [SnapshotWrites] = []

@@ -7,17 +7,13 @@ package struct InputProducer: Hashable, Sendable {
 
 extension JobSpec {
   /// Finds the producers of each entry that has patterns among its inputs.
-  /// - Returns: also the producing entries whose paths are known only after their end.
   /// - Throws: a refusal if a pattern can't match any output of the entry's dependencies.
-  func inputProducers(_ budget: inout WorkBudget) throws(Refusal) -> (
-    byEntry: [Int: [InputProducer]], reporting: Set<Int>
-  ) {
+  func inputProducers(_ budget: inout WorkBudget) throws(Refusal) -> [Int: [InputProducer]] {
     let patterns = templates.map { $0.inputs.compactMap(PathPattern.text(ofInput:)) }
-    guard patterns.contains(where: { !$0.isEmpty }) else { return ([:], []) }
+    guard patterns.contains(where: { !$0.isEmpty }) else { return [:] }
     let (layout, targets) = (TaskLayout(of: self), ownTargets())
     let outputs = templates.map { $0.outputs.compactMap(PathPattern.ownPath) }
-    let isReporting = outputs.map { $0.contains(where: PathPattern.hasWildcard) }
-    var (byEntry, reporting) = ([Int: [InputProducer]](), Set<Int>())
+    var byEntry: [Int: [InputProducer]] = [:]
     // By the templates of the reader and the producer.
     var overlaps: [[Int]: [String]] = [:]
     for entry in 0..<entryCount where !patterns[Int(taskTemplates[entry])].isEmpty {
@@ -37,7 +33,6 @@ extension JobSpec {
         overlaps[[reader, writer]] = matched
         guard kind.condition != .failed, !matched.isEmpty else { return }
         if !unmatched.isEmpty, budget.spend(on: matched) { unmatched.subtract(matched) }
-        if isReporting[writer] { reporting.insert(target) }
         let source: OutputReferences.Source =
           kind.isEach ? .sameElement(from: indices.lowerBound) : .tasks(indices)
         byEntry[entry, default: []].append(InputProducer(source: source, mayFail: kind.condition == .ended))
@@ -72,6 +67,6 @@ extension JobSpec {
         hint: "add the task that writes these files to its dependencies, and declare them as outputs there"
       )
     }
-    return (byEntry, reporting)
+    return byEntry
   }
 }

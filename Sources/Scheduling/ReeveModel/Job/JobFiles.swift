@@ -10,7 +10,7 @@ package struct JobFiles: Hashable, Sendable {
   package var sourceEnded = WallTime.none
   /// The reused tasks. Index plus value is the number of the task that ran.
   package var reused = RunLengthMap<Int>()
-  /// The values of reused tasks that other tasks refer to, by index.
+  /// The files of reused tasks, and the values that other tasks refer to, by index.
   package var values: [Int: TaskOutputs] = [:]
   /// The file IDs of the jobs that keep the files of reused tasks, sorted.
   package var keptIDs: [JobID] = []
@@ -28,7 +28,7 @@ package struct JobFiles: Hashable, Sendable {
     values.values.reduce(128 + 32 * reused.runs.count + (Limits.jobIDBytes + 2) * keptIDs.count) {
       sum,
       outputs in
-      sum + 16 + JobSpec.bytesMax(of: outputs.values)
+      sum + outputs.wireBytesMax
     }
   }
 

@@ -32,6 +32,7 @@ extension JobSpec {
     try validateWork()
     _ = try OutputReferences(of: self)
     try DependencyGraph(of: withOwnDependencies()).validate()
+    try validateProducers()
     try validateTemplateUse()
   }
 

@@ -24,7 +24,7 @@ package struct OutputReferences: Hashable, Sendable {
   /// Sorted by entry.
   private let all: [Reference]
   /// Keys that other tasks refer to, by entry.
-  private var referred: [Int: Set<String>]
+  private let referred: [Int: Set<String>]
   /// The tasks whose files the patterns among the inputs select, by entry.
   package private(set) var producers: [Int: [InputProducer]] = [:]
 
@@ -44,9 +44,7 @@ package struct OutputReferences: Hashable, Sendable {
   package init(of spec: JobSpec, isAccepted: Bool = false) throws(Refusal) {
     var budget = isAccepted ? WorkBudget(steps: .max) : spec.workBudget
     try self.init(toValuesIn: spec, &budget)
-    let (byEntry, reporting) = try spec.inputProducers(&budget)
-    producers = byEntry
-    for entry in reporting { referred[entry, default: []].insert(TaskOutputs.filesKey) }
+    producers = try spec.inputProducers(&budget)
   }
 
   private init(toValuesIn spec: JobSpec, _ budget: inout WorkBudget) throws(Refusal) {

@@ -109,10 +109,10 @@ package struct TaskEnd: Hashable, Sendable {
     package var image: ImageUse?
     /// `nil`: the attempt had no inputs, or never started.
     package var locality: LocalityCounts?
-    /// Paths of the inputs from the task's own job that the node couldn't get.
+    /// The inputs from the task's own job that the node couldn't get.
     ///
     /// The master journals them only if they are made again. The attempt then uses no retry.
-    package var missingInputs: [String] = []
+    package var missingInputs: [DataName] = []
     /// Stands for the content of the inputs from outside the job. 0: there were none, or the attempt failed.
     package var inputDigest: UInt64 = 0
     /// The results of a gang's members, by rank. Set by the master.

@@ -32,8 +32,8 @@ package enum Limits {
   package static let dataNames = 10_000
   /// Inputs with wildcards per task. The master compares each with all outputs of the task's dependencies.
   package static let inputPatterns = 100
-  /// Total size of the paths that a task with a wildcard in its outputs reports with its result.
-  package static let outputPathBytes = 64 << 10
+  /// Total size of the records of a task's files, which travel with its result. About 40,000 files fit.
+  package static let writtenFileBytes = 2 << 20
   /// Total size of a task's output values with their keys.
   package static let outputBytes = 4_096
   /// Jobs and tasks that one request can name, and ranges of array indices in them.

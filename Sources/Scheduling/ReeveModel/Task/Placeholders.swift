@@ -11,8 +11,8 @@ package struct Placeholders: Sendable {
   /// The name of the node. `nil`: `%{node}` stays as it is.
   package var node: String?
   private var outputs: [String: String] = [:]
-  /// The paths that the patterns among the inputs select, one per line.
-  private var matchedFiles: String?
+  /// The text of the launch's `InputBinding`.
+  private var bindingText: String?
 
   /// - Parameters:
   ///   - job: the job's ID.
@@ -38,8 +38,8 @@ package struct Placeholders: Sendable {
     self.value = value
     self.node = node
     for output in outputs {
-      if output.name == TaskOutputs.filesKey {
-        matchedFiles = output.value
+      if output.name == InputBinding.key {
+        bindingText = output.value
       } else {
         self.outputs[output.name] = output.value
       }
@@ -117,12 +117,17 @@ package struct Placeholders: Sendable {
     return found
   }
 
-  /// Replaces the placeholders in the inputs of a task, and its patterns by the files that the master has found.
-  package func expand(inputs: some Sequence<String>) -> [String] {
-    guard let matchedFiles else { return expand(all: Array(inputs)) }
-    let named = expand(all: inputs.filter { PathPattern.text(ofInput: $0) == nil })
-    let paths = Set(named.compactMap(PathPattern.ownPath))
-    return named + matchedFiles.pathLines.filter { !paths.contains($0) }.map { ":" + $0 }
+  /// The files that a task reads. Without the master's binding, names stay unbound, and patterns are left out.
+  /// - Throws: a refusal if a name is invalid.
+  package func names(ofInputs inputs: [String], in fileID: JobID) throws(Refusal) -> [DataName] {
+    var names: [DataName] = []
+    for text in expand(all: inputs.filter { PathPattern.text(ofInput: $0) == nil }) {
+      names.append(try DataName(parsing: text, of: fileID, field: "inputs"))
+    }
+    guard let bindingText else { return names }
+    let binding = try InputBinding(parsing: bindingText)
+    for (i, origin) in zip(names.indices, binding.origins) { names[i] = names[i].bound(to: origin) }
+    return names + binding.matches
   }
 
   /// Replaces the placeholders in the arguments or the variables of a task.
@@ -143,5 +148,21 @@ package struct Placeholders: Sendable {
     zip(variables, expand(all: variables.map(\.value))).map {
       TaskTemplate.Variable(name: $0.name, value: $1)
     }
+  }
+}
+
+extension JobSpec {
+  /// The placeholders that all attempts of a task share.
+  package func placeholders(at taskIndex: Int, _ layout: TaskLayout, values: [ReferredOutput] = [])
+    -> Placeholders
+  {
+    Placeholders(
+      job: id,
+      task: taskName(at: taskIndex, layout),
+      attempt: .none,
+      index: arrayIndex(at: taskIndex, layout),
+      value: arrayValue(at: taskIndex, layout),
+      outputs: values
+    )
   }
 }

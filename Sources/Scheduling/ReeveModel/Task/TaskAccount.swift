@@ -72,6 +72,16 @@ package struct RetryState: Hashable, Sendable {
     return last
   }
 
+  /// Whether the command of an earlier attempt may have started.
+  package var mayHaveRun: Bool {
+    attempts > pastAttempts.count { $0.reason == .dataMissing || $0.reason == .dataUnavailable }
+  }
+
+  /// Keeps the missing attempt from being resumed.
+  package mutating func abandonMissing(for reason: FailureReason) {
+    if missing != nil { pastAttempts[pastAttempts.count - 1].reason = reason }
+  }
+
   /// Records an attempt as lost with its node.
   package mutating func lose(_ attempt: PastAttempt) {
     attempts &+= 1

@@ -1,40 +1,50 @@
-/// Small values that a successful task passes to other tasks. Sorted by key, without repeats.
+/// The small values and the files that a task passes to other tasks.
 package struct TaskOutputs: Hashable, Sendable {
-  package private(set) var values: [TaskTemplate.Variable]
+  /// Sorted by key, without repeats.
+  package private(set) var values: [TaskTemplate.Variable] = []
+  /// Sorted by path, without repeats.
+  package private(set) var files: [WrittenFile] = []
 
-  /// The key under which the agent lists the published paths, one per line. Tasks can't set it.
-  package static let filesKey = "/"
-
-  package init() { values = [] }
+  package init() {}
 
   /// - Throws: a refusal if a key or value is invalid, or if they are too large. The last value of a key
   ///   counts.
-  package init(_ values: [TaskTemplate.Variable]) throws(Refusal) {
-    self.init()
-    try set(values.filter { $0.name != Self.filesKey })
-    if let list = values.last(where: { $0.name == Self.filesKey }) { files = list.value.pathLines }
+  package init(_ values: [TaskTemplate.Variable]) throws(Refusal) { try set(values) }
+
+  package var isEmpty: Bool { values.isEmpty && files.isEmpty }
+
+  package var wireBytesMax: Int {
+    16 + JobSpec.bytesMax(of: values) + WrittenFile.wireBytesMax(of: files.lazy.map { $0.path })
   }
 
-  /// The published paths, if the task's outputs have a wildcard. Empty: they have none, or too many files.
-  package var files: [String] {
-    get { self[Self.filesKey]?.pathLines ?? [] }
-    set {
-      values.removeAll { $0.name == Self.filesKey }
-      let list = newValue.joined(separator: "\n")
-      guard (1...Limits.outputPathBytes).contains(list.utf8.count) else { return }
-      values.append(TaskTemplate.Variable(name: Self.filesKey, value: list))
-      values.sort { $0.name < $1.name }
+  package func file(at path: String) -> WrittenFile? { index(ofFile: path).map { files[$0] } }
+
+  private func index(ofFile path: String) -> Int? {
+    let index = files.partitioningIndex { $0.path >= path }
+    return index < files.count && files[index].path == path ? index : nil
+  }
+
+  /// Adds files, or replaces those with the same paths.
+  package mutating func set(files newFiles: [WrittenFile]) {
+    var added: [String: WrittenFile] = [:]
+    for file in newFiles {
+      if let index = index(ofFile: file.path) { files[index] = file } else { added[file.path] = file }
     }
+    guard !added.isEmpty else { return }
+    files += added.values
+    files.sort { $0.path < $1.path }
   }
 
-  package var isEmpty: Bool { values.isEmpty }
+  package mutating func outdateFiles() { for i in files.indices { files[i].isOutdated = true } }
+
+  package mutating func removeFiles() { files = [] }
 
   package subscript(key: String) -> String? {
     let index = values.partitioningIndex { $0.name >= key }
     return index < values.count && values[index].name == key ? values[index].value : nil
   }
 
-  /// The outputs with the given keys.
+  /// All files, and the values with the given keys.
   package func only(_ keys: Set<String>) -> TaskOutputs {
     var filtered = self
     filtered.values.removeAll { !keys.contains($0.name) }
@@ -84,7 +94,7 @@ package struct TaskOutputs: Hashable, Sendable {
 
 /// The value of a placeholder such as `%{fetch.rows}` in a launch.
 package struct ReferredOutput: Hashable, Sendable {
-  /// `TASK.KEY`, or `TaskOutputs.filesKey` for the paths that the patterns among the inputs match.
+  /// `TASK.KEY`, or `InputBinding.key`.
   package var name: String
   package var value: String
   /// Why the value is missing, as a sentence. The task then can't start. Empty: the value exists.
@@ -95,9 +105,4 @@ package struct ReferredOutput: Hashable, Sendable {
     self.value = value
     self.problem = problem
   }
-}
-
-extension String {
-  /// The paths of a list with one per line. No data name contains a control character.
-  var pathLines: [String] { utf8.split(separator: UInt8(ascii: "\n")).map { String(Substring($0)) } }
 }

@@ -44,13 +44,15 @@ extension TaskView {
   /// The next step after a failure. `nil`: none is known.
   package var failureHint: String? { permissionHint ?? pipeHint ?? limitHint }
 
-  /// Says why the task runs again after it had completed. `nil`: it doesn't, or a user has retried it.
+  /// Says why Reeve has repeated the task or its readers. `nil`: it hasn't.
   package var rerunNote: String? {
-    details?.lostOutput.map {
-      let times = $0.repeats > 1 ? " (\($0.repeats) repeats)" : ""
-      return
-        "\(state.isTerminal ? "ran" : "runs") again because its output \($0.path.quoted) was lost\(times)"
-    }
+    guard let repeats = details?.repeats else { return nil }
+    let times = repeats.losses > 1 ? " (\(repeats.losses) repeats)" : ""
+    let loss =
+      "\(state.isTerminal ? "ran" : "runs") again because its output \(repeats.lostPath.quoted) was lost\(times)"
+    let change =
+      "its results differed, so \(Amounts.count(Int(repeats.outdatedTasks), "other task")) ran again"
+    return repeats.changes == 0 ? loss : repeats.losses == 0 ? change : "\(loss); \(change)"
   }
 
   /// The command that retries the task with twice the amount that it ran out of, or with all that a node has.

@@ -136,8 +136,8 @@ package struct TaskView: Hashable, Sendable {
     /// The user that cancelled the task. Empty: none did.
     package var cancelledBy = ""
     package var hasTerminal = false
-    /// `nil`: the task was never repeated because of a lost output.
-    package var lostOutput: LostOutput?
+    /// `nil`: its results have caused no repeat.
+    package var repeats: RepeatRecord?
     /// The most of each resource that a retry can request. `nil`: the task hasn't failed, or a framework owns it.
     package var largestRequest: Resources?
     /// `nil`: the task runs directly on the node.

@@ -7,16 +7,14 @@ extension Reeve_V1_DataColumns {
     names = Reeve_V1_PackedStrings(PackedStrings(items.map(\.name)))
     sizes = items.map(\.size)
     checksums = Data(items.flatMap(\.checksum.bytes))
-    origins = items.map(\.origin.rawValue)
   }
 }
 
 extension Array where Element == DataItem {
   package init(wire: Reeve_V1_DataColumns) throws(WireError) {
     let names = try [DataName]("names", wire: wire.names)
-    let (sizes, origins, checksums) = (wire.sizes, wire.origins, [UInt8](wire.checksums))
+    let (sizes, checksums) = (wire.sizes, [UInt8](wire.checksums))
     try check("sizes", length: sizes.count, is: names.count)
-    try check("origins", length: origins.count, is: names.count)
     try check("sizes", amounts: sizes)
     let width = DataChecksum.byteCount
     self = []
@@ -31,7 +29,7 @@ extension Array where Element == DataItem {
             + "in total"
         )
       }
-      append(DataItem(name: names[i], size: sizes[i], checksum: checksum, origin: AttemptID(origins[i])))
+      append(DataItem(name: names[i], size: sizes[i], checksum: checksum))
     }
   }
 

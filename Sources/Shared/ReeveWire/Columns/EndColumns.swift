@@ -120,7 +120,7 @@ extension Reeve_V1_EndDetail {
     self.init()
     self.place = index
     message = detail.message
-    missingInputs = detail.missingInputs
+    if !detail.missingInputs.isEmpty { missingInputs = Reeve_V1_PackedStrings(detail.missingInputs) }
     inputDigest = detail.inputDigest
     members = detail.members.map { Reeve_V1_MemberResult($0) }
     disconnected = detail.isDisconnected
@@ -130,7 +130,7 @@ extension Reeve_V1_EndDetail {
     if let imageUse = detail.image { image = Reeve_V1_ImageUse(imageUse) }
     if let counts = detail.locality { locality = Reeve_V1_LocalityCounts(counts) }
     past = detail.pastAttempts.map { Reeve_V1_PastAttempt($0) }
-    outputs = detail.outputs.values.map { Reeve_V1_Variable($0) }
+    if !detail.outputs.isEmpty { outputs = Reeve_V1_TaskOutputs(detail.outputs) }
   }
 }
 
@@ -151,7 +151,7 @@ extension TaskEnd.Detail {
     exceedsLosses = wire.exceedsLosses
     if wire.hasImage { image = ImageUse(wire: wire.image) }
     if wire.hasLocality { locality = try LocalityCounts("locality", wire: wire.locality) }
-    missingInputs = wire.missingInputs
+    missingInputs = try [DataName]("missing_inputs", wire: wire.missingInputs)
     pastAttempts = try parts("past", wire.past, PastAttempt.init(wire:))
     outputs = try TaskOutputs("outputs", wire: wire.outputs)
   }

@@ -9,7 +9,7 @@ package func encodeArchivedJob(_ job: ArchivedJob) throws -> [UInt8] {
   wire.relatives = job.relatives.map { $0.rawValue }
   wire.resizedTemplates = job.resizedTemplates.map { Reeve_V1_ResizedTemplate($0) }
   wire.outputs = Reeve_V1_SnapshotOutputs(job.outputs)
-  wire.lostOutputs = Reeve_V1_LostOutputs(job.lostOutputs)
+  wire.repeats = Reeve_V1_RepeatColumns(job.repeats)
   wire.cancellations = job.cancellations.map { Reeve_V1_CommandRecord($0) }
   wire.writes = job.writes.map { Reeve_V1_SnapshotNodeWrites($0) }
   return try wire.serializedBytes()
@@ -29,7 +29,7 @@ extension ArchivedJob {
     relatives = wire.relatives.map { JobNumber($0) }
     for row in wire.resizedTemplates { resizedTemplates.append(try ResizedTemplate(wire: row)) }
     outputs = try [NumberedTask<TaskOutputs>](wire: wire.outputs)
-    lostOutputs = try [NumberedTask<LostOutput>](wire: wire.lostOutputs)
+    repeats = try [NumberedTask<RepeatRecord>](wire: wire.repeats)
     for row in wire.cancellations { cancellations.append(try CommandRecord(wire: row)) }
     for row in wire.writes { writes.append(try SnapshotWrites(wire: row)) }
   }

@@ -29,6 +29,7 @@ extension Reeve_V1_NodeDataOrders {
   init(_ commands: NodeDataCommands) {
     self.init()
     if !commands.located.isEmpty { located = Reeve_V1_LocationColumns(commands.located) }
+    if !commands.bound.isEmpty { bound = Reeve_V1_PackedStrings(commands.bound) }
     if !commands.superseded.isEmpty { superseded = Reeve_V1_PackedStrings(commands.superseded) }
   }
 }
@@ -39,6 +40,7 @@ extension NodeDataCommands {
       var commands = NodeDataCommands()
       commands.located = try [DataLocation]("located", wire: wire.located)
       commands.superseded = try [DataName]("superseded", wire: wire.superseded)
+      commands.bound = try [DataName]("bound", wire: wire.bound)
       return commands
     }
   }
@@ -52,6 +54,7 @@ extension Reeve_V1_DataExchange {
     if !exchange.queries.isEmpty { queries = Reeve_V1_InputQueryColumns(exchange.queries) }
     if !exchange.holders.isEmpty { holders = Reeve_V1_InputHolderColumns(exchange.holders) }
     lastAnswered = exchange.lastAnswered
+    if !exchange.bound.isEmpty { bound = Reeve_V1_PackedStrings(exchange.bound) }
     if !exchange.withdrawn.isEmpty { withdrawn = Reeve_V1_PackedStrings(exchange.withdrawn) }
   }
 }
@@ -66,6 +69,7 @@ extension DataExchange {
       exchange.holders = try [InputHolder]("holders", wire: wire.holders)
       exchange.lastAnswered = wire.lastAnswered
       exchange.withdrawn = try [DataName]("withdrawn", wire: wire.withdrawn)
+      exchange.bound = try [DataName]("bound", wire: wire.bound)
       return exchange
     }
   }

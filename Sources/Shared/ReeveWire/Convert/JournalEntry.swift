@@ -33,7 +33,7 @@ extension Reeve_V1_Fact {
     case .roundBegan(let runs): roundBegan = Reeve_V1_TaskRuns(runs)
     case .resized(let runs, let change):
       (resized.tasks, resized.change) = (Reeve_V1_TaskRuns(runs), Reeve_V1_ResourceChange(change))
-    case .outputsLost(let rows): outputsLost = Reeve_V1_LostOutputs(rows)
+    case .repeatsCounted(let rows): repeatsCounted = Reeve_V1_RepeatColumns(rows)
     case .policySet(let setting): policySet = Reeve_V1_PolicySet(setting)
     case .jobClosed(let job, let reason, let wall):
       jobClosed.job = job.rawValue
@@ -56,6 +56,7 @@ extension Reeve_V1_Fact {
     case .nodeReturned(let tasks): nodeReturned.tasks = tasks.map { $0.rawValue }
     case .nodeDrained(let node, let drain):
       (nodeDrained.node, nodeDrained.drain) = (node.rawValue, Reeve_V1_Drain(drain))
+    case .filesRecorded(let task, let files): filesRecorded = Reeve_V1_FilesRecorded(files, of: task)
     case .filesDeleted(let job): filesDeleted = job.rawValue
     case .jobsArchived(let jobs): jobsArchived.jobs = jobs.map { $0.rawValue }
     // The job was encoded before, for the archive.
@@ -102,7 +103,7 @@ extension JournalEntry {
     case .roundBegan(let runs): self = .roundBegan(try [TaskRange]("round_began", wire: runs))
     case .resized(let row):
       self = .resized(try [TaskRange]("resized.tasks", wire: row.tasks), try ResourceChange(wire: row.change))
-    case .outputsLost(let columns): self = .outputsLost(try [NumberedTask<LostOutput>](wire: columns))
+    case .repeatsCounted(let columns): self = .repeatsCounted(try [NumberedTask<RepeatRecord>](wire: columns))
     case .policySet(let set):
       self = .policySet(try part("policy_set") { () throws(WireError) in try PolicySetting(wire: set) })
     case .jobClosed(let closedJob): self = try JournalEntry(closed: closedJob)
@@ -127,6 +128,7 @@ extension JournalEntry {
     case .nodeDrained(let drained):
       let drain = try part("node_drained.drain") { () throws(WireError) in try Drain(wire: drained.drain) }
       self = .nodeDrained(NodeNumber(drained.node), drain)
+    case .filesRecorded(let row): self = try JournalEntry(files: row)
     case .filesDeleted(let job): self = .filesDeleted(JobNumber(job))
     case .jobsArchived(let list): self = .jobsArchived(list.jobs.map { JobNumber($0) })
     case .jobUnarchived(let bytes): self = .jobUnarchived(try ArchivedJob(encoded: [UInt8](bytes)))

@@ -10,13 +10,13 @@ extension JournalEntry {
   package func checkRecord() throws(WireError) {
     switch self {
     case .assigned, .returned, .lost, .nodeAwaited, .nodeReturned, .started, .resumed, .ended, .retried,
-      .calledOff, .jobsArchived, .jobUnarchived, .jobsForgotten,
+      .calledOff, .filesRecorded, .jobsArchived, .jobUnarchived, .jobsForgotten,
       .endOrdered, .gangAssigned, .membersStarted, .membersEnded,
       .held, .released, .prioritySet, .roundBegan, .endsAcknowledged, .jobSubmitted, .commanded:
       break
     case .termBegan, .policySet, .frameworkSubscribed, .frameworkRemoved, .roleSet, .roleForgotten,
       .limitChanged,
-      .jobClosed, .accessChanged, .poolChanged, .writesSettled, .resized, .outputsLost,
+      .jobClosed, .accessChanged, .poolChanged, .writesSettled, .resized, .repeatsCounted,
       .rackGranted, .nodePlaced, .nodeMarked, .nodeDrained, .nodeResumed, .filesDeleted, .nodeKept,
       .nodeForgotten:
       _ = try JournalEntry(wire: Reeve_V1_Fact(self))

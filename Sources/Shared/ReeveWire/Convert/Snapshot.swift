@@ -98,7 +98,7 @@ extension Reeve_V1_SnapshotHead {
     ledger = head.ledger.series.map { Reeve_V1_UsageSeries($0) }
     limits = head.limits.map { Reeve_V1_LimitChange($0) }
     resizedTemplates = head.resizedTemplates.map { Reeve_V1_ResizedTemplate($0) }
-    lostOutputs = Reeve_V1_LostOutputs(head.lostOutputs)
+    repeats = Reeve_V1_RepeatColumns(head.repeats)
     unsuccessful = Array(repeating: 0, count: head.unsuccessful.keys.map { Int($0.rawValue) + 1 }.max() ?? 0)
     for (reason, count) in head.unsuccessful { unsuccessful[Int(reason.rawValue)] = UInt64(count) }
     (nextJob, nextTask) = (head.nextJob.rawValue, head.nextTask.rawValue)
@@ -134,7 +134,7 @@ extension SnapshotHead {
     ledger = UsageLedger(try parts("ledger", wire.ledger, UsageLedger.Series.init(wire:)))
     limits = try parts("limits", wire.limits, LimitChange.init(wire:))
     resizedTemplates = try parts("resized_templates", wire.resizedTemplates, ResizedTemplate.init(wire:))
-    lostOutputs = try [NumberedTask<LostOutput>](wire: wire.lostOutputs)
+    repeats = try [NumberedTask<RepeatRecord>](wire: wire.repeats)
     for (number, count) in wire.unsuccessful.enumerated() where count > 0 {
       guard let reason = FailureReason(rawValue: UInt8(clamping: number)), count < 1 << 60 else {
         throw WireError("unsuccessful", "invalid count \(count) of reason \(number)")

@@ -438,11 +438,15 @@ package nonisolated struct Reeve_V1_EndDetail: @unchecked Sendable {
     set {_uniqueStorage()._past = newValue}
   }
 
-  /// of a successful attempt, sorted by name
-  package var outputs: [Reeve_V1_Variable] {
-    get {_storage._outputs}
+  /// of a successful attempt
+  package var outputs: Reeve_V1_TaskOutputs {
+    get {_storage._outputs ?? Reeve_V1_TaskOutputs()}
     set {_uniqueStorage()._outputs = newValue}
   }
+  /// Returns true if `outputs` has been explicitly set.
+  package var hasOutputs: Bool {_storage._outputs != nil}
+  /// Clears the value of `outputs`. Subsequent reads from it will return its default value.
+  package mutating func clearOutputs() {_uniqueStorage()._outputs = nil}
 
   /// absent: the attempt had no driver
   package var image: Reeve_V1_ImageUse {
@@ -464,11 +468,15 @@ package nonisolated struct Reeve_V1_EndDetail: @unchecked Sendable {
   /// Clears the value of `locality`. Subsequent reads from it will return its default value.
   package mutating func clearLocality() {_uniqueStorage()._locality = nil}
 
-  /// paths in the data set of its job
-  package var missingInputs: [String] {
-    get {_storage._missingInputs}
+  /// names in the data set of its job
+  package var missingInputs: Reeve_V1_PackedStrings {
+    get {_storage._missingInputs ?? Reeve_V1_PackedStrings()}
     set {_uniqueStorage()._missingInputs = newValue}
   }
+  /// Returns true if `missingInputs` has been explicitly set.
+  package var hasMissingInputs: Bool {_storage._missingInputs != nil}
+  /// Clears the value of `missingInputs`. Subsequent reads from it will return its default value.
+  package mutating func clearMissingInputs() {_uniqueStorage()._missingInputs = nil}
 
   /// 0: no inputs from outside the job
   package var inputDigest: UInt64 {
@@ -582,7 +590,7 @@ package nonisolated struct Reeve_V1_DataColumns: Sendable {
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  /// SET:PATH
+  /// SET:PATH, or /ATTEMPT/SET:PATH if a task wrote the file
   package var names: Reeve_V1_PackedStrings {
     get {_names ?? Reeve_V1_PackedStrings()}
     set {_names = newValue}
@@ -597,9 +605,6 @@ package nonisolated struct Reeve_V1_DataColumns: Sendable {
 
   /// SHA-256, 32 bytes each
   package var checksums: Data = Data()
-
-  /// the attempts that wrote them; 0: the file is in a shared directory
-  package var origins: [UInt64] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -695,7 +700,7 @@ package nonisolated struct Reeve_V1_DataExchange: @unchecked Sendable {
     set {_uniqueStorage()._lastAnswered = newValue}
   }
 
-  /// to a rack: SET:PATTERN of outdated files to delete
+  /// to a rack: outdated files to delete
   package var withdrawn: Reeve_V1_PackedStrings {
     get {_storage._withdrawn ?? Reeve_V1_PackedStrings()}
     set {_uniqueStorage()._withdrawn = newValue}
@@ -704,6 +709,16 @@ package nonisolated struct Reeve_V1_DataExchange: @unchecked Sendable {
   package var hasWithdrawn: Bool {_storage._withdrawn != nil}
   /// Clears the value of `withdrawn`. Subsequent reads from it will return its default value.
   package mutating func clearWithdrawn() {_uniqueStorage()._withdrawn = nil}
+
+  /// to a rack: the files that tasks have written under sought names
+  package var bound: Reeve_V1_PackedStrings {
+    get {_storage._bound ?? Reeve_V1_PackedStrings()}
+    set {_uniqueStorage()._bound = newValue}
+  }
+  /// Returns true if `bound` has been explicitly set.
+  package var hasBound: Bool {_storage._bound != nil}
+  /// Clears the value of `bound`. Subsequent reads from it will return its default value.
+  package mutating func clearBound() {_uniqueStorage()._bound = nil}
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1651,10 +1666,10 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
     var _stdoutTail: Data = Data()
     var _stderrTail: Data = Data()
     var _past: [Reeve_V1_PastAttempt] = []
-    var _outputs: [Reeve_V1_Variable] = []
+    var _outputs: Reeve_V1_TaskOutputs? = nil
     var _image: Reeve_V1_ImageUse? = nil
     var _locality: Reeve_V1_LocalityCounts? = nil
-    var _missingInputs: [String] = []
+    var _missingInputs: Reeve_V1_PackedStrings? = nil
     var _inputDigest: UInt64 = 0
     var _members: [Reeve_V1_MemberResult] = []
     var _disconnected: Bool = false
@@ -1705,10 +1720,10 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
         case 3: try { try decoder.decodeSingularBytesField(value: &_storage._stdoutTail) }()
         case 4: try { try decoder.decodeSingularBytesField(value: &_storage._stderrTail) }()
         case 40: try { try decoder.decodeRepeatedMessageField(value: &_storage._past) }()
-        case 41: try { try decoder.decodeRepeatedMessageField(value: &_storage._outputs) }()
+        case 41: try { try decoder.decodeSingularMessageField(value: &_storage._outputs) }()
         case 42: try { try decoder.decodeSingularMessageField(value: &_storage._image) }()
         case 43: try { try decoder.decodeSingularMessageField(value: &_storage._locality) }()
-        case 50: try { try decoder.decodeRepeatedStringField(value: &_storage._missingInputs) }()
+        case 50: try { try decoder.decodeSingularMessageField(value: &_storage._missingInputs) }()
         case 70: try { try decoder.decodeSingularFixed64Field(value: &_storage._inputDigest) }()
         case 71: try { try decoder.decodeRepeatedMessageField(value: &_storage._members) }()
         case 72: try { try decoder.decodeSingularBoolField(value: &_storage._disconnected) }()
@@ -1740,18 +1755,18 @@ nonisolated extension Reeve_V1_EndDetail: SwiftProtobuf.Message, SwiftProtobuf._
       if !_storage._past.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._past, fieldNumber: 40)
       }
-      if !_storage._outputs.isEmpty {
-        try visitor.visitRepeatedMessageField(value: _storage._outputs, fieldNumber: 41)
-      }
+      try { if let v = _storage._outputs {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 41)
+      } }()
       try { if let v = _storage._image {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 42)
       } }()
       try { if let v = _storage._locality {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 43)
       } }()
-      if !_storage._missingInputs.isEmpty {
-        try visitor.visitRepeatedStringField(value: _storage._missingInputs, fieldNumber: 50)
-      }
+      try { if let v = _storage._missingInputs {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
+      } }()
       if _storage._inputDigest != 0 {
         try visitor.visitSingularFixed64Field(value: _storage._inputDigest, fieldNumber: 70)
       }
@@ -1977,7 +1992,7 @@ nonisolated extension Reeve_V1_KillColumns: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension Reeve_V1_DataColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DataColumns"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}sizes\0\u{1}checksums\0\u{1}origins\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}names\0\u{1}sizes\0\u{1}checksums\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1988,7 +2003,6 @@ nonisolated extension Reeve_V1_DataColumns: SwiftProtobuf.Message, SwiftProtobuf
       case 1: try { try decoder.decodeSingularMessageField(value: &self._names) }()
       case 2: try { try decoder.decodeRepeatedInt64Field(value: &self.sizes) }()
       case 3: try { try decoder.decodeSingularBytesField(value: &self.checksums) }()
-      case 4: try { try decoder.decodeRepeatedFixed64Field(value: &self.origins) }()
       default: break
       }
     }
@@ -2008,9 +2022,6 @@ nonisolated extension Reeve_V1_DataColumns: SwiftProtobuf.Message, SwiftProtobuf
     if !self.checksums.isEmpty {
       try visitor.visitSingularBytesField(value: self.checksums, fieldNumber: 3)
     }
-    if !self.origins.isEmpty {
-      try visitor.visitPackedFixed64Field(value: self.origins, fieldNumber: 4)
-    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2018,7 +2029,6 @@ nonisolated extension Reeve_V1_DataColumns: SwiftProtobuf.Message, SwiftProtobuf
     if lhs._names != rhs._names {return false}
     if lhs.sizes != rhs.sizes {return false}
     if lhs.checksums != rhs.checksums {return false}
-    if lhs.origins != rhs.origins {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2070,7 +2080,7 @@ nonisolated extension Reeve_V1_LocationColumns: SwiftProtobuf.Message, SwiftProt
 
 nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".DataExchange"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sought\0\u{1}located\0\u{1}queries\0\u{1}holders\0\u{3}last_answered\0\u{2}-withdrawn\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sought\0\u{1}located\0\u{1}queries\0\u{1}holders\0\u{3}last_answered\0\u{2}-withdrawn\0\u{1}bound\0")
 
   fileprivate class _StorageClass {
     var _sought: Reeve_V1_PackedStrings? = nil
@@ -2079,6 +2089,7 @@ nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobu
     var _holders: Reeve_V1_InputHolderColumns? = nil
     var _lastAnswered: UInt64 = 0
     var _withdrawn: Reeve_V1_PackedStrings? = nil
+    var _bound: Reeve_V1_PackedStrings? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2095,6 +2106,7 @@ nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobu
       _holders = source._holders
       _lastAnswered = source._lastAnswered
       _withdrawn = source._withdrawn
+      _bound = source._bound
     }
   }
 
@@ -2119,6 +2131,7 @@ nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobu
         case 4: try { try decoder.decodeSingularMessageField(value: &_storage._holders) }()
         case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastAnswered) }()
         case 50: try { try decoder.decodeSingularMessageField(value: &_storage._withdrawn) }()
+        case 51: try { try decoder.decodeSingularMessageField(value: &_storage._bound) }()
         default: break
         }
       }
@@ -2149,6 +2162,9 @@ nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobu
       try { if let v = _storage._withdrawn {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
       } }()
+      try { if let v = _storage._bound {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 51)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2164,6 +2180,7 @@ nonisolated extension Reeve_V1_DataExchange: SwiftProtobuf.Message, SwiftProtobu
         if _storage._holders != rhs_storage._holders {return false}
         if _storage._lastAnswered != rhs_storage._lastAnswered {return false}
         if _storage._withdrawn != rhs_storage._withdrawn {return false}
+        if _storage._bound != rhs_storage._bound {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -85,6 +85,19 @@ package enum Reeve_V1_Directory: Sendable {
                 type: .unary
             )
         }
+        /// Namespace for "RecordFiles" metadata.
+        package enum RecordFiles: Sendable {
+            /// Request type for "RecordFiles".
+            package typealias Input = Reeve_V1_RecordFilesRequest
+            /// Response type for "RecordFiles".
+            package typealias Output = Reeve_V1_RecordFilesReply
+            /// Descriptor for "RecordFiles".
+            package static let descriptor = GRPCCore.MethodDescriptor(
+                service: GRPCCore.ServiceDescriptor(fullyQualifiedService: "reeve.internal.v1.Directory"),
+                method: "RecordFiles",
+                type: .unary
+            )
+        }
         /// Namespace for "FindFileNeeds" metadata.
         package enum FindFileNeeds: Sendable {
             /// Request type for "FindFileNeeds".
@@ -131,6 +144,7 @@ package enum Reeve_V1_Directory: Sendable {
             LoginTask.descriptor,
             ReadSecrets.descriptor,
             AdmitResize.descriptor,
+            RecordFiles.descriptor,
             FindFileNeeds.descriptor,
             FindStored.descriptor,
             ReadStored.descriptor
@@ -254,6 +268,24 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_AdmitResizeReply>
 
+        /// Handle the "RecordFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records files that a running attempt has published, so that other tasks can read them.
+        ///
+        /// - Parameters:
+        ///   - request: A streaming request of `Reeve_V1_RecordFilesRequest` messages.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A streaming response of `Reeve_V1_RecordFilesReply` messages.
+        func recordFiles(
+            request: GRPCCore.StreamingServerRequest<Reeve_V1_RecordFilesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RecordFilesReply>
+
         /// Handle the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -276,7 +308,7 @@ extension Reeve_V1_Directory {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > For agents without access to the object storage: returns the newest version of the files that it has.
+        /// > For agents without access to the object storage: returns those of the files that it has.
         ///
         /// - Parameters:
         ///   - request: A streaming request of `Reeve_V1_FindStoredRequest` messages.
@@ -411,6 +443,24 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> GRPCCore.ServerResponse<Reeve_V1_AdmitResizeReply>
 
+        /// Handle the "RecordFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records files that a running attempt has published, so that other tasks can read them.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_RecordFilesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A response containing a single `Reeve_V1_RecordFilesReply` message.
+        func recordFiles(
+            request: GRPCCore.ServerRequest<Reeve_V1_RecordFilesRequest>,
+            context: GRPCCore.ServerContext
+        ) async throws -> GRPCCore.ServerResponse<Reeve_V1_RecordFilesReply>
+
         /// Handle the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -433,7 +483,7 @@ extension Reeve_V1_Directory {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > For agents without access to the object storage: returns the newest version of the files that it has.
+        /// > For agents without access to the object storage: returns those of the files that it has.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_FindStoredRequest` message.
@@ -566,6 +616,24 @@ extension Reeve_V1_Directory {
             context: GRPCCore.ServerContext
         ) async throws -> Reeve_V1_AdmitResizeReply
 
+        /// Handle the "RecordFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records files that a running attempt has published, so that other tasks can read them.
+        ///
+        /// - Parameters:
+        ///   - request: A `Reeve_V1_RecordFilesRequest` message.
+        ///   - context: Context providing information about the RPC.
+        /// - Throws: Any error which occurred during the processing of the request. Thrown errors
+        ///     of type `RPCError` are mapped to appropriate statuses. All other errors are converted
+        ///     to an internal error.
+        /// - Returns: A `Reeve_V1_RecordFilesReply` to respond with.
+        func recordFiles(
+            request: Reeve_V1_RecordFilesRequest,
+            context: GRPCCore.ServerContext
+        ) async throws -> Reeve_V1_RecordFilesReply
+
         /// Handle the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -588,7 +656,7 @@ extension Reeve_V1_Directory {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > For agents without access to the object storage: returns the newest version of the files that it has.
+        /// > For agents without access to the object storage: returns those of the files that it has.
         ///
         /// - Parameters:
         ///   - request: A `Reeve_V1_FindStoredRequest` message.
@@ -683,6 +751,17 @@ extension Reeve_V1_Directory.StreamingServiceProtocol {
             }
         )
         router.registerHandler(
+            forMethod: Reeve_V1_Directory.Method.RecordFiles.descriptor,
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RecordFilesRequest>(),
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RecordFilesReply>(),
+            handler: { request, context in
+                try await self.recordFiles(
+                    request: request,
+                    context: context
+                )
+            }
+        )
+        router.registerHandler(
             forMethod: Reeve_V1_Directory.Method.FindFileNeeds.descriptor,
             deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_FindFileNeedsRequest>(),
             serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_FileNeeds>(),
@@ -770,6 +849,17 @@ extension Reeve_V1_Directory.ServiceProtocol {
         context: GRPCCore.ServerContext
     ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_AdmitResizeReply> {
         let response = try await self.admitResize(
+            request: GRPCCore.ServerRequest(stream: request),
+            context: context
+        )
+        return GRPCCore.StreamingServerResponse(single: response)
+    }
+
+    package func recordFiles(
+        request: GRPCCore.StreamingServerRequest<Reeve_V1_RecordFilesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.StreamingServerResponse<Reeve_V1_RecordFilesReply> {
+        let response = try await self.recordFiles(
             request: GRPCCore.ServerRequest(stream: request),
             context: context
         )
@@ -871,6 +961,19 @@ extension Reeve_V1_Directory.SimpleServiceProtocol {
     ) async throws -> GRPCCore.ServerResponse<Reeve_V1_AdmitResizeReply> {
         return GRPCCore.ServerResponse<Reeve_V1_AdmitResizeReply>(
             message: try await self.admitResize(
+                request: request.message,
+                context: context
+            ),
+            metadata: [:]
+        )
+    }
+
+    package func recordFiles(
+        request: GRPCCore.ServerRequest<Reeve_V1_RecordFilesRequest>,
+        context: GRPCCore.ServerContext
+    ) async throws -> GRPCCore.ServerResponse<Reeve_V1_RecordFilesReply> {
+        return GRPCCore.ServerResponse<Reeve_V1_RecordFilesReply>(
+            message: try await self.recordFiles(
                 request: request.message,
                 context: context
             ),
@@ -1050,6 +1153,29 @@ extension Reeve_V1_Directory {
             onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_AdmitResizeReply>) async throws -> Result
         ) async throws -> Result where Result: Sendable
 
+        /// Call the "RecordFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records files that a running attempt has published, so that other tasks can read them.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_RecordFilesRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_RecordFilesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_RecordFilesReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        func recordFiles<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_RecordFilesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_RecordFilesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RecordFilesReply>,
+            options: GRPCCore.CallOptions,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordFilesReply>) async throws -> Result
+        ) async throws -> Result where Result: Sendable
+
         /// Call the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -1077,7 +1203,7 @@ extension Reeve_V1_Directory {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > For agents without access to the object storage: returns the newest version of the files that it has.
+        /// > For agents without access to the object storage: returns those of the files that it has.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_FindStoredRequest` message.
@@ -1310,6 +1436,40 @@ extension Reeve_V1_Directory {
             )
         }
 
+        /// Call the "RecordFiles" method.
+        ///
+        /// > Source IDL Documentation:
+        /// >
+        /// > Records files that a running attempt has published, so that other tasks can read them.
+        ///
+        /// - Parameters:
+        ///   - request: A request containing a single `Reeve_V1_RecordFilesRequest` message.
+        ///   - serializer: A serializer for `Reeve_V1_RecordFilesRequest` messages.
+        ///   - deserializer: A deserializer for `Reeve_V1_RecordFilesReply` messages.
+        ///   - options: Options to apply to this RPC.
+        ///   - handleResponse: A closure which handles the response and returns its result to
+        ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+        ///       already finished.
+        /// - Returns: The result of `handleResponse`.
+        package func recordFiles<Result>(
+            request: GRPCCore.ClientRequest<Reeve_V1_RecordFilesRequest>,
+            serializer: some GRPCCore.MessageSerializer<Reeve_V1_RecordFilesRequest>,
+            deserializer: some GRPCCore.MessageDeserializer<Reeve_V1_RecordFilesReply>,
+            options: GRPCCore.CallOptions = .defaults,
+            onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordFilesReply>) async throws -> Result = { response in
+                try response.message
+            }
+        ) async throws -> Result where Result: Sendable {
+            try await self.client.unary(
+                request: request,
+                descriptor: Reeve_V1_Directory.Method.RecordFiles.descriptor,
+                serializer: serializer,
+                deserializer: deserializer,
+                options: options,
+                onResponse: handleResponse
+            )
+        }
+
         /// Call the "FindFileNeeds" method.
         ///
         /// > Source IDL Documentation:
@@ -1348,7 +1508,7 @@ extension Reeve_V1_Directory {
         ///
         /// > Source IDL Documentation:
         /// >
-        /// > For agents without access to the object storage: returns the newest version of the files that it has.
+        /// > For agents without access to the object storage: returns those of the files that it has.
         ///
         /// - Parameters:
         ///   - request: A request containing a single `Reeve_V1_FindStoredRequest` message.
@@ -1560,6 +1720,35 @@ extension Reeve_V1_Directory.ClientProtocol {
         )
     }
 
+    /// Call the "RecordFiles" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Records files that a running attempt has published, so that other tasks can read them.
+    ///
+    /// - Parameters:
+    ///   - request: A request containing a single `Reeve_V1_RecordFilesRequest` message.
+    ///   - options: Options to apply to this RPC.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func recordFiles<Result>(
+        request: GRPCCore.ClientRequest<Reeve_V1_RecordFilesRequest>,
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordFilesReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        try await self.recordFiles(
+            request: request,
+            serializer: GRPCProtobuf.ProtobufSerializer<Reeve_V1_RecordFilesRequest>(),
+            deserializer: GRPCProtobuf.ProtobufDeserializer<Reeve_V1_RecordFilesReply>(),
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "FindFileNeeds" method.
     ///
     /// > Source IDL Documentation:
@@ -1593,7 +1782,7 @@ extension Reeve_V1_Directory.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > For agents without access to the object storage: returns the newest version of the files that it has.
+    /// > For agents without access to the object storage: returns those of the files that it has.
     ///
     /// - Parameters:
     ///   - request: A request containing a single `Reeve_V1_FindStoredRequest` message.
@@ -1814,6 +2003,39 @@ extension Reeve_V1_Directory.ClientProtocol {
         )
     }
 
+    /// Call the "RecordFiles" method.
+    ///
+    /// > Source IDL Documentation:
+    /// >
+    /// > Records files that a running attempt has published, so that other tasks can read them.
+    ///
+    /// - Parameters:
+    ///   - message: request message to send.
+    ///   - metadata: Additional metadata to send, defaults to empty.
+    ///   - options: Options to apply to this RPC, defaults to `.defaults`.
+    ///   - handleResponse: A closure which handles the response and returns its result to
+    ///       the caller. Returning from the closure will cancel the RPC if it hasn't
+    ///       already finished.
+    /// - Returns: The result of `handleResponse`.
+    package func recordFiles<Result>(
+        _ message: Reeve_V1_RecordFilesRequest,
+        metadata: GRPCCore.Metadata = [:],
+        options: GRPCCore.CallOptions = .defaults,
+        onResponse handleResponse: @Sendable @escaping (GRPCCore.ClientResponse<Reeve_V1_RecordFilesReply>) async throws -> Result = { response in
+            try response.message
+        }
+    ) async throws -> Result where Result: Sendable {
+        let request = GRPCCore.ClientRequest<Reeve_V1_RecordFilesRequest>(
+            message: message,
+            metadata: metadata
+        )
+        return try await self.recordFiles(
+            request: request,
+            options: options,
+            onResponse: handleResponse
+        )
+    }
+
     /// Call the "FindFileNeeds" method.
     ///
     /// > Source IDL Documentation:
@@ -1851,7 +2073,7 @@ extension Reeve_V1_Directory.ClientProtocol {
     ///
     /// > Source IDL Documentation:
     /// >
-    /// > For agents without access to the object storage: returns the newest version of the files that it has.
+    /// > For agents without access to the object storage: returns those of the files that it has.
     ///
     /// - Parameters:
     ///   - message: request message to send.

@@ -368,12 +368,20 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     set {fact = .resized(newValue)}
   }
 
-  package var outputsLost: Reeve_V1_LostOutputs {
+  package var repeatsCounted: Reeve_V1_RepeatColumns {
     get {
-      if case .outputsLost(let v)? = fact {return v}
-      return Reeve_V1_LostOutputs()
+      if case .repeatsCounted(let v)? = fact {return v}
+      return Reeve_V1_RepeatColumns()
     }
-    set {fact = .outputsLost(newValue)}
+    set {fact = .repeatsCounted(newValue)}
+  }
+
+  package var filesRecorded: Reeve_V1_FilesRecorded {
+    get {
+      if case .filesRecorded(let v)? = fact {return v}
+      return Reeve_V1_FilesRecorded()
+    }
+    set {fact = .filesRecorded(newValue)}
   }
 
   package var limitChanged: Reeve_V1_LimitChange {
@@ -453,7 +461,8 @@ package nonisolated struct Reeve_V1_Fact: Sendable {
     case membersStarted(Reeve_V1_StartColumns)
     case membersEnded(Reeve_V1_EndColumns)
     case resized(Reeve_V1_Resized)
-    case outputsLost(Reeve_V1_LostOutputs)
+    case repeatsCounted(Reeve_V1_RepeatColumns)
+    case filesRecorded(Reeve_V1_FilesRecorded)
     case limitChanged(Reeve_V1_LimitChange)
     case jobsArchived(Reeve_V1_JobList)
     /// an ArchivedJob of snapshot.proto, which imports this file
@@ -1397,20 +1406,35 @@ package nonisolated struct Reeve_V1_Resized: Sendable {
   fileprivate var _change: Reeve_V1_ResourceChange? = nil
 }
 
-/// Columns of tasks that run again, or did, because one of their outputs was lost.
-package nonisolated struct Reeve_V1_LostOutputs: Sendable {
+/// Columns of tasks whose outputs were lost, or changed after others had read them.
+package nonisolated struct Reeve_V1_RepeatColumns: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   package var tasks: [UInt64] = []
 
-  package var paths: [String] = []
+  package var lostPaths: [String] = []
 
-  package var repeats: [UInt32] = []
+  package var losses: [UInt32] = []
 
-  /// an attempt
-  package var remadeBefore: [UInt64] = []
+  package var changes: [UInt32] = []
+
+  package var outdatedTasks: [UInt64] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+package nonisolated struct Reeve_V1_FilesRecorded: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var task: UInt64 = 0
+
+  package var files: [Reeve_V1_WrittenFile] = []
 
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1493,7 +1517,7 @@ nonisolated extension Reeve_V1_JournalGroup: SwiftProtobuf.Message, SwiftProtobu
 
 nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".Fact"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}outputs_lost\0\u{4}\u{13}files_deleted\0\u{3}limit_changed\0\u{4}1jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}term_began\0\u{3}job_submitted\0\u{1}assigned\0\u{1}returned\0\u{1}lost\0\u{1}started\0\u{1}ended\0\u{3}end_ordered\0\u{3}rack_granted\0\u{3}node_placed\0\u{3}node_marked\0\u{3}node_awaited\0\u{3}node_returned\0\u{3}node_forgotten\0\u{1}retried\0\u{3}called_off\0\u{1}held\0\u{1}released\0\u{3}priority_set\0\u{3}round_began\0\u{3}policy_set\0\u{3}job_closed\0\u{3}framework_subscribed\0\u{3}framework_removed\0\u{3}ends_acknowledged\0\u{3}role_set\0\u{3}role_forgotten\0\u{3}node_drained\0\u{3}node_resumed\0\u{3}node_kept\0\u{1}resumed\0\u{3}access_changed\0\u{1}commanded\0\u{3}pool_changed\0\u{3}writes_settled\0\u{3}gang_assigned\0\u{3}members_started\0\u{3}members_ended\0\u{2}\u{c}resized\0\u{3}repeats_counted\0\u{3}files_recorded\0\u{4}\u{12}files_deleted\0\u{3}limit_changed\0\u{4}1jobs_archived\0\u{3}job_unarchived\0\u{3}jobs_forgotten\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2009,16 +2033,29 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
         }
       }()
       case 51: try {
-        var v: Reeve_V1_LostOutputs?
+        var v: Reeve_V1_RepeatColumns?
         var hadOneofValue = false
         if let current = self.fact {
           hadOneofValue = true
-          if case .outputsLost(let m) = current {v = m}
+          if case .repeatsCounted(let m) = current {v = m}
         }
         try decoder.decodeSingularMessageField(value: &v)
         if let v = v {
           if hadOneofValue {try decoder.handleConflictingOneOf()}
-          self.fact = .outputsLost(v)
+          self.fact = .repeatsCounted(v)
+        }
+      }()
+      case 52: try {
+        var v: Reeve_V1_FilesRecorded?
+        var hadOneofValue = false
+        if let current = self.fact {
+          hadOneofValue = true
+          if case .filesRecorded(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.fact = .filesRecorded(v)
         }
       }()
       case 70: try {
@@ -2243,9 +2280,13 @@ nonisolated extension Reeve_V1_Fact: SwiftProtobuf.Message, SwiftProtobuf._Messa
       guard case .resized(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 50)
     }()
-    case .outputsLost?: try {
-      guard case .outputsLost(let v)? = self.fact else { preconditionFailure() }
+    case .repeatsCounted?: try {
+      guard case .repeatsCounted(let v)? = self.fact else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 51)
+    }()
+    case .filesRecorded?: try {
+      guard case .filesRecorded(let v)? = self.fact else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 52)
     }()
     case .filesDeleted?: try {
       guard case .filesDeleted(let v)? = self.fact else { preconditionFailure() }
@@ -3999,9 +4040,9 @@ nonisolated extension Reeve_V1_Resized: SwiftProtobuf.Message, SwiftProtobuf._Me
   }
 }
 
-nonisolated extension Reeve_V1_LostOutputs: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  package static let protoMessageName: String = _protobuf_package + ".LostOutputs"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{1}paths\0\u{1}repeats\0\u{3}remade_before\0")
+nonisolated extension Reeve_V1_RepeatColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".RepeatColumns"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{3}lost_paths\0\u{1}losses\0\u{1}changes\0\u{3}outdated_tasks\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4010,9 +4051,10 @@ nonisolated extension Reeve_V1_LostOutputs: SwiftProtobuf.Message, SwiftProtobuf
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedUInt64Field(value: &self.tasks) }()
-      case 2: try { try decoder.decodeRepeatedStringField(value: &self.paths) }()
-      case 3: try { try decoder.decodeRepeatedUInt32Field(value: &self.repeats) }()
-      case 4: try { try decoder.decodeRepeatedFixed64Field(value: &self.remadeBefore) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.lostPaths) }()
+      case 3: try { try decoder.decodeRepeatedUInt32Field(value: &self.losses) }()
+      case 4: try { try decoder.decodeRepeatedUInt32Field(value: &self.changes) }()
+      case 5: try { try decoder.decodeRepeatedUInt64Field(value: &self.outdatedTasks) }()
       default: break
       }
     }
@@ -4022,23 +4064,62 @@ nonisolated extension Reeve_V1_LostOutputs: SwiftProtobuf.Message, SwiftProtobuf
     if !self.tasks.isEmpty {
       try visitor.visitPackedUInt64Field(value: self.tasks, fieldNumber: 1)
     }
-    if !self.paths.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.paths, fieldNumber: 2)
+    if !self.lostPaths.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.lostPaths, fieldNumber: 2)
     }
-    if !self.repeats.isEmpty {
-      try visitor.visitPackedUInt32Field(value: self.repeats, fieldNumber: 3)
+    if !self.losses.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.losses, fieldNumber: 3)
     }
-    if !self.remadeBefore.isEmpty {
-      try visitor.visitPackedFixed64Field(value: self.remadeBefore, fieldNumber: 4)
+    if !self.changes.isEmpty {
+      try visitor.visitPackedUInt32Field(value: self.changes, fieldNumber: 4)
+    }
+    if !self.outdatedTasks.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.outdatedTasks, fieldNumber: 5)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  package static func ==(lhs: Reeve_V1_LostOutputs, rhs: Reeve_V1_LostOutputs) -> Bool {
+  package static func ==(lhs: Reeve_V1_RepeatColumns, rhs: Reeve_V1_RepeatColumns) -> Bool {
     if lhs.tasks != rhs.tasks {return false}
-    if lhs.paths != rhs.paths {return false}
-    if lhs.repeats != rhs.repeats {return false}
-    if lhs.remadeBefore != rhs.remadeBefore {return false}
+    if lhs.lostPaths != rhs.lostPaths {return false}
+    if lhs.losses != rhs.losses {return false}
+    if lhs.changes != rhs.changes {return false}
+    if lhs.outdatedTasks != rhs.outdatedTasks {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_FilesRecorded: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".FilesRecorded"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}task\0\u{1}files\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.task) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.files) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.task != 0 {
+      try visitor.visitSingularUInt64Field(value: self.task, fieldNumber: 1)
+    }
+    if !self.files.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.files, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_FilesRecorded, rhs: Reeve_V1_FilesRecorded) -> Bool {
+    if lhs.task != rhs.task {return false}
+    if lhs.files != rhs.files {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -693,12 +693,23 @@ package nonisolated struct Reeve_V1_NodeDataOrders: Sendable {
   /// Clears the value of `superseded`. Subsequent reads from it will return its default value.
   package mutating func clearSuperseded() {self._superseded = nil}
 
+  /// the files that tasks have written under missing names
+  package var bound: Reeve_V1_PackedStrings {
+    get {_bound ?? Reeve_V1_PackedStrings()}
+    set {_bound = newValue}
+  }
+  /// Returns true if `bound` has been explicitly set.
+  package var hasBound: Bool {self._bound != nil}
+  /// Clears the value of `bound`. Subsequent reads from it will return its default value.
+  package mutating func clearBound() {self._bound = nil}
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
 
   fileprivate var _located: Reeve_V1_LocationColumns? = nil
   fileprivate var _superseded: Reeve_V1_PackedStrings? = nil
+  fileprivate var _bound: Reeve_V1_PackedStrings? = nil
 }
 
 package nonisolated struct Reeve_V1_EnterRequest: Sendable {
@@ -2395,7 +2406,7 @@ nonisolated extension Reeve_V1_NodeOrders: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_NodeDataOrders: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeDataOrders"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}located\0\u{1}superseded\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}located\0\u{1}superseded\0\u{1}bound\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2405,6 +2416,7 @@ nonisolated extension Reeve_V1_NodeDataOrders: SwiftProtobuf.Message, SwiftProto
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularMessageField(value: &self._located) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._superseded) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._bound) }()
       default: break
       }
     }
@@ -2421,12 +2433,16 @@ nonisolated extension Reeve_V1_NodeDataOrders: SwiftProtobuf.Message, SwiftProto
     try { if let v = self._superseded {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    try { if let v = self._bound {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_NodeDataOrders, rhs: Reeve_V1_NodeDataOrders) -> Bool {
     if lhs._located != rhs._located {return false}
     if lhs._superseded != rhs._superseded {return false}
+    if lhs._bound != rhs._bound {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -301,14 +301,14 @@ package nonisolated struct Reeve_V1_SnapshotHead: @unchecked Sendable {
     set {_uniqueStorage()._resizedTemplates = newValue}
   }
 
-  package var lostOutputs: Reeve_V1_LostOutputs {
-    get {_storage._lostOutputs ?? Reeve_V1_LostOutputs()}
-    set {_uniqueStorage()._lostOutputs = newValue}
+  package var repeats: Reeve_V1_RepeatColumns {
+    get {_storage._repeats ?? Reeve_V1_RepeatColumns()}
+    set {_uniqueStorage()._repeats = newValue}
   }
-  /// Returns true if `lostOutputs` has been explicitly set.
-  package var hasLostOutputs: Bool {_storage._lostOutputs != nil}
-  /// Clears the value of `lostOutputs`. Subsequent reads from it will return its default value.
-  package mutating func clearLostOutputs() {_uniqueStorage()._lostOutputs = nil}
+  /// Returns true if `repeats` has been explicitly set.
+  package var hasRepeats: Bool {_storage._repeats != nil}
+  /// Clears the value of `repeats`. Subsequent reads from it will return its default value.
+  package mutating func clearRepeats() {_uniqueStorage()._repeats = nil}
 
   /// sorted by user and role
   package var ledger: [Reeve_V1_UsageSeries] {
@@ -906,14 +906,14 @@ package nonisolated struct Reeve_V1_ArchivedJob: @unchecked Sendable {
   /// Clears the value of `outputs`. Subsequent reads from it will return its default value.
   package mutating func clearOutputs() {_uniqueStorage()._outputs = nil}
 
-  package var lostOutputs: Reeve_V1_LostOutputs {
-    get {_storage._lostOutputs ?? Reeve_V1_LostOutputs()}
-    set {_uniqueStorage()._lostOutputs = newValue}
+  package var repeats: Reeve_V1_RepeatColumns {
+    get {_storage._repeats ?? Reeve_V1_RepeatColumns()}
+    set {_uniqueStorage()._repeats = newValue}
   }
-  /// Returns true if `lostOutputs` has been explicitly set.
-  package var hasLostOutputs: Bool {_storage._lostOutputs != nil}
-  /// Clears the value of `lostOutputs`. Subsequent reads from it will return its default value.
-  package mutating func clearLostOutputs() {_uniqueStorage()._lostOutputs = nil}
+  /// Returns true if `repeats` has been explicitly set.
+  package var hasRepeats: Bool {_storage._repeats != nil}
+  /// Clears the value of `repeats`. Subsequent reads from it will return its default value.
+  package mutating func clearRepeats() {_uniqueStorage()._repeats = nil}
 
   package var cancellations: [Reeve_V1_CommandRecord] {
     get {_storage._cancellations}
@@ -1326,7 +1326,7 @@ nonisolated extension Reeve_V1_SnapshotCancellations: SwiftProtobuf.Message, Swi
 
 nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".SnapshotHead"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{2}\u{b}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{2}\u{9}ledger\0\u{2}\u{1f}limits\0\u{4}\u{13}last_job_id\0\u{2}\u{a}credentials\0\u{3}blocked_names\0\u{4}\u{13}next_job\0\u{3}next_task\0\u{3}next_template\0\u{3}next_framework\0\u{1}removed\0\u{3}forgotten_sets\0\u{4}\u{19}resized_templates\0\u{3}lost_outputs\0\u{1}unsuccessful\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}term\0\u{3}next_attempt\0\u{3}last_generation\0\u{1}racks\0\u{1}nodes\0\u{1}jobs\0\u{1}tasks\0\u{3}wall_micros\0\u{1}active\0\u{2}\u{b}frameworks\0\u{1}roles\0\u{2}\u{9}policy\0\u{3}run_times\0\u{2}\u{9}ledger\0\u{2}\u{1f}limits\0\u{4}\u{13}last_job_id\0\u{2}\u{a}credentials\0\u{3}blocked_names\0\u{4}\u{13}next_job\0\u{3}next_task\0\u{3}next_template\0\u{3}next_framework\0\u{1}removed\0\u{3}forgotten_sets\0\u{4}\u{19}resized_templates\0\u{1}repeats\0\u{1}unsuccessful\0")
 
   fileprivate class _StorageClass {
     var _term: UInt32 = 0
@@ -1346,7 +1346,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
     var _credentials: [Reeve_V1_CredentialRecord] = []
     var _blockedNames: [String] = []
     var _resizedTemplates: [Reeve_V1_ResizedTemplate] = []
-    var _lostOutputs: Reeve_V1_LostOutputs? = nil
+    var _repeats: Reeve_V1_RepeatColumns? = nil
     var _ledger: [Reeve_V1_UsageSeries] = []
     var _limits: [Reeve_V1_LimitChange] = []
     var _unsuccessful: [UInt64] = []
@@ -1383,7 +1383,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       _credentials = source._credentials
       _blockedNames = source._blockedNames
       _resizedTemplates = source._resizedTemplates
-      _lostOutputs = source._lostOutputs
+      _repeats = source._repeats
       _ledger = source._ledger
       _limits = source._limits
       _unsuccessful = source._unsuccessful
@@ -1436,7 +1436,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         case 124: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._removed) }()
         case 125: try { try decoder.decodeMapField(fieldType: SwiftProtobuf._ProtobufMap<SwiftProtobuf.ProtobufString,SwiftProtobuf.ProtobufUInt32>.self, value: &_storage._forgottenSets) }()
         case 150: try { try decoder.decodeRepeatedMessageField(value: &_storage._resizedTemplates) }()
-        case 151: try { try decoder.decodeSingularMessageField(value: &_storage._lostOutputs) }()
+        case 151: try { try decoder.decodeSingularMessageField(value: &_storage._repeats) }()
         case 152: try { try decoder.decodeRepeatedUInt64Field(value: &_storage._unsuccessful) }()
         default: break
         }
@@ -1525,7 +1525,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
       if !_storage._resizedTemplates.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._resizedTemplates, fieldNumber: 150)
       }
-      try { if let v = _storage._lostOutputs {
+      try { if let v = _storage._repeats {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 151)
       } }()
       if !_storage._unsuccessful.isEmpty {
@@ -1557,7 +1557,7 @@ nonisolated extension Reeve_V1_SnapshotHead: SwiftProtobuf.Message, SwiftProtobu
         if _storage._credentials != rhs_storage._credentials {return false}
         if _storage._blockedNames != rhs_storage._blockedNames {return false}
         if _storage._resizedTemplates != rhs_storage._resizedTemplates {return false}
-        if _storage._lostOutputs != rhs_storage._lostOutputs {return false}
+        if _storage._repeats != rhs_storage._repeats {return false}
         if _storage._ledger != rhs_storage._ledger {return false}
         if _storage._limits != rhs_storage._limits {return false}
         if _storage._unsuccessful != rhs_storage._unsuccessful {return false}
@@ -2521,7 +2521,7 @@ nonisolated extension Reeve_V1_EpochTasks: SwiftProtobuf.Message, SwiftProtobuf.
 
 nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".ArchivedJob"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0\u{1}framework\0\u{1}relatives\0\u{3}resized_templates\0\u{1}outputs\0\u{3}lost_outputs\0\u{1}cancellations\0\u{1}writes\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}parts\0\u{1}framework\0\u{1}relatives\0\u{3}resized_templates\0\u{1}outputs\0\u{1}repeats\0\u{1}cancellations\0\u{1}writes\0")
 
   fileprivate class _StorageClass {
     var _parts: Reeve_V1_SnapshotJobs? = nil
@@ -2529,7 +2529,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
     var _relatives: [UInt32] = []
     var _resizedTemplates: [Reeve_V1_ResizedTemplate] = []
     var _outputs: Reeve_V1_SnapshotOutputs? = nil
-    var _lostOutputs: Reeve_V1_LostOutputs? = nil
+    var _repeats: Reeve_V1_RepeatColumns? = nil
     var _cancellations: [Reeve_V1_CommandRecord] = []
     var _writes: [Reeve_V1_SnapshotNodeWrites] = []
 
@@ -2547,7 +2547,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
       _relatives = source._relatives
       _resizedTemplates = source._resizedTemplates
       _outputs = source._outputs
-      _lostOutputs = source._lostOutputs
+      _repeats = source._repeats
       _cancellations = source._cancellations
       _writes = source._writes
     }
@@ -2573,7 +2573,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
         case 3: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._relatives) }()
         case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._resizedTemplates) }()
         case 5: try { try decoder.decodeSingularMessageField(value: &_storage._outputs) }()
-        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._lostOutputs) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._repeats) }()
         case 7: try { try decoder.decodeRepeatedMessageField(value: &_storage._cancellations) }()
         case 8: try { try decoder.decodeRepeatedMessageField(value: &_storage._writes) }()
         default: break
@@ -2603,7 +2603,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
       try { if let v = _storage._outputs {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
       } }()
-      try { if let v = _storage._lostOutputs {
+      try { if let v = _storage._repeats {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
       } }()
       if !_storage._cancellations.isEmpty {
@@ -2626,7 +2626,7 @@ nonisolated extension Reeve_V1_ArchivedJob: SwiftProtobuf.Message, SwiftProtobuf
         if _storage._relatives != rhs_storage._relatives {return false}
         if _storage._resizedTemplates != rhs_storage._resizedTemplates {return false}
         if _storage._outputs != rhs_storage._outputs {return false}
-        if _storage._lostOutputs != rhs_storage._lostOutputs {return false}
+        if _storage._repeats != rhs_storage._repeats {return false}
         if _storage._cancellations != rhs_storage._cancellations {return false}
         if _storage._writes != rhs_storage._writes {return false}
         return true

@@ -172,6 +172,34 @@ package nonisolated struct Reeve_V1_TaskOutputs: Sendable {
 
   package var values: [Reeve_V1_Variable] = []
 
+  /// tasks can't set them
+  package var files: [Reeve_V1_WrittenFile] = []
+
+  package var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  package init() {}
+}
+
+/// The master's record of a file that a task has written.
+package nonisolated struct Reeve_V1_WrittenFile: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  package var path: String = String()
+
+  /// an attempt
+  package var origin: UInt64 = 0
+
+  package var digest: UInt64 = 0
+
+  package var declared: Bool = false
+
+  /// tasks; 0: any
+  package var distantReaders: [UInt64] = []
+
+  package var outdated: Bool = false
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -460,7 +488,7 @@ nonisolated extension Reeve_V1_SaveCheckpoint: SwiftProtobuf.Message, SwiftProto
 
 nonisolated extension Reeve_V1_TaskOutputs: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".TaskOutputs"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}values\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}values\0\u{1}files\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -469,6 +497,7 @@ nonisolated extension Reeve_V1_TaskOutputs: SwiftProtobuf.Message, SwiftProtobuf
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedMessageField(value: &self.values) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.files) }()
       default: break
       }
     }
@@ -478,11 +507,70 @@ nonisolated extension Reeve_V1_TaskOutputs: SwiftProtobuf.Message, SwiftProtobuf
     if !self.values.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.values, fieldNumber: 1)
     }
+    if !self.files.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.files, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   package static func ==(lhs: Reeve_V1_TaskOutputs, rhs: Reeve_V1_TaskOutputs) -> Bool {
     if lhs.values != rhs.values {return false}
+    if lhs.files != rhs.files {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Reeve_V1_WrittenFile: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  package static let protoMessageName: String = _protobuf_package + ".WrittenFile"
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}path\0\u{1}origin\0\u{1}digest\0\u{1}declared\0\u{3}distant_readers\0\u{1}outdated\0")
+
+  package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.path) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.origin) }()
+      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.digest) }()
+      case 4: try { try decoder.decodeSingularBoolField(value: &self.declared) }()
+      case 5: try { try decoder.decodeRepeatedUInt64Field(value: &self.distantReaders) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.outdated) }()
+      default: break
+      }
+    }
+  }
+
+  package func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.path.isEmpty {
+      try visitor.visitSingularStringField(value: self.path, fieldNumber: 1)
+    }
+    if self.origin != 0 {
+      try visitor.visitSingularFixed64Field(value: self.origin, fieldNumber: 2)
+    }
+    if self.digest != 0 {
+      try visitor.visitSingularFixed64Field(value: self.digest, fieldNumber: 3)
+    }
+    if self.declared != false {
+      try visitor.visitSingularBoolField(value: self.declared, fieldNumber: 4)
+    }
+    if !self.distantReaders.isEmpty {
+      try visitor.visitPackedUInt64Field(value: self.distantReaders, fieldNumber: 5)
+    }
+    if self.outdated != false {
+      try visitor.visitSingularBoolField(value: self.outdated, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  package static func ==(lhs: Reeve_V1_WrittenFile, rhs: Reeve_V1_WrittenFile) -> Bool {
+    if lhs.path != rhs.path {return false}
+    if lhs.origin != rhs.origin {return false}
+    if lhs.digest != rhs.digest {return false}
+    if lhs.declared != rhs.declared {return false}
+    if lhs.distantReaders != rhs.distantReaders {return false}
+    if lhs.outdated != rhs.outdated {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -107,7 +107,7 @@ extension Reeve_Api_V1_TaskDetails {
     secrets = details.secrets
     if let value = details.value { arrayValue = value }
     if let end = details.end {
-      results = end.outputs.values.filter { $0.name != TaskOutputs.filesKey }.byName
+      results = end.outputs.values.byName
       message = end.message
       (stdoutTail, stderrTail) = (Data(end.stdoutTail), Data(end.stderrTail))
     }

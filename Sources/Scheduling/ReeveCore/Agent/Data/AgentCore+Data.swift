@@ -4,7 +4,9 @@ package import ReeveModel
 extension AgentCore {
   /// Starts a launch that has its resources, now or when its inputs have arrived.
   mutating func prepare(_ spawn: consuming AgentEffect.Spawn, at now: Now) {
-    if let unresolvedOutput = spawn.outputs.first(where: { !$0.problem.isEmpty }) {
+    if let unresolvedOutput = spawn.outputs.first(where: {
+      !$0.problem.isEmpty && (settings.needsInputs || $0.name != InputBinding.key)
+    }) {
       // A retry or another node wouldn't help.
       return abandon(spawn, .dependencyFailed, unresolvedOutput.problem, at: now)
     }
@@ -29,7 +31,6 @@ extension AgentCore {
     } catch {
       return abandon(spawn, .dataMissing, error.message, at: now)
     }
-    spawn.oldestVersions = ReferredOutput.oldestVersions(of: spawn.inputs, in: spawn.outputs)
     if spawn.inputs.contains(where: \.isObject) {
       guard let objects = spawn.objects else {
         let names = spawn.inputs.filter(\.isObject)
@@ -39,7 +40,7 @@ extension AgentCore {
       spawn.inputs = spawn.inputs.filter { !$0.isObject } + objects.keys.sorted()
     }
     if spawn.inputsSoughtAt == nil { spawn.inputsSoughtAt = files.cache.useClock }
-    let missingInputs = files.cache.pin(spawn.inputs, notBefore: spawn.oldestVersions)
+    let missingInputs = files.cache.pin(spawn.inputs)
     if missingInputs.isEmpty {
       spawnPrepared(spawn)
     } else {
@@ -72,24 +73,24 @@ extension AgentCore {
 
   private mutating func unpin(_ spawn: AgentEffect.Spawn) { turn.dropped += files.cache.unpin(spawn.inputs) }
 
-  mutating func apply(_ commands: NodeDataCommands, at now: Instant) {
+  mutating func apply(_ commands: NodeDataCommands, at now: Now) {
     turn.dropped += files.cache.supersede(commands.superseded)
     for location in commands.located { files.staging.located(location) }
+    for spawn in files.staging.takeLaunches(boundBy: commands.bound) {
+      unpin(spawn)
+      prepare(spawn, at: now)
+    }
   }
 
   /// Adds a file that has been fetched and verified.
-  mutating func fetched(_ item: DataItem, at now: Instant) {
+  mutating func fetched(_ item: DataItem) {
     files.cache.fetched(item.size)
     stored(HeldData(item, isCopy: true), from: files.staging.source(of: item.name))
-    if files.staging.isOutdated(item) {
-      files.staging.failed(item.name, at: "an earlier round", "the file is outdated", isBusy: true, at: now)
-    }
   }
 
   /// Adds a file of the store, and starts the launches that have waited for it.
   mutating func stored(_ heldData: HeldData, from source: InputSource = .node) {
     files.cache.add(heldData, from: source)
-    guard !files.staging.isOutdated(heldData.item) else { return }
     for _ in files.staging.waiting(for: heldData.item.name) { files.cache.pin(heldData.item.name) }
     for spawn in files.staging.arrived(heldData.item.name) { spawnPrepared(spawn) }
   }
@@ -128,7 +129,7 @@ extension AgentCore {
     _ spawn: AgentEffect.Spawn,
     _ reason: FailureReason,
     _ message: String,
-    missing: [String] = [],
+    missing: [DataName] = [],
     at now: Now
   ) {
     _ = attempts.end(spawn.attempt)
@@ -169,13 +170,8 @@ extension AgentCore {
 extension AgentEffect.Spawn {
   /// The names of the inputs, with all placeholders replaced.
   package func inputNames() throws(Refusal) -> [DataName] {
-    let placeholders = placeholders
-    var names: [DataName] = []
-    names.reserveCapacity(template.inputs.count)
-    for text in placeholders.expand(inputs: template.inputs) {
-      names.append(try DataName(parsing: text, of: fileID, field: "inputs"))
-    }
-    return names
+    let names = try placeholders.names(ofInputs: template.inputs, in: fileID)
+    return lateOrigins.isEmpty ? names : names.map { $0.bound(to: lateOrigins[$0] ?? $0.origin) }
   }
 
   /// The paths of the outputs in the sandbox. They can contain the wildcards `*`, `?` and `[…]`.

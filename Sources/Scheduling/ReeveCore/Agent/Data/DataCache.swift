@@ -41,18 +41,14 @@ package struct DataCache: Sendable {
   package var names: [DataName] { rows.keys.sorted() }
 
   /// Adds a file, or replaces an older version of it.
-  /// - Returns: `false` if the store has a version of a later attempt.
-  @discardableResult
-  package mutating func add(_ heldData: HeldData, from source: InputSource = .node) -> Bool {
+  package mutating func add(_ heldData: HeldData, from source: InputSource = .node) {
     let name = heldData.item.name
-    if let storedItem = rows[name]?.held.item, storedItem.supersedes(heldData.item) { return false }
     let heldData = heldData.replacing(rows[name]?.held)
     let pins = remove(name)?.pins ?? 0
     useClock += 1
     rows[name] = Row(held: heldData, pins: pins, usedAt: useClock, addedAt: useClock, source: source)
     adjustFigures(heldData, 1)
     unreportedNames.append(name)
-    return true
   }
 
   package mutating func drop(_ name: DataName) {
@@ -75,11 +71,9 @@ package struct DataCache: Sendable {
 
   /// Pins the inputs of a launch until it starts.
   /// - Returns: the missing and the outdated inputs.
-  package mutating func pin(_ inputs: [DataName], notBefore oldest: [DataName: AttemptID] = [:]) -> [DataName]
-  {
+  package mutating func pin(_ inputs: [DataName]) -> [DataName] {
     inputs.filter { name in
       guard let row = rows[name], !row.isSuperseded else { return true }
-      if let attempt = oldest[name], row.held.item.predates(attempt) { return true }
       figures.localBytes += row.held.item.size
       pin(name)
       return false

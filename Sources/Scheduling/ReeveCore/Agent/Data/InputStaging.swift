@@ -56,8 +56,6 @@ package struct InputStaging: Sendable {
     var problem = ""
     /// Why the object storage couldn't be searched. Empty: it could.
     var storageProblem = ""
-    /// A waiting launch excludes the versions of earlier attempts.
-    var oldest = AttemptID.none
 
     /// Whether the rack scheduler must be asked for addresses.
     var isWanted: Bool { location == nil && !isUnderWay && !attempts.isEmpty }
@@ -91,9 +89,6 @@ package struct InputStaging: Sendable {
       setTimer(of: name, to: now)
     }
     fetches[name]?.attempts.append(spawn.attempt)
-    if let oldest = spawn.oldestVersions[name], let known = fetches[name]?.oldest {
-      fetches[name]?.oldest = max(known, oldest)
-    }
     // Objects always come from S3.
     guard let size = spawn.objects?[name] else { return }
     located(DataLocation(DataItem(name: name, size: size, checksum: .zero), at: [name.url], isRemote: true))
@@ -136,14 +131,23 @@ package struct InputStaging: Sendable {
     }
   }
 
-  func isOutdated(_ item: DataItem) -> Bool { item.predates(fetches[item.name]?.oldest ?? AttemptID.none) }
+  /// Removes the launches that wait for these files under their unbound names, and gives them the origins.
+  mutating func takeLaunches(boundBy names: [DataName]) -> [AgentEffect.Spawn] {
+    var attempts: Set<AttemptID> = []
+    for name in names {
+      for attempt in waiting(for: name.unbound) {
+        waitingSpawns[attempt]?.spawn.lateOrigins[name.unbound] = name.origin
+        attempts.insert(attempt)
+      }
+    }
+    return attempts.sorted().compactMap { remove($0) }
+  }
 
   /// Notes the addresses that the rack scheduler has sent for a file.
   package mutating func located(_ location: DataLocation) {
     guard let fetch = fetches[location.item.name], !fetch.isUnderWay, !location.addresses.isEmpty else {
       return
     }
-    guard !isOutdated(location.item) else { return }
     if fetch.location == nil { users[fetch.user]?.ready.append(location.item.name) }
     fetches[location.item.name]?.location = location
     fetches[location.item.name]?.nextAddressIndex = 0
@@ -151,7 +155,7 @@ package struct InputStaging: Sendable {
 
   /// Whether so many requests for a file were in vain that the object storage should be searched.
   ///
-  /// Nodes come first, because one of them may have a newer version that it hasn't copied yet.
+  /// Nodes come first, because they are nearer.
   package func isUnanswered(_ name: DataName, at now: Instant) -> Bool {
     (fetches[name]?.firstAskedAt ?? now) + Self.storageDelay <= now
   }
@@ -244,7 +248,7 @@ package struct InputStaging: Sendable {
     package let spawn: AgentEffect.Spawn
     package let reason: FailureReason
     package let message: String
-    package let missingInputs: [String]
+    package let missingInputs: [DataName]
   }
 
   /// Chooses the questions of this turn.
@@ -276,32 +280,31 @@ package struct InputStaging: Sendable {
     let reason = fetch.failures > 0 ? FailureReason.dataUnavailable : .dataMissing
     var message =
       fetch.failures > 0
-      ? "The input \(name) couldn't be fetched. The last try was from \(fetch.problem)."
+      ? "The input \(name.unbound) couldn't be fetched. The last try was from \(fetch.problem)."
       : name.isUpload
         ? Self.missingUploadMessage
-        : "The input \(name) isn't on any node that is up. \(Self.missingInputAdvice)"
+        : "The input \(name.unbound) isn't on any node that is up. \(Self.missingInputAdvice)"
     if name.isObject { message = "An input couldn't be fetched: \(fetch.problem)." }
     if !fetch.storageProblem.isEmpty {
       message += " The object storage couldn't be searched: \(fetch.storageProblem)."
     }
     return fetch.attempts.compactMap { attempt in
-      let paths = missingOutputs(for: attempt, first: name)
+      let names = missingOutputs(for: attempt, first: name)
       return remove(attempt).map {
-        GivenUp(spawn: $0, reason: reason, message: message, missingInputs: paths)
+        GivenUp(spawn: $0, reason: reason, message: message, missingInputs: names)
       }
     }
   }
 
-  /// The paths of the inputs from a launch's own job that have no address. Empty: `first` is from elsewhere.
+  /// The inputs from a launch's own job that have no address. Empty: `first` is from elsewhere.
   ///
   /// The list takes the room of the output in a result. The next attempt reports the rest.
-  private func missingOutputs(for attempt: AttemptID, first: DataName) -> [String] {
+  private func missingOutputs(for attempt: AttemptID, first: DataName) -> [DataName] {
     guard let waiting = waitingSpawns[attempt], first.set == waiting.spawn.fileID.text else { return [] }
     var bytes = 0
-    return waiting.missing.filter { $0.set == first.set && fetches[$0]?.isWanted == true }.map(\.path)
-      .sorted()
-      .filter { path in
-        bytes += path.utf8.count + 4
+    return waiting.missing.filter { $0.set == first.set && fetches[$0]?.isWanted == true }.sorted()
+      .filter { name in
+        bytes += name.description.utf8.count + 4
         return bytes <= 2 * Limits.tail
       }
   }

@@ -46,6 +46,9 @@ extension MasterCore {
     case .removeSecret(let name): return [try removeSecret(name, of: user, into: &effects)]
     case .readSecrets(let task, let attempt, let node): return try secrets(of: task, attempt, on: node)
     case .admitLogin(let task): try admitLogin(of: task)
+    case .publishFiles(let task, let attempt, let files, let node):
+      _ = try verifiedAttempt(task, attempt, on: node)
+      try publish(files, of: task, at: now, into: &effects)
     case .admitInput: try admit(AddedWork(), of: user)
     case .admitUpload(let archive, let level):
       noteLevel(of: Caller(user: user, access: level), at: now, into: &effects)

@@ -28,26 +28,29 @@ struct LaunchPacer: Sendable {
   }
 
   /// Looks up the values of a launch, and charges its owner for the launch on a number of nodes.
-  mutating func values(
-    of taskIndex: Int,
+  mutating func lookUp(
+    _ taskIndex: Int,
     in job: JobNumber,
     nodes: Int = 1,
     _ state: ClusterState,
     at now: Instant
-  ) -> [ReferredOutput] {
-    guard state.jobs[job].isPaced else { return [] }
+  ) -> LaunchLookup {
+    guard state.jobs[job].isPaced else {
+      var lookup = ReferredValues()
+      return lookup.lookUpLaunch(of: taskIndex, in: job, state)
+    }
     let user = state.jobs.user(of: job)
     // Until all dependencies have ended, their values can change.
     let isFinal = state.isReady(taskIndex, of: job)
     var lookup = (isFinal ? accounts[user]?.values : nil) ?? ReferredValues()
-    let values = lookup.launchValues(of: taskIndex, in: job, state)
+    let launch = lookup.lookUpLaunch(of: taskIndex, in: job, state)
     charge(
-      lookup.takeSteps() + nodes * state.launchSteps(of: taskIndex, in: job, values: values),
+      lookup.takeSteps() + nodes * state.launchSteps(of: taskIndex, in: job, values: launch.values),
       to: user,
       at: now
     )
     if isFinal { accounts[user]?.values = lookup }
-    return values
+    return launch
   }
 
   /// Drops all look-ups, because ended tasks run again.
@@ -64,7 +67,7 @@ extension ClusterState {
     for output in values {
       let bytes = output.value.utf8
       steps += WorkBudget.itemSteps + bytes.count
-      if output.name == TaskOutputs.filesKey {
+      if output.name == InputBinding.key {
         steps += LaunchCost.fileSteps * bytes.count { $0 == UInt8(ascii: "\n") } + 4 * bytes.count
       } else {
         valueBytes = max(valueBytes, bytes.count)

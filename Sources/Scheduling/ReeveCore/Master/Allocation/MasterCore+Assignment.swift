@@ -16,7 +16,7 @@ extension MasterCore {
     var (job, start) = (JobNumber(0), 0)
     var (jobTemplate, template): (TemplateNumber?, TemplateNumber) = (nil, TemplateNumber(0))
     var sharedPriority: Int32?
-    var needsVersions = false
+    var needsLookups = false
     // Launches of adjacent tasks with the same template. Their common values are looked up once.
     var run: [LaunchBatch.Launch] = []
     run.reserveCapacity(tasks.count)
@@ -33,17 +33,16 @@ extension MasterCore {
         jobTemplate = taskTemplate
         template = carry(taskTemplate, of: job, to: rack)
         sharedPriority = commonPriority(at: taskIndex, in: job)
-        needsVersions = cluster.state.mayReadOutdatedFiles(taskIndex, in: job)
+        needsLookups = cluster.state.needsLookups(job)
       }
       var launch = LaunchBatch.Launch(attempt: attempt, task: task, template: template)
       launch.priority = sharedPriority ?? rackPriority(of: task, at: taskIndex, in: job)
       run.append(launch)
-      if needsVersions || cluster.state.jobs[job].isPaced {
+      if needsLookups {
         self.launch(run, from: start, of: job, on: rack, at: now, into: &effects)
         run.removeAll(keepingCapacity: true)
         start = taskIndex + 1
-        var values = allocator.pacer.values(of: taskIndex, in: job, cluster.state, at: now.boot)
-        if needsVersions { values = cluster.state.addingVersions(to: values, of: taskIndex, in: job) }
+        let values = launchValues(of: taskIndex, in: job, at: now, into: &effects)
         cluster.racks.attach(values, on: rack)
       }
       attempt = attempt.advanced(by: 1)
@@ -63,16 +62,7 @@ extension MasterCore {
     let job = cluster.state.jobs.job(of: task)
     let taskIndex = cluster.state.jobs[job].taskIndex(task)
     let template = cluster.state.launchTemplate(of: task, at: taskIndex, in: job, queue.suspicion)
-    var values = allocator.pacer.values(
-      of: taskIndex,
-      in: job,
-      nodes: nodes.count,
-      cluster.state,
-      at: now.boot
-    )
-    if cluster.state.mayReadOutdatedFiles(taskIndex, in: job) {
-      values = cluster.state.addingVersions(to: values, of: taskIndex, in: job)
-    }
+    let values = launchValues(of: taskIndex, in: job, nodes: nodes.count, at: now, into: &effects)
     let addresses = nodes.map { cluster.racks[cluster.state.registry[$0].rack].nodes[$0]?.address ?? "" }
     let gang = GangLaunch(first: first, addresses: addresses)
     for (rank, node) in nodes.enumerated() {

@@ -26,10 +26,7 @@ extension ClusterState {
       job.resizedTemplates = resizedTemplates.rows.filter { jobs[jobs.job(of: $0.number)].head == head }
     }
     job.outputs = Self.rows(of: tasks, in: outputs)
-    if parts.contains(where: { jobs[$0].hasRetriedEndedTasks }) {
-      job.lostOutputs =
-        Self.rows(of: tasks, in: lostOutputs) + versions.rows.filter { tasks.hasTask($0.task) }
-    }
+    job.repeats = Self.rows(of: tasks, in: repeats)
     job.cancellations = cancellations.records(of: parts, in: jobs)
     job.writes = writes.marked.runs(in: .whole(head), jobs).map {
       SnapshotWrites(node: $0.node, unsynced: [], lost: nil, marked: [jobs[$0.job].run($0.taskIndices)])
@@ -38,7 +35,7 @@ extension ClusterState {
   }
 
   /// Visits the tasks or the table, whichever is smaller.
-  private static func rows<Value>(of tasks: [TaskRange], in table: [TaskNumber: Value]) -> [NumberedTask<
+  static func rows<Value>(of tasks: [TaskRange], in table: [TaskNumber: Value]) -> [NumberedTask<
     Value
   >] {
     let numbers = tasks.taskCount < table.count ? tasks.tasks : table.keys.filter(tasks.hasTask).sorted()
@@ -56,9 +53,9 @@ extension ClusterState {
 
   mutating func remove(_ heads: [JobNumber]) {
     let (parts, tasks) = (Set(heads.flatMap { jobs.parts(of: $0) }), jobs.tasks(of: heads))
-    for row in Self.rows(of: tasks, in: outputs) { setOutputs(nil, of: row.task) }
-    for row in Self.rows(of: tasks, in: lostOutputs) { lostOutputs[row.task] = nil }
-    versions.remove(tasks, dataSets: heads.map { jobs[$0].spec.fileID.text })
+    // The last writers of a path are the cheapest to remove.
+    for row in Self.rows(of: tasks, in: outputs).reversed() { setOutputs(nil, of: row.task) }
+    for row in Self.rows(of: tasks, in: repeats) { repeats[row.task] = nil }
     cancellations.set(nil, of: tasks, in: jobs)
     writes.reopen(tasks, in: jobs)
     pools.files.release(heads)
@@ -111,7 +108,7 @@ extension ClusterState {
     kinds.insert(numbers.map { computedKind(ofTemplate: $0) }, at: numbers)
     holdings.insert(numbers.map { computedHolding(ofTemplate: $0) }, at: numbers)
     for row in archived.outputs { setOutputs(row.value, of: row.task) }
-    for row in archived.lostOutputs { restoreOutput(row) }
+    for row in archived.repeats { repeats[row.task] = row.value }
     for record in archived.cancellations { cancellations.set(record.user, of: record.cancelled, in: jobs) }
     for row in archived.writes { writes.mark(row.marked, on: row.node, in: jobs) }
     rebuildExternalEdges(after: Set(parts.map { $0.number }))

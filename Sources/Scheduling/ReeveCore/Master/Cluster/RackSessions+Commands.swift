@@ -154,6 +154,11 @@ extension RackSessions {
     self[rack].commands.data.withdrawn += names
   }
 
+  /// Tells a rack which file a name means that it asked for.
+  mutating func send(bound name: DataName, to rack: RackNumber) {
+    self[rack].commands.data.bound.append(name)
+  }
+
   /// Tells a rack where data is that it asked for.
   mutating func send(_ location: DataLocation, to rack: RackNumber) {
     self[rack].commands.data.located.append(location)

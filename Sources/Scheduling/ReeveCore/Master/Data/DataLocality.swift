@@ -45,7 +45,6 @@ struct DataLocality: Sendable {
       cluster.racks.requestLocation(exchange.soughtNames, on: other)
     }
     for location in exchange.located {
-      if location.item.predates(cluster.state.versions.oldest(of: location.item.name)) { continue }
       for asker in lookups.takeAskers(of: location.item.name)
       where asker != rack && cluster.racks[asker].isSynchronized {
         cluster.racks.send(location, to: asker)
@@ -165,12 +164,12 @@ struct DataLocality: Sendable {
 /// Computes the names of the files that tasks read, or of their image.
 private struct InputNames {
   let limit: Int
-  /// The names of the last template without placeholders.
+  /// The names of the last template, if they are the same for all its tasks.
   private var cachedInputs: (template: TemplateNumber, names: [DataName])?
 
   init(limit: Int) { self.limit = limit }
 
-  /// Invalid names are left out. The node reports them.
+  /// The node reports invalid names.
   mutating func inputs(
     of task: ReadyTaskRange,
     in state: ClusterState,
@@ -181,15 +180,20 @@ private struct InputNames {
     let number = state.jobs[task.job].template(at: taskIndex)
     if let cachedInputs, cachedInputs.template == number { return cachedInputs.names }
     let (texts, job) = (state.templates[number.index].inputs.prefix(limit), state.jobs[task.job].spec.fileID)
-    guard texts.contains(where: { $0.utf8.contains(UInt8(ascii: "%")) || PathPattern.hasWildcard($0) }) else {
+    let needsLookups = !texts.isEmpty && state.needsLookups(task.job)
+    guard needsLookups || texts.contains(where: { $0.utf8.contains(UInt8(ascii: "%")) }) else {
       let image = state.templates[number.index].preferredImage(under: state.policy.placement ?? .pack)
       let names = image.map { [$0] } ?? texts.compactMap { try? DataName(parsing: $0, of: job) }
       cachedInputs = (number, names)
       return names
     }
-    let values = pacer.values(of: taskIndex, in: task.job, state, at: now)
-    return state.placeholders(of: taskIndex, in: task.job, values: values).expand(inputs: texts).prefix(limit)
-      .compactMap { try? DataName(parsing: $0, of: job) }
+    let values = needsLookups ? pacer.lookUp(taskIndex, in: task.job, state, at: now).values : []
+    let placeholders = state.jobs[task.job].spec.placeholders(
+      at: taskIndex,
+      state.jobs[task.job].layout,
+      values: values
+    )
+    return Array(((try? placeholders.names(ofInputs: Array(texts), in: job)) ?? []).prefix(limit))
   }
 }
 

@@ -27,7 +27,7 @@ extension MasterCore {
     let job = cluster.state.jobs[cluster.state.frameworks[framework].job].spec.fileID
     let user = cluster.state.frameworks[framework].info.user
     let groups = try inputs.map { input throws(Refusal) in
-      [try DataName(parsing: withFileID(input, of: user), of: job)]
+      [cluster.state.bind(try DataName(parsing: withFileID(input, of: user), of: job))]
     }
     _ = data.search(groups, for: .request(request, inputs: inputs), of: framework, in: &cluster, at: now)
   }
@@ -46,7 +46,7 @@ extension MasterCore {
       )
       let user = cluster.state.frameworks[framework].info.user
       let names = demand.declared.inputs.compactMap {
-        try? DataName(parsing: withFileID($0, of: user), of: job)
+        try? cluster.state.bind(DataName(parsing: withFileID($0, of: user), of: job))
       }
       let query = data.search(
         [names],

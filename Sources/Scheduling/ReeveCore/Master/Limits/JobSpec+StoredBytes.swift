@@ -27,7 +27,20 @@ extension JobSpec {
   /// The size of the job with the tables that the master derives from it.
   var submittedBytes: Int {
     let references = hasDependencies ? (try? OutputReferences(of: self))?.storedBytes ?? 0 : 0
-    return files.values.values.reduce(storedBytes + references) { $0 + $1.storedBytes }
+    return storedBytes + references + max(outputBytes, files.values.values.reduce(0) { $0 + $1.storedBytes })
+  }
+
+  /// The records of all declared outputs. They arise later, but a job should be rejected before it has run for hours.
+  private var outputBytes: Int {
+    guard templates.contains(where: { !$0.outputs.isEmpty }) else { return 0 }
+    let sizes = templates.map {
+      $0.outputs.isEmpty
+        ? 0 : $0.outputs.reduce(TaskOutputs().storedBytes) { $0 + WrittenFile.storedBytes(of: $1) }
+    }
+    let layout = TaskLayout(of: self)
+    return (0..<entryCount).reduce(0) {
+      $0 + layout.indices(ofEntry: $1).count * sizes[Int(taskTemplates[$1])]
+    }
   }
 }
 
@@ -69,7 +82,16 @@ extension ShapeDemand {
 }
 
 extension TaskOutputs {
-  var storedBytes: Int { 64 + JobSpec.bytesMax(of: values) + textBytes * values.count }
+  var storedBytes: Int {
+    files.reduce(64 + JobSpec.bytesMax(of: values) + textBytes * values.count) {
+      $0 + WrittenFile.storedBytes(of: $1.path)
+    }
+  }
+}
+
+extension WrittenFile {
+  /// The record and its row in the `WriterIndex`.
+  static func storedBytes(of path: String) -> Int { 160 + path.utf8.count }
 }
 
 extension RetryState {

@@ -92,7 +92,7 @@ extension MasterCore {
     )
     guard bytes.unfinished + pinned > limit + limit / Self.overdraftDivisor else { return true }
     var detail = end.detail ?? TaskEnd.Detail()
-    let effect = end.reason == .none ? "The task's values aren't kept" : "The task isn't retried"
+    let effect = end.reason == .none ? "The task's files and values aren't kept" : "The task isn't retried"
     if end.reason == .none {
       let taskIndex = cluster.state.jobs[job].taskIndex(end.task)
       guard !cluster.state.referencedOutputs(detail.outputs, of: taskIndex, in: job).isEmpty else {

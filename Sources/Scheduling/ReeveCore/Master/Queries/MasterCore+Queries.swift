@@ -92,6 +92,7 @@ extension MasterCore {
     progress.number = number
     progress.locality = job.locality
     progress.usage = job.usage
+    progress.repeats = cluster.state.repeatCounts(of: number)
     progress.isOpen = cluster.state.jobs.open(number)?.isOpen ?? false
     progress.isStopped = cluster.state.jobs.open(number)?.isStopped ?? false
     if job.framework != .batch {

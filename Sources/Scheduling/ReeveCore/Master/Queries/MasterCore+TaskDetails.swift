@@ -20,7 +20,7 @@ extension MasterCore {
     details.queued = queue.enqueueTimes.time(of: job.task(taskIndex))
     details.hasTerminal = cluster.state.templates[job.template(at: taskIndex).index].hasTerminal
     details.prioritySource = prioritySource(at: taskIndex, of: job)
-    details.lostOutput = cluster.state.lostOutputs[job.task(taskIndex)]
+    details.repeats = cluster.state.repeats[job.task(taskIndex)]
     if job.states[taskIndex] == .failed, job.framework == .batch, job.unstartedEnds[taskIndex] == nil {
       details.largestRequest = largestRequest(like: cluster.state.shape(of: job.template(at: taskIndex)))
     }

@@ -183,6 +183,7 @@ extension MasterCore {
     start(report.started, on: rack, at: now, into: &effects)
     end(report.ends, on: rack, at: now, into: &effects)
     recordStatuses(report.nodes, on: rack, at: now, into: &effects)
+    if !report.data.soughtNames.isEmpty { bind(report.data.soughtNames, for: rack, into: &effects) }
     data.handle(report.data, from: rack, in: &cluster)
     noteReturns(report.returned, from: rack, at: now.boot)
     if !report.started.isEmpty || !report.ends.isEmpty { cluster.racks[rack].noteProgress() }

@@ -238,7 +238,7 @@ extension MasterCore {
   ) -> Int {
     let tasksToKill = runs(selectedRanges) { state, _ in state.hasAttempt }.flatMap { run in
       (run.first.rawValue..<run.end.rawValue).map { TaskNumber($0) }
-    }.filter { cluster.state.active[$0]?.killReason == FailureReason.none }
+    }.filter { [FailureReason.none, .inputChanged].contains(cluster.state.active[$0]?.killReason) }
     if !tasksToKill.isEmpty {
       commit(.endOrdered(tasksToKill, reason), into: &effects)
       for task in tasksToKill { orderKill(of: task) }
@@ -248,7 +248,7 @@ extension MasterCore {
     return tasksToKill.count + waiting.taskCount
   }
 
-  private mutating func orderKill(of task: TaskNumber) {
+  mutating func orderKill(of task: TaskNumber) {
     guard !cluster.state.isActiveGang(task) else { return stopMembers(of: task) }
     guard let activeTask = cluster.state.active[task] else { return }
     cluster.racks.kill(activeTask.attempt, .cancelled, on: activeTask.rack)

@@ -18,12 +18,12 @@ extension MasterCore {
     let wanted = runs(selected) { state, _ in isWanted(state) }
     let named = (wanted + runs(marked) { state, _ in state == .succeeded }).distinct
     guard !named.isEmpty else { return 0 }
-    let unrun = areWholeJobs ? [] : UnrunDependents(of: named, in: cluster.state).ranges(in: cluster.state)
+    let unrun =
+      areWholeJobs ? [] : DependentSearch(unrunAfter: named, in: cluster.state).ranges(in: cluster.state)
     let retried = (named + runs(unrun) { state, _ in state == .failed }).distinct
     let affected = (retried + cluster.state.markedSources(of: retried)).distinct
     try checkTargets(of: affected + runs(selected) { state, _ in state == .skipped })
     try checkTerminals(of: named)
-    try checkValues(for: affected)
     try checkInputs(of: affected)
     // Later steps have requests of their own, which weren't the problem.
     let resized = change.isEmpty ? [] : named.subtracting(dependencyFailures(inJobsOf: named))
@@ -88,17 +88,6 @@ extension MasterCore {
     }
   }
 
-  private func checkValues(for round: [TaskRange]) throws(Refusal) {
-    guard let source = cluster.state.sourceWithoutValues(for: round) else { return }
-    let job = cluster.state.jobs[cluster.state.jobs.job(of: source)].spec.id
-    throw Refusal(
-      .conflict,
-      field: "task",
-      "a selected task needs values of \(cluster.state.fullName(of: source)), which were deleted when the job completed",
-      hint: "select that task, too, or run `reeve retry --completed \(job)`"
-    )
-  }
-
   /// Rejects a round that reads deleted data of another job, unless that job is part of the round.
   private func checkInputs(of round: [TaskRange]) throws(Refusal) {
     let jobs = cluster.state.jobs
@@ -126,26 +115,13 @@ extension MasterCore {
     }
   }
 
-  /// Deletes the outputs of completed tasks. `OutputVersions` excludes the copies that this misses.
+  /// Deletes the outputs of completed tasks. Those beyond the budget go when their tasks complete again.
   private mutating func withdrawOutputs(of tasks: [TaskRange]) {
-    var names: [DataName] = []
-    var finder = ProducerFinder()
-    let taskCount = tasks.taskCount
-    for (job, taskIndices, template) in cluster.state.pieces(of: tasks)
-    where !cluster.state.templates[template.index].outputs.isEmpty {
-      let head = cluster.state.jobs[job].head
-      // A pattern may also match outputs of tasks that keep their results.
-      let keepsOthers = cluster.state.jobs.counts(of: head)[.succeeded] > taskCount
-      for taskIndex in taskIndices where !finder.budget.isExhausted {
-        let (paths, patterns) = finder.outputs(of: taskIndex, in: job, cluster.state)
-        names += (keepsOthers ? paths : paths + patterns).compactMap {
-          try? DataName(set: cluster.state.jobs[head].spec.fileID.text, path: $0)
-        }
-      }
-    }
-    guard !names.isEmpty else { return }
-    for rack in cluster.state.registry.rackList where cluster.racks[rack].isSynchronized {
-      cluster.racks.withdraw(names, on: rack)
+    var budget = WorkBudget()
+    for row in ClusterState.rows(of: tasks.distinct, in: cluster.state.outputs) {
+      guard budget.spend(steps: LaunchCost.fileSteps * row.value.files.count + 4 * row.value.wireBytesMax)
+      else { return }
+      withdraw(row.value.files, of: cluster.state.jobs.job(of: row.task))
     }
   }
 }

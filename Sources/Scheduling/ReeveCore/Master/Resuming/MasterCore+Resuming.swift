@@ -91,14 +91,13 @@ extension MasterCore {
 }
 
 extension ClusterState {
-  /// Completes the reused tasks of a new job, and makes their values available.
+  /// Completes the reused tasks of a new job, and makes their files and values available.
   mutating func completeReusedTasks(of job: JobNumber) {
     jobs[job].completeReusedTasks()
-    for (taskIndex, values) in jobs[job].spec.files.values {
+    for (taskIndex, values) in jobs[job].spec.files.values.sorted(by: { $0.key < $1.key }) {
       setOutputs(values, of: jobs[job].task(taskIndex))
     }
     jobs[job].spec.files.values = [:]
-    dropOutputs(ofJobWith: job)
   }
 }
 

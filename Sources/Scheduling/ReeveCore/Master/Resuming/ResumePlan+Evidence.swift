@@ -4,8 +4,8 @@ package import ReeveModel
 extension ResumePlan {
   /// Facts from nodes, the object storage, the history and other jobs.
   package struct Evidence: Sendable {
-    /// The latest attempt that has published each existing file of the old job, by `key` of its path.
-    package var published: [String: AttemptID] = [:]
+    /// The existing files of the old job, as `key` of their paths, by the attempt that wrote them.
+    package var published: [AttemptID: Set<String>] = [:]
     /// The object storage knows only checksums of paths.
     package var key: @Sendable (String) -> String = { $0 }
     /// `DataName.digest` of those `foreignInputs` that exist.
@@ -62,9 +62,7 @@ extension ResumePlan {
         || !spec.externalDependencies.isEmpty
         || old.hasRetriedEndedTasks && spec.hasDependencies
     else { return propagate() }
-    let fileCounts = evidence.published.values.reduce(into: [AttemptID: Int]()) { $0[$1, default: 0] += 1 }
     var taskAttempts = Array(repeating: AttemptID.none, count: layout.count)
-    var producers: [AttemptID: Int] = [:]
     var ownInputs: [(task: Int, path: String)] = []
     for i in reasons.indices where reasons[i] == nil {
       guard let end = evidence.result(origin(of: i)), end.reason == .none else {
@@ -74,17 +72,14 @@ extension ResumePlan {
       let entry = layout.entry(at: i)
       let template = Int(spec.taskTemplates[entry])
       let names = names(inputs[template], of: i)
+      let lostFile = end.detail?.outputs.files.first {
+        evidence.published[$0.origin]?.contains(evidence.key($0.path)) != true
+      }
       let problem =
-        missingOutput(
-          of: i,
-          spec.templates[template].outputs,
-          end,
-          fileCount: fileCounts[end.attempt] ?? 0,
-          evidence
-        )
-        ?? changedInput(among: names, end, evidence) ?? changedSurroundings(of: entry, end, evidence)
+        lostFile.map { "output \($0.path) is lost" } ?? changedInput(among: names, end, evidence)
+        ?? changedSurroundings(of: entry, end, evidence)
       if let problem { run(i..<i + 1, because: problem) }
-      (taskAttempts[i], producers[end.attempt]) = (end.attempt, i)
+      taskAttempts[i] = end.attempt
       // Patterns match only outputs of dependencies.
       for name in names where name.set == ownSet.text && !PathPattern.hasWildcard(name.path) {
         ownInputs.append((i, name.path))
@@ -92,32 +87,46 @@ extension ResumePlan {
       if let kept = end.detail?.outputs.only(references.keys(of: entry)), !kept.isEmpty { values[i] = kept }
     }
     propagate()
-    // A task may read a file without depending on its producer.
-    for (i, path) in ownInputs where reasons[i] == nil {
-      if let producer = evidence.published[evidence.key(path)].flatMap({ producers[$0] }) {
-        readers[producer, default: []].append(i..<i + 1)
-      } else {
-        run(i..<i + 1, because: "input \(path) isn't reused")
-      }
-    }
     if old.hasRetriedEndedTasks { checkOrder(of: taskAttempts) }
+    findDistantReaders(of: ownInputs)
     propagate()
-    attempts = Set(producers.filter { reasons[$0.value] == nil }.keys)
+    for (i, outputs) in values where reasons[i] == nil { attempts.formUnion(outputs.files.map { $0.origin }) }
   }
 
-  private func missingOutput(
-    of taskIndex: Int,
-    _ outputs: [String],
-    _ end: TaskEnd,
-    fileCount: Int,
-    _ evidence: Evidence
-  ) -> String? {
-    let listed = end.detail?.outputs.files ?? []
-    let paths = listed.isEmpty ? names(outputs, of: taskIndex).map(\.path) : listed
-    if let path = paths.first(where: { evidence.published[evidence.key($0)] != end.attempt }) {
-      return "output \(path) is lost"
+  /// Ties each task that reads a file without depending on its producer to that producer.
+  private mutating func findDistantReaders(of inputs: [(task: Int, path: String)]) {
+    var writers: [String: [Int]] = [:]
+    for i in values.keys.sorted() {
+      var files = values[i]?.files ?? []
+      for j in files.indices {
+        writers[files[j].path, default: []].append(i)
+        files[j].distantReaders = []
+      }
+      values[i]?.set(files: files)
     }
-    return listed.isEmpty && fileCount < outputs.count ? "an output is lost" : nil
+    let targets = spec.ownTargets()
+    var last: (task: Int, dependencies: [Range<Int>]) = (-1, [])
+    for (i, path) in inputs where reasons[i] == nil {
+      if last.task != i {
+        last = (i, Array(spec.directDependencies(of: i, layout, ownTargets: targets).joined()))
+      }
+      let tasks = writers[path] ?? []
+      let isNear = last.dependencies.contains { range in
+        tasks.partitioningIndex { $0 >= range.lowerBound }
+          < tasks.partitioningIndex { $0 >= range.upperBound }
+      }
+      guard !isNear else { continue }
+      let others = tasks.prefix(3).filter { $0 != i }
+      guard others.count == 1 else {
+        run(i..<i + 1, because: "input \(path) isn't reused")
+        continue
+      }
+      readers[others[0], default: []].append(i..<i + 1)
+      // The tasks of the new job have no numbers yet.
+      if let file = values[others[0]]?.file(at: path)?.adding(reader: WrittenFile.anyReader) {
+        values[others[0]]?.set(files: [file])
+      }
+    }
   }
 
   private func changedInput(among names: [DataName], _ end: TaskEnd, _ evidence: Evidence) -> String? {
@@ -164,6 +173,9 @@ extension ResumePlan {
       let indices = layout.indices(ofEntry: entry)
       for edge in spec.dependencyRange(entry) {
         let target = Int(spec.dependencies[edge])
+        // The master has compared the outputs of such a repeat.
+        let hasOutputs = !spec.templates[Int(spec.taskTemplates[target])].outputs.isEmpty
+        if hasOutputs, spec.dependencyKind(edge).condition == .succeeded { continue }
         if spec.dependencyKind(edge).isEach {
           for (i, j) in zip(indices, layout.indices(ofEntry: target)) { check(i..<i + 1, after: attempts[j]) }
         } else {

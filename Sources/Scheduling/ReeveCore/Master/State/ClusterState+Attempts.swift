@@ -136,7 +136,7 @@ extension ClusterState {
         if retryState.losses < .max { retryState.losses += 1 }
         retryState.retriedAt = end.ended
       }
-    } else if !end.awaitsInputs {
+    } else if !end.awaitsInputs, end.reason != .inputChanged {
       retryState.retries &+= 1
       retryState.retriedAt = end.ended
     }
@@ -146,8 +146,19 @@ extension ClusterState {
     retryState.recordAttempt(PastAttempt(end, on: attempt.rack))
     changeRetryState(of: end.task) { $0 = retryState }
     jobs.addLocality(of: end, to: attempt.job)
-    queued.append(end.task)
+    let taskIndex = jobs[attempt.job].taskIndex(end.task)
+    if end.reason == .inputChanged, !isReady(taskIndex, of: attempt.job) {
+      jobs[attempt.job].move(taskIndex, to: .blocked)
+    } else {
+      queued.append(end.task)
+    }
     return attempt
+  }
+
+  /// Decides the end of a task's attempt. If that was lost with its node, it can't be resumed any more.
+  mutating func orderEnd(of task: TaskNumber, _ reason: FailureReason) {
+    active[task]?.killReason = reason
+    if reason == .inputChanged { changeRetryState(of: task) { $0?.abandonMissing(for: reason) } }
   }
 
   mutating func finish(_ end: TaskEnd, queued: inout [TaskRange]) -> ActiveTask {
@@ -168,13 +179,12 @@ extension ClusterState {
       runTimes.recordRunTime(end.runTime, of: kind(of: attempt.template))
     }
     if !retryStates.isEmpty { changeRetryState(of: end.task) { $0 = nil } }
-    if jobs[job].hasRetriedEndedTasks { replaceResult(with: end) }
-    if let detail = end.detail, !detail.outputs.isEmpty {
-      let keptOutputs = referencedOutputs(detail.outputs, of: taskIndex, in: job)
-      if !keptOutputs.isEmpty { setOutputs(keptOutputs, of: end.task) }
+    if end.reason == .none, jobs[job].hasRetriedEndedTasks || end.detail?.outputs.isEmpty == false {
+      let keptOutputs = referencedOutputs(end.detail?.outputs ?? TaskOutputs(), of: taskIndex, in: job)
+      setOutputs(keptOutputs.isEmpty ? nil : keptOutputs, of: end.task)
     }
     if !pools.table.isEmpty { noteFiles(after: end, of: attempt) }
-    if end.epoch != .none { writes.add(end, at: taskIndex, of: job, in: jobs) }
+    if end.epoch != .none { writes.add(end, at: taskIndex, in: jobs) }
     if end.reason != .none { jobs.unsuccessful[end.reason, default: 0] += 1 }
     jobs.move(taskIndex, of: job, to: end.reason.outcome)
     jobs.noteLastEnd(LastEnd(reason: end.reason, status: end.status), of: job)
@@ -203,7 +213,6 @@ extension ClusterState {
     let layout = jobs[job].layout
     for taskIndices in ranges {
       let run = jobs[job].run(taskIndices)
-      for task in versions.rounds.tasks(in: run) { outdateOutputs(of: task) }
       for task in retryStates.tasks(in: run) { changeRetryState(of: task) { $0 = nil } }
       if jobs[job].framework != .batch {
         for task in [run].tasks {
@@ -241,6 +250,5 @@ extension ClusterState {
     jobs[job].ended = wall
     jobs[job].compact()
     jobs.noteEnd(of: job)
-    dropOutputs(ofJobWith: job)
   }
 }

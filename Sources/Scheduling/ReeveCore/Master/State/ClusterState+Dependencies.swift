@@ -154,9 +154,8 @@ extension ClusterState {
     let completed = reopened.flatMap { job, ranges in
       ranges.flatMap { jobs[job].runs(in: $0) { state, _ in state == .succeeded } }
     }
-    if !marked.isEmpty { for task in outputs.keys.filter(marked.hasTask) { setOutputs(nil, of: task) } }
-    if !lostOutputs.isEmpty { for task in runs.flatMap(lostOutputs.tasks) { lostOutputs[task] = nil } }
-    noteRepeats(of: completed)
+    if !repeats.isEmpty { for task in runs.flatMap(repeats.tasks) { repeats[task] = nil } }
+    outdateFiles(of: completed)
     writes.reopen(runs, in: jobs)
     for (job, indexRanges) in reopened { jobs.reopen(job, indexRanges) }
     if !frameworks.unacknowledged.isEmpty { forgetEnds(of: runs) }

@@ -2,85 +2,26 @@ import ReeveModel
 
 // Values that tasks set for other tasks.
 extension ClusterState {
-  /// Selects the outputs of a task that other tasks refer to.
+  /// Selects the files of a task, and the values that other tasks refer to.
   ///
   /// An open job keeps all outputs, because tasks added later may refer to any of them.
   func referencedOutputs(_ outputs: TaskOutputs, of taskIndex: Int, in job: JobNumber) -> TaskOutputs {
     if mayBeAddedTo(job) { return outputs }
-    let keys = jobs[job].references.keys(of: jobs[job].layout.entry(at: taskIndex))
-    // The matches of its patterns tell whether the task has made a file that is lost later.
-    return outputs.only(jobs[job].hasDependents ? keys.union([TaskOutputs.filesKey]) : keys)
+    return outputs.only(jobs[job].references.keys(of: jobs[job].layout.entry(at: taskIndex)))
   }
 
-  /// Outdates the files of an earlier round. If the task has completed again, it also forgets the values.
-  mutating func replaceResult(with end: TaskEnd) {
-    let task = end.task
-    outdateOutputs(of: task, after: end)
-    guard end.reason == .none else { return }
-    let nextAttempt = firstFreeAttempt
-    setOutputs(nil, of: task)
-    lostOutputs[task]?.remadeBefore = nextAttempt
-  }
-
-  /// Finds a completed task whose values were deleted, although tasks of a new round refer to them.
-  /// - Parameter round: distinct ranges.
-  /// - Returns: `nil` if all values exist, or are set again in the round.
-  func sourceWithoutValues(for round: [TaskRange]) -> TaskNumber? {
-    var seenTargets: Set<ExternalTarget> = []
-    // Beyond the budget, the launch of a task reports unknown paths.
-    var budget = WorkBudget()
-    for (job, ranges) in jobs.taskIndices(of: round) where !jobs[job].references.isEmpty {
-      var (lastEntry, needs) = (-1, [(OutputReferences.Source, Bool)]())
-      for taskIndex in ranges.joined() where jobs[job].states[taskIndex] == .succeeded {
-        let entry = jobs[job].layout.entry(at: taskIndex)
-        let element = taskIndex - jobs[job].layout.indices(ofEntry: entry).lowerBound
-        if entry == lastEntry {
-          // Only the targets of `each` dependencies differ within an array.
-          var sources: Set<OutputReferences.Source> = []
-          needs.removeAll { target(of: $0.0, in: job) != nil || !sources.insert($0.0).inserted }
-        } else {
-          needs = jobs[job].references[entry].map { ($0.source, false) }
-          needs += (jobs[job].references.producers[entry] ?? []).map { ($0.source, true) }
-        }
-        lastEntry = entry
-        for (source, needsPaths) in needs {
-          guard let target = target(of: source, in: job, element), seenTargets.insert(target).inserted else {
-            continue
-          }
-          for index in target.indices where jobs[target.job].states[index] == .succeeded {
-            let task = jobs[target.job].task(index)
-            guard outputs[task] == nil, !round.hasTask(task) else { continue }
-            if !needsPaths || !budget.isExhausted && outputPaths(of: index, in: target.job, &budget) == nil {
-              return task
-            }
-          }
-        }
-      }
+  /// The repeats that the tasks of a job have caused.
+  func repeatCounts(of head: JobNumber) -> RepeatCounts {
+    var counts = RepeatCounts()
+    for row in repeats.isEmpty ? [] : Self.rows(of: jobs.tasks(of: [head]), in: repeats) {
+      counts.lost += Int(row.value.losses)
+      counts.outdated += Int(row.value.outdatedTasks)
     }
-    return nil
+    return counts
   }
 
   private func mayBeAddedTo(_ job: JobNumber) -> Bool {
     jobs[job].framework == .batch && jobs[job].isOfOpenJob
-  }
-
-  /// Deletes the outputs of a job that is over, if all its tasks succeeded. Otherwise a retried task may need
-  /// them.
-  mutating func dropOutputs(ofJobWith part: JobNumber) {
-    let head = jobs[part].head
-    guard !outputs.isEmpty, jobs.isOver(head), !writes.needsValues(of: head),
-      jobs.counts(of: head)[.succeeded] == jobs.counts(of: head).total
-    else { return }
-    for part in jobs.parts(of: head) {
-      let entries =
-        mayBeAddedTo(part) || jobs[part].hasDependents
-        ? Array(0..<jobs[part].spec.entryCount) : jobs[part].references.entries
-      for entry in entries {
-        for taskIndex in jobs[part].layout.indices(ofEntry: entry) {
-          setOutputs(nil, of: jobs[part].task(taskIndex))
-        }
-      }
-    }
   }
 }
 
@@ -91,20 +32,19 @@ struct ReferredValues {
   private var entry = 0
   /// Value of each reference of `entry`. `nil`: each task of the array has its own.
   private var sharedOutputs: [ReferredOutput?] = []
-  private var matchedInputs = MatchedInputs()
+  private var binder = InputBinder()
   private var steps = 0
 
   /// Returns the work since the last call.
   mutating func takeSteps() -> Int {
-    defer { (steps, matchedInputs.steps) = (0, 0) }
-    return steps + matchedInputs.steps
+    defer { (steps, binder.steps) = (0, 0) }
+    return steps + binder.steps
   }
 
-  /// The values for a task's placeholders, followed by the files that its patterns select.
-  mutating func launchValues(of taskIndex: Int, in job: JobNumber, _ state: ClusterState) -> [ReferredOutput]
-  {
-    let values = values(of: taskIndex, in: job, state)
-    return matchedInputs.list(of: taskIndex, in: job, values: values, state).map { values + [$0] } ?? values
+  mutating func lookUpLaunch(of taskIndex: Int, in job: JobNumber, _ state: ClusterState) -> LaunchLookup {
+    var launch = LaunchLookup(values: values(of: taskIndex, in: job, state))
+    binder.bindInputs(of: taskIndex, in: job, state, into: &launch)
+    return launch
   }
 
   /// Values for a task's placeholders, such as `%{fetch.rows}`. The values of an array's tasks are joined by
@@ -201,9 +141,10 @@ extension ClusterState {
 }
 
 extension JobTable {
-  /// Whether a task has completed, possibly in an earlier round. Its dependents may still need those values.
-  func mayHaveValues(_ task: TaskNumber) -> Bool {
+  /// Whether a task can have these outputs. It has values only if it has completed, possibly in an earlier round.
+  func mayHave(_ outputs: TaskOutputs, _ task: TaskNumber) -> Bool {
     guard let job = number(of: task) else { return false }
-    return self[job].states[self[job].taskIndex(task)] == .succeeded || self[job].hasRetriedEndedTasks
+    return outputs.values.isEmpty || self[job].states[self[job].taskIndex(task)] == .succeeded
+      || self[job].hasRetriedEndedTasks
   }
 }

@@ -29,10 +29,9 @@ extension ClusterState {
     head.ledger = ledger
     head.unsuccessful = jobs.unsuccessful
     head.resizedTemplates = resizedTemplates.rows
-    head.lostOutputs = lostOutputs.map { NumberedTask(task: $0.key, value: $0.value) }.sorted {
+    head.repeats = repeats.map { NumberedTask(task: $0.key, value: $0.value) }.sorted {
       $0.task < $1.task
     }
-    head.lostOutputs += versions.rows
     try body(.head(head))
     try Self.forEachPart(of: jobs.jobs, size.bytes) { jobs in try body(.jobs(jobs.map { snapshot(of: $0) })) }
     try Self.forEachPart(of: active, size.tasks) { try body(.active($0)) }
@@ -40,7 +39,7 @@ extension ClusterState {
     try Self.forEachPart(of: retryStates, size.tasks) { try body(.setbacks($0)) }
     try Self.forEachPart(of: awaited, size.tasks) { try body(.awaited($0)) }
     try Self.forEachPart(of: frameworks.unacknowledged, size.tasks) { try body(.unacknowledged($0)) }
-    try Self.forEachPart(of: outputs, max(1, size.bytes / Limits.outputBytes)) { try body(.outputs($0)) }
+    try Self.forEachPart(of: outputs, size.bytes, weight: { $0.wireBytesMax }) { try body(.outputs($0)) }
     if pools != PoolState() { try body(.pools(pools.snapshot)) }
     for row in writes.snapshot(in: jobs) { try body(.writes([row])) }
     let records = cancellations.records(in: jobs)
@@ -109,12 +108,17 @@ extension ClusterState {
 
   private static func forEachPart<Value>(
     of table: [TaskNumber: Value],
-    _ countMax: Int,
+    _ weightMax: Int,
+    weight: (Value) -> Int = { _ in 1 },
     _ body: ([NumberedTask<Value>]) throws -> Void
   ) rethrows {
     let rows = table.map { NumberedTask(task: $0.key, value: $0.value) }.sorted { $0.task < $1.task }
-    for start in stride(from: 0, to: rows.count, by: countMax) {
-      try body(Array(rows[start..<min(start + countMax, rows.count)]))
+    var (start, sum) = (0, 0)
+    for i in rows.indices {
+      sum += weight(rows[i].value)
+      guard sum >= weightMax || i == rows.count - 1 else { continue }
+      try body(Array(rows[start...i]))
+      (start, sum) = (i + 1, 0)
     }
   }
 

@@ -20,12 +20,12 @@ package struct ClusterState: Equatable, Sendable {
   package private(set) var retryStates: [TaskNumber: RetryState] = [:]
   /// Tasks that wait for a lost node to return with their attempt. Node 0: any lost node of the rack.
   package internal(set) var awaited: [TaskNumber: NodeNumber] = [:]
-  /// Outputs that other tasks refer to, or may refer to later.
+  /// The files of tasks, and the values that other tasks refer to or may refer to later.
   package private(set) var outputs: [TaskNumber: TaskOutputs] = [:]
   package internal(set) var templates = SparseArray<TaskTemplate>()
   var resizedTemplates = ResizedTemplates()
-  var lostOutputs: [TaskNumber: LostOutput] = [:]
-  var versions = OutputVersions()
+  var repeats: [TaskNumber: RepeatRecord] = [:]
+  private(set) var writers = WriterIndex()
   /// Kind of each template. Tasks of one kind are expected to run for about the same time.
   var kinds = SparseArray<TaskKind>()
   /// Resources and anti-affinity of each template, kept apart because whole templates are slow to copy.
@@ -69,9 +69,9 @@ package struct ClusterState: Equatable, Sendable {
     self.frameworks = frameworks
     credentials = CredentialTable(records: head.credentials, blockedNames: head.blockedNames)
     for (task, retryState) in retryStates { changeRetryState(of: task) { $0 = retryState } }
-    for (task, values) in outputs { setOutputs(values, of: task) }
+    for (task, values) in outputs.sorted(by: { $0.key < $1.key }) { setOutputs(values, of: task) }
     for template in head.resizedTemplates { resizedTemplates.add(template) }
-    for row in head.lostOutputs { restoreOutput(row) }
+    for row in head.repeats { repeats[row.task] = row.value }
     noteTemplates(templates.numbers)
     for i in jobs.jobs.indices where jobs.jobs[i].spec.hasDependencies {
       noteExternalDependencies(of: jobs.jobs[i])
@@ -106,7 +106,7 @@ package struct ClusterState: Equatable, Sendable {
       for (job, indexRanges) in jobs.taskIndices(of: runs) {
         endUnstarted(indexRanges, of: job, UnstartedEnd(reason, at: wall), queued: &queued)
       }
-    case .endOrdered(let tasks, let reason): for task in tasks { active[task]?.killReason = reason }
+    case .endOrdered(let tasks, let reason): for task in tasks { orderEnd(of: task, reason) }
     case .held(let runs): for run in runs { jobs.setHeld(true, run) }
     case .released(let runs):
       limits.endHolds(of: runs)
@@ -116,7 +116,7 @@ package struct ClusterState: Equatable, Sendable {
       for (job, indexRanges) in jobs.taskIndices(of: runs) { jobs[job].setPriority(priority, indexRanges) }
       queued += runs
     case .roundBegan(let runs): beginRound(of: runs, queued: &queued)
-    case .outputsLost(let rows): for row in rows { lostOutputs[row.task] = row.value }
+    case .repeatsCounted(let rows): for row in rows { repeats[row.task] = row.value }
     case .resized(let runs, let change): resize(runs, by: change)
     case .policySet(let policy): self.policy = policy
     case .frameworkSubscribed(let framework):
@@ -131,9 +131,9 @@ package struct ClusterState: Equatable, Sendable {
     case .roleForgotten(let name): frameworks.forgetRole(name)
     case .jobClosed(let job, let reason, let wall):
       jobs.close(job, reason, at: wall)
-      dropOutputs(ofJobWith: job)
       releaseWaitingForAll(of: job, queued: &queued)
     case .filesDeleted(let job): jobs[job].spec.files.isDeleted = true
+    case .filesRecorded(let task, let files): record(files, of: task)
     case .jobsArchived(let heads): remove(heads)
     case .jobsForgotten(let heads): forgetJobs(heads)
     case .jobUnarchived(let job): insert(job)
@@ -148,19 +148,41 @@ package struct ClusterState: Equatable, Sendable {
     case .nodeForgotten(let node):
       registry.forget(node)
       pools.files.forget(node)
-      settle(nil, of: node)
-    case .writesSettled(let node, let reported): settle(reported, of: node)
+      writes.settle(nil, of: node, in: jobs)
+    case .writesSettled(let node, let reported): writes.settle(reported, of: node, in: jobs)
     case .poolChanged(let change): pools.apply(change)
     case .accessChanged(let change): credentials.apply(change)
     case .commanded(let record): cancellations.set(record.user, of: record.cancelled, in: jobs)
     }
   }
 
-  /// Replaces the values of a task, and counts their size.
-  mutating func setOutputs(_ values: TaskOutputs?, of task: TaskNumber) {
-    let growth = (values?.storedBytes ?? 0) - (outputs.removeValue(forKey: task)?.storedBytes ?? 0)
-    if let values { outputs[task] = values }
-    if growth != 0 { jobs.addBytes(growth, to: jobs.job(of: task)) }
+  /// Replaces the values and the files of a task, and counts their size.
+  mutating func setOutputs(_ new: TaskOutputs?, of task: TaskNumber) {
+    let (old, job) = (outputs[task], jobs.job(of: task))
+    let head = jobs[job].head
+    outputs[task] = new
+    for file in old?.files ?? [] where new?.file(at: file.path) == nil {
+      writers.remove(task, for: file.path, in: head)
+    }
+    for file in new?.files ?? [] where old?.file(at: file.path) == nil {
+      writers.insert(task, for: file.path, in: head)
+    }
+    jobs.addBytes((new?.storedBytes ?? 0) - (old?.storedBytes ?? 0), to: job)
+  }
+
+  /// Changes some records in place, because a task can have thousands.
+  private mutating func record(_ files: [WrittenFile], of task: TaskNumber) {
+    if outputs[task] == nil { setOutputs(TaskOutputs(), of: task) }
+    let job = jobs.job(of: task)
+    for file in files where outputs[task]?.file(at: file.path) == nil {
+      writers.insert(task, for: file.path, in: jobs[job].head)
+      jobs.addBytes(WrittenFile.storedBytes(of: file.path), to: job)
+    }
+    outputs[task]?.set(files: files)
+  }
+
+  mutating func outdateFiles(of tasks: [TaskRange]) {
+    for row in Self.rows(of: tasks.distinct, in: outputs) { outputs[row.task]?.outdateFiles() }
   }
 
   /// Changes the earlier attempts of a task, and counts their size.

@@ -60,6 +60,8 @@ package struct Job: Equatable, Sendable {
   private(set) var definitionBytes = 0
   /// Whether a launch can take much work, so that the `LaunchPacer` must count each one.
   let isPaced: Bool
+  /// See `JobSpec.inputSets`.
+  let inputSets: [String]
 
   /// Creates a job whose tasks are queued, or blocked if it has dependencies.
   ///
@@ -81,7 +83,11 @@ package struct Job: Equatable, Sendable {
     references =
       job.spec.hasDependencies
       ? (try? OutputReferences(of: job.spec, isAccepted: true)) ?? OutputReferences() : OutputReferences()
-    isPaced = !references.isEmpty || LaunchCost.costlySteps(of: job.spec) > 0
+    let sets = job.spec.inputSets
+    inputSets = sets
+    isPaced =
+      !references.isEmpty || !sets.isEmpty && job.spec.hasCostlyProducers
+      || LaunchCost.costlySteps(of: job.spec) > 0
     let priorities = job.spec.templates.lazy.map(\.priority)
     templatePriorities = (priorities.min() ?? 0)...(priorities.max() ?? 0)
     outcomes = Array(repeating: DependencyOutcome(), count: job.spec.arrays.count)

@@ -61,7 +61,7 @@ package struct Restoration: Sendable {
           + "but its header says \(head.jobCount), \(head.taskCount) and \(head.activeCount)"
       )
     }
-    guard resizedTemplates.isEmpty, head.lostOutputs.allSatisfy({ jobs.number(of: $0.task) != nil }) else {
+    guard resizedTemplates.isEmpty, head.repeats.allSatisfy({ jobs.number(of: $0.task) != nil }) else {
       throw SnapshotFlaw("its header refers to unknown templates or tasks")
     }
     guard jobs.next <= head.nextJob, jobs.nextTask <= head.nextTask, templates.end <= head.nextTemplate.index,
@@ -293,7 +293,7 @@ package struct Restoration: Sendable {
   }
 
   private mutating func restore(_ row: NumberedTask<TaskOutputs>) throws(SnapshotFlaw) {
-    guard jobs.mayHaveValues(row.task),
+    guard jobs.mayHave(row.value, row.task),
       outputs[row.task] == nil
     else { throw SnapshotFlaw("task \(row.task) can't have output values") }
     outputs[row.task] = row.value

@@ -11,6 +11,8 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     guard !ends.isEmpty else { return }
+    var ends = ends
+    if !cluster.state.outputs.isEmpty { reviewResults(&ends, at: now, into: &effects) }
     var final: [TaskEnd] = []
     var retriedEnds: [TaskEnd] = []
     final.reserveCapacity(ends.count)
@@ -20,7 +22,9 @@ extension MasterCore {
       end.memoryStep = memoryStep(after: end)
       if end.reason == .dataMissing { namePowerCut(in: &end) }
       if end.reason == .exitUnknown { end.exceedsLosses = hasNoLossLeft(end.task) }
-      if end.reason != .none, isToBeRetried(end),
+      if end.reason == .inputChanged {
+        retriedEnds.append(end)
+      } else if end.reason != .none, isToBeRetried(end),
         end.reason.isEviction || end.reason.isNodeLoss || end.awaitsInputs || admit(&end)
       {
         retriedEnds.append(end)
@@ -92,7 +96,9 @@ extension MasterCore {
   /// The result waits for the driver's clean-up, which can take seconds. It stands if the command has ended
   /// before the kill command reached it, and no retry would follow.
   func outranksCancel(_ end: TaskEnd, of activeTask: ActiveTask) -> Bool {
-    guard end.detail?.image != nil, activeTask.killReason != .dataMissing else { return false }
+    guard end.detail?.image != nil, ![.dataMissing, .inputChanged].contains(activeTask.killReason) else {
+      return false
+    }
     return end.reason == .none
       || [.exitCode, .signal].contains(end.reason) && !allowsRetry(after: end, of: activeTask)
   }
@@ -109,11 +115,19 @@ extension MasterCore {
     commit(.retried(ends), into: &effects)
     for end in ends {
       markChanged(end.task)
-      guard !end.reason.isEviction, end.memoryStep == 0, !end.awaitsInputs,
+      guard !end.reason.isEviction, end.reason != .inputChanged, end.memoryStep == 0, !end.awaitsInputs,
         let retryState = cluster.state.retryStates[end.task], retryState.retriedAt == end.ended
       else { continue }
       queue.suspicion.recordRetryState(retryState)
       queue.backOff(end.task, retryState, in: cluster.state, at: now)
+    }
+    // These wait for dependencies that run again.
+    let blocked = cluster.state.jobs.ranges(
+      ofSorted: ends.map { $0.task }.filter { cluster.state.state(of: $0) == .blocked }.sorted()
+    )
+    queue.releaseEnded(blocked, in: &cluster)
+    for (job, indexRanges) in cluster.state.jobs.taskIndices(of: blocked) {
+      endUnmeetable(in: job, indexRanges, at: now.wall, into: &effects)
     }
   }
 

@@ -5,10 +5,6 @@ extension ClusterState {
   /// Whether any node has had a power cut. Otherwise no dependency needs a check.
   var hasPowerCuts: Bool { !writes.lost.isEmpty }
 
-  mutating func settle(_ reported: NodeWrites?, of node: NodeNumber) {
-    for head in writes.settle(reported, of: node, in: jobs) { dropOutputs(ofJobWith: head) }
-  }
-
   /// The tasks among `runs` that must not start because of a power cut.
   ///
   /// A dependency is marked, or a user has retried it since, and it hasn't completed again.
@@ -17,7 +13,7 @@ extension ClusterState {
     guard hasPowerCuts else { return [] }
     return tasks(among: runs) { dependency, taskIndex, job in
       dependency.condition == .succeeded && !isMet(.succeeded, by: dependency.target)
-        && !lostOutputs.keys.contains { jobs[jobs.job(of: $0)].head == jobs[dependency.target.job].head }
+        && !repeats.keys.contains { jobs[jobs.job(of: $0)].head == jobs[dependency.target.job].head }
         || !sources(among: writes.marked, in: dependency.target, of: taskIndex, in: job).isEmpty
     }
   }

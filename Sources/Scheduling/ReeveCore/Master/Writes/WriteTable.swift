@@ -9,11 +9,6 @@ struct WriteTable: Equatable, Sendable {
   private(set) var lost: [NodeNumber: ClosedRange<WriteEpoch>] = [:]
   /// The tasks that a power cut has hit, until a user retries them.
   private(set) var marked = NodesOfTasks()
-  /// For each job, the number of unsynced or marked tasks that refer to values of other tasks.
-  private var outputReaderCounts: [JobNumber: Int] = [:]
-
-  /// Whether a retry after a power cut may need the values that tasks of a job have set.
-  func needsValues(of head: JobNumber) -> Bool { outputReaderCounts[head] != nil }
 
   /// Whether a node's report changes the table.
   func isChanged(by writes: NodeWrites, of node: NodeNumber) -> Bool {
@@ -21,9 +16,8 @@ struct WriteTable: Equatable, Sendable {
     return unsynced[node]?.contains { !writes.unsynced.contains($0.epoch) } ?? false
   }
 
-  mutating func add(_ end: TaskEnd, at taskIndex: Int, of job: JobNumber, in jobs: JobTable) {
+  mutating func add(_ end: TaskEnd, at taskIndex: Int, in jobs: JobTable) {
     let task = TaskRange(first: end.task, count: 1)
-    if !jobs[job].references.isEmpty { outputReaderCounts[jobs[job].head, default: 0] += 1 }
     if lost[end.node]?.contains(end.epoch) == true { return marked.set(end.node, of: [task], in: jobs) }
     // No range may span two jobs.
     Self.add(task, in: end.epoch, joining: taskIndex > 0, to: &unsynced[end.node, default: []])
@@ -38,40 +32,33 @@ struct WriteTable: Equatable, Sendable {
   }
 
   /// Marks the tasks of lost epochs, and forgets those of synced ones. `nil`: the node is gone for good.
-  /// - Returns: The jobs whose values are no longer needed.
-  mutating func settle(_ writes: NodeWrites?, of node: NodeNumber, in jobs: JobTable) -> [JobNumber] {
+  mutating func settle(_ writes: NodeWrites?, of node: NodeNumber, in jobs: JobTable) {
     if let epochs = writes?.lost { lost[node] = epochs }
-    var (remainingEpochs, released): ([EpochTasks], [JobNumber]) = ([], [])
+    var remainingEpochs: [EpochTasks] = []
     for row in unsynced[node] ?? [] {
       if writes?.lost?.contains(row.epoch) == true {
         marked.set(node, of: row.tasks, in: jobs)
       } else if writes?.unsynced.contains(row.epoch) == true {
         remainingEpochs.append(row)
-      } else if !outputReaderCounts.isEmpty {
-        released += countReaders(among: row.tasks, -1, in: jobs)
       }
     }
     unsynced[node] = remainingEpochs.isEmpty ? nil : remainingEpochs
-    return released
   }
 
   /// Forgets the results of tasks that begin a new round.
   mutating func reopen(_ tasks: [TaskRange], in jobs: JobTable) {
     let tasks = tasks.distinct
-    var removedRanges = markedTasks(among: tasks, in: jobs)
-    marked.set(nil, of: removedRanges, in: jobs)
+    marked.set(nil, of: markedTasks(among: tasks, in: jobs), in: jobs)
     for (node, rows) in unsynced {
       var remainingEpochs: [EpochTasks] = []
       for row in rows {
         let remainingTasks = row.tasks.subtracting(tasks)
-        if remainingTasks != row.tasks { removedRanges += row.tasks.subtracting(remainingTasks.distinct) }
         if !remainingTasks.isEmpty {
           remainingEpochs.append(EpochTasks(epoch: row.epoch, tasks: remainingTasks))
         }
       }
       unsynced[node] = remainingEpochs.isEmpty ? nil : remainingEpochs
     }
-    countReaders(among: removedRanges, -1, in: jobs)
   }
 
   func markedTasks(among tasks: [TaskRange], in jobs: JobTable) -> [TaskRange] {
@@ -80,22 +67,6 @@ struct WriteTable: Equatable, Sendable {
       let job = jobs.job(of: run.first)
       return marked.runs(in: jobs[job].taskIndices(run), of: job).map { jobs[job].run($0.taskIndices) }
     }
-  }
-
-  /// - Returns: The jobs that have no reader left.
-  @discardableResult private mutating func countReaders(
-    among tasks: [TaskRange],
-    _ sign: Int,
-    in jobs: JobTable
-  ) -> [JobNumber] {
-    var released: [JobNumber] = []
-    for (job, ranges) in jobs.taskIndices(of: tasks) where !jobs[job].references.isEmpty {
-      let head = jobs[job].head
-      let count = ranges.reduce(outputReaderCounts[head] ?? 0) { $0 + sign * $1.count }
-      outputReaderCounts[head] = count == 0 ? nil : count
-      if count == 0 { released.append(head) }
-    }
-    return released
   }
 
   // MARK: Snapshots
@@ -115,12 +86,10 @@ struct WriteTable: Equatable, Sendable {
   mutating func restore(_ savedWrites: SnapshotWrites, in jobs: JobTable) {
     unsynced[savedWrites.node] = savedWrites.unsynced.isEmpty ? nil : savedWrites.unsynced
     lost[savedWrites.node] = savedWrites.lost
-    countReaders(among: savedWrites.unsynced.flatMap(\.tasks), 1, in: jobs)
     mark(savedWrites.marked, on: savedWrites.node, in: jobs)
   }
 
   mutating func mark(_ tasks: [TaskRange], on node: NodeNumber, in jobs: JobTable) {
     marked.set(node, of: tasks, in: jobs)
-    countReaders(among: tasks, 1, in: jobs)
   }
 }

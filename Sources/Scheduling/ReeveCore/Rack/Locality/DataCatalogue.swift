@@ -2,8 +2,8 @@ package import ReeveModel
 
 /// Locations of files, and the lists of inputs that launches read.
 ///
-/// Files and lists have numbers, so that placement compares no strings. If copies of a file differ, the one
-/// from the latest attempt counts. In shared directories, the version on most nodes counts.
+/// Files and lists have numbers, so that placement compares no strings. If copies of a file differ, as they
+/// can in shared directories, the version on most nodes counts.
 package struct DataCatalogue: Sendable {
   private var entries: [Entry] = []
   private var vacantEntries: [Int] = []
@@ -20,8 +20,6 @@ package struct DataCatalogue: Sendable {
     var copies: [Copy] = []
     /// The version that counts.
     var best: DataItem?
-    /// Copies from earlier attempts don't count, even if the rack has no others.
-    var oldest = AttemptID.none
     /// Number of launches on their way that need the file there, by node index.
     var expected: [Int: Int] = [:]
     /// Number of input lists that contain the file.
@@ -47,10 +45,8 @@ package struct DataCatalogue: Sendable {
   // MARK: Files
 
   /// Adds files that a node has reported.
-  /// - Returns: outdated copies, which a later attempt has replaced.
-  package mutating func recordItems(_ items: [DataItem], on node: Int) -> [(node: Int, name: DataName)] {
+  package mutating func recordItems(_ items: [DataItem], on node: Int) {
     while entriesByNode.count <= node { entriesByNode.append([]) }
-    var superseded: [(node: Int, name: DataName)] = []
     for item in items {
       let entry = entry(of: item.name)
       entriesByNode[node].insert(entry)
@@ -60,35 +56,13 @@ package struct DataCatalogue: Sendable {
       entries[entry].copies.insert(Copy(node: node, item: item), at: index)
       // Another copy of the current version changes nothing. This is the usual case, because nodes share
       // files.
-      if entries[entry].best?.isSame(as: item) != true || olderItem?.isSame(as: item) == false {
-        chooseBest(entry)
-      }
-      guard let best = entries[entry].best else { continue }
-      for copy in entries[entry].copies where best.supersedes(copy.item) {
-        superseded.append((copy.node, item.name))
-      }
+      if entries[entry].best != item || olderItem ?? item != item { chooseBest(entry) }
     }
-    return superseded
   }
 
-  /// All copies of some files, whose paths can have wildcards. Wildcards match only within a `WorkBudget`.
-  func copies(matching patterns: [DataName]) -> [(node: Int, name: DataName)] {
-    guard !patterns.isEmpty else { return [] }
-    var names = Set(patterns)
-    let wildNames = names.filter { entryOf[$0] == nil && PathPattern.hasWildcard($0.path) }.sorted()
-    let sets = Set(wildNames.map(\.set))
-    let files = Dictionary(
-      grouping: sets.isEmpty ? [] : entryOf.keys.filter { sets.contains($0.set) },
-      by: \.set
-    )
-    var budget = WorkBudget()
-    for name in wildNames {
-      let pattern = PathPattern(name.path)
-      let matches = files[name.set, default: []].filter { pattern.matches($0.path, &budget) }
-      guard budget.spend(on: matches.map(\.path)) else { break }
-      names.formUnion(matches)
-    }
-    return names.sorted().compactMap { entryOf[$0] }.flatMap { entry in
+  /// All copies of some files.
+  func copies(of names: [DataName]) -> [(node: Int, name: DataName)] {
+    names.compactMap { entryOf[$0] }.flatMap { entry in
       entries[entry].copies.map { (node: $0.node, name: entries[entry].name) }
     }
   }
@@ -115,28 +89,12 @@ package struct DataCatalogue: Sendable {
     dropIfIdle(entry)
   }
 
-  /// Stops offering the versions that a launch excludes, so that its node gets the files from other racks.
-  mutating func ignoreCopies(before attempts: [DataName: AttemptID]) {
-    for (name, attempt) in attempts {
-      guard let entry = entryOf[name], entries[entry].oldest < attempt else { continue }
-      entries[entry].oldest = attempt
-      chooseBest(entry)
-    }
-  }
-
   private mutating func chooseBest(_ entry: Int) {
     var counts: [DataItem: Int] = [:]
-    for held in entries[entry].copies where !held.item.predates(entries[entry].oldest) {
-      counts[held.item, default: 0] += 1
-    }
-    // Files in shared directories take precedence over files written by jobs.
+    for held in entries[entry].copies { counts[held.item, default: 0] += 1 }
     entries[entry].best =
       counts.max { a, b in
-        let (firstOrigin, secondOrigin) = (a.key.origin, b.key.origin)
-        if firstOrigin != secondOrigin {
-          return secondOrigin == .none || firstOrigin != .none && firstOrigin < secondOrigin
-        }
-        return a.value != b.value ? a.value < b.value : a.key.checksum > b.key.checksum
+        a.value != b.value ? a.value < b.value : a.key.checksum > b.key.checksum
       }?.key
   }
 
@@ -166,7 +124,7 @@ package struct DataCatalogue: Sendable {
 
   private func nodes(of entry: Int) -> [Int] {
     guard let best = entries[entry].best else { return [] }
-    return entries[entry].copies.compactMap { $0.item.isSame(as: best) ? $0.node : nil }
+    return entries[entry].copies.compactMap { $0.item == best ? $0.node : nil }
   }
 
   // MARK: Inputs

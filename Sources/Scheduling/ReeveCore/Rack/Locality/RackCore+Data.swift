@@ -3,10 +3,7 @@ import ReeveModel
 // Locates files for nodes, for other racks and for the master.
 extension RackCore {
   mutating func receive(_ data: NodeData, from node: Int) {
-    for outdatedCopy in locality.catalogue.recordItems(data.stored, on: node)
-    where nodes[outdatedCopy.node].isConnected {
-      outbox.supersede(outdatedCopy.name, on: outdatedCopy.node)
-    }
+    locality.catalogue.recordItems(data.stored, on: node)
     for item in data.stored { answerDataLookups(of: item.name) }
     locality.catalogue.drop(data.dropped, on: node)
     if !data.stored.isEmpty, !backlog.isEmpty { backlog.hasGrown = true }
@@ -48,9 +45,14 @@ extension RackCore {
 
   /// Handles requests and answers from other racks, which arrive through the master.
   mutating func apply(_ exchange: DataExchange) {
-    for (node, name) in locality.catalogue.copies(matching: exchange.withdrawn) {
+    for (node, name) in locality.catalogue.copies(of: exchange.withdrawn) {
       locality.catalogue.drop([name], on: node)
       if nodes[node].isConnected { outbox.supersede(name, on: node) }
+    }
+    for name in exchange.bound {
+      for node in locality.lookups.takeAskers(of: name.unbound) where nodes[node].isConnected {
+        outbox.bind(name, on: node)
+      }
     }
     for query in exchange.queries { answer(query) }
     for name in exchange.soughtNames {
@@ -89,14 +91,9 @@ extension RackCore {
       value: launch.index == nil || batch.values.isEmpty ? nil : batch.values[line],
       outputs: batch.outputs(of: line)
     )
-    let names = try? placeholders.expand(inputs: sharedTemplate.template.inputs).map {
-      try DataName(parsing: $0, of: sharedTemplate.fileID)
-    }
-    guard let names, !names.isEmpty else { return .none }
-    let number = locality.catalogue.retain(Array(names.prefix(Self.placedInputsMax)))
-    locality.catalogue.ignoreCopies(
-      before: ReferredOutput.oldestVersions(of: names, in: batch.outputs(of: line))
-    )
-    return number
+    guard
+      let names = try? placeholders.names(ofInputs: sharedTemplate.template.inputs, in: sharedTemplate.fileID)
+    else { return .none }
+    return locality.catalogue.retain(Array(names.prefix(Self.placedInputsMax)))
   }
 }

@@ -68,6 +68,11 @@ package struct NodeCommandQueue: Sendable {
     hasCommands[node] = true
   }
 
+  mutating func bind(_ name: DataName, on node: Int) {
+    commands[node].data.bound.append(name)
+    hasCommands[node] = true
+  }
+
   /// Adds a launch, and its template if the node's session hasn't carried it yet.
   package mutating func launch(
     _ payload: RackAttempts.PayloadRef,

@@ -50,10 +50,12 @@ class SaveCheckpoint(_message.Message):
     def __init__(self) -> None: ...
 
 class TaskOutputs(_message.Message):
-    __slots__ = ["values"]
+    __slots__ = ["files", "values"]
+    FILES_FIELD_NUMBER: _ClassVar[int]
     VALUES_FIELD_NUMBER: _ClassVar[int]
+    files: _containers.RepeatedCompositeFieldContainer[WrittenFile]
     values: _containers.RepeatedCompositeFieldContainer[Variable]
-    def __init__(self, values: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ...) -> None: ...
+    def __init__(self, values: _Optional[_Iterable[_Union[Variable, _Mapping]]] = ..., files: _Optional[_Iterable[_Union[WrittenFile, _Mapping]]] = ...) -> None: ...
 
 class TaskProgress(_message.Message):
     __slots__ = ["fraction", "message"]
@@ -106,3 +108,19 @@ class Variable(_message.Message):
     name: str
     value: str
     def __init__(self, name: _Optional[str] = ..., value: _Optional[str] = ...) -> None: ...
+
+class WrittenFile(_message.Message):
+    __slots__ = ["declared", "digest", "distant_readers", "origin", "outdated", "path"]
+    DECLARED_FIELD_NUMBER: _ClassVar[int]
+    DIGEST_FIELD_NUMBER: _ClassVar[int]
+    DISTANT_READERS_FIELD_NUMBER: _ClassVar[int]
+    ORIGIN_FIELD_NUMBER: _ClassVar[int]
+    OUTDATED_FIELD_NUMBER: _ClassVar[int]
+    PATH_FIELD_NUMBER: _ClassVar[int]
+    declared: bool
+    digest: int
+    distant_readers: _containers.RepeatedScalarFieldContainer[int]
+    origin: int
+    outdated: bool
+    path: str
+    def __init__(self, path: _Optional[str] = ..., origin: _Optional[int] = ..., digest: _Optional[int] = ..., declared: bool = ..., distant_readers: _Optional[_Iterable[int]] = ..., outdated: bool = ...) -> None: ...

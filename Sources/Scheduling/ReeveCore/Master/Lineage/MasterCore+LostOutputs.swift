@@ -10,8 +10,8 @@ extension MasterCore {
 
   /// Begins a new round of the producers, and keeps their requeued readers from starting meanwhile.
   mutating func remakeOutputs(_ recovery: OutputRecovery, at now: Now, into effects: inout [MasterEffect]) {
-    for (user, finder) in recovery.finders {
-      allocator.pacer.charge(finder.budget.spent, to: user, at: now.boot)
+    for (user, budget) in recovery.budgets {
+      allocator.pacer.charge(budget.spent, to: user, at: now.boot)
     }
     guard !recovery.readers.isEmpty else { return }
     // Other results of this turn may have stopped the job.
@@ -21,7 +21,7 @@ extension MasterCore {
     }
     if !losses.isEmpty {
       beginRound(of: cluster.state.jobs.ranges(ofSorted: losses.map(\.task)), at: now.wall, into: &effects)
-      commit(.outputsLost(losses), into: &effects)
+      commit(.repeatsCounted(losses), into: &effects)
     }
     // The round blocks only direct dependents. A new leader starts the others, and they report the loss again.
     for (reader, producers) in readers where cluster.state.state(of: reader) == .queued {

@@ -1,0 +1,133 @@
+import ReeveModel
+
+// Records the files of tasks, and repeats the readers of those that change.
+//
+// The repeats are journaled before the change. If the leader fails in between, the node reports the change again.
+extension MasterCore {
+  /// Lets other tasks read files of a running attempt.
+  mutating func publish(
+    _ files: [WrittenFile],
+    of task: TaskNumber,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) throws(Refusal) {
+    var outputs = TaskOutputs()
+    outputs.set(files: files)
+    let change = ResultChange(to: outputs, isResult: false, of: task, in: cluster.state)
+    let otherFiles =
+      cluster.state.outputs[task]?.files.filter { !$0.isOutdated && outputs.file(at: $0.path) == nil } ?? []
+    try WrittenFile.checkSize(of: (otherFiles + outputs.files).map { $0.path })
+    try admit(bytes: outputs.storedBytes, of: cluster.state.jobs[change.job].spec.user)
+    var outdated = OutdatedTasks()
+    if !change.isHarmless { try outdated.add(change, in: cluster.state) }
+    restart(outdated, of: cluster.state.jobs.user(of: change.job), at: now, into: &effects)
+    commit(.filesRecorded(task, change.files), into: &effects)
+    withdraw(change.replacedFiles, of: change.job)
+  }
+
+  /// Completes the files of successful ends, and repeats the tasks that have read other results.
+  ///
+  /// If one of those can't run again, the end becomes a failure.
+  mutating func reviewResults(_ ends: inout [TaskEnd], at now: Now, into effects: inout [MasterEffect]) {
+    // Each user has own budgets, so that none can use up those of another.
+    var outdated: [UserNumber: OutdatedTasks] = [:]
+    for i in ends.indices where ends[i].reason == .none {
+      guard ends[i].detail?.outputs.isEmpty == false || cluster.state.outputs[ends[i].task] != nil else {
+        continue
+      }
+      var detail = ends[i].detail ?? TaskEnd.Detail()
+      let change = ResultChange(to: detail.outputs, isResult: true, of: ends[i].task, in: cluster.state)
+      do throws(Refusal) {
+        if !change.isHarmless {
+          try outdated[cluster.state.jobs.user(of: change.job), default: OutdatedTasks()].add(
+            change,
+            in: cluster.state
+          )
+        }
+        detail.outputs.set(files: change.files)
+        withdraw(change.replacedFiles, of: change.job)
+      } catch {
+        (ends[i].reason, detail.outputs) = (.dataMissing, TaskOutputs())
+        detail.message = "The command succeeded, but its results don't count: \(error.text)."
+      }
+      ends[i].detail = detail
+    }
+    guard !outdated.isEmpty else { return }
+    for (user, tasks) in outdated.sorted(by: { $0.key < $1.key }) {
+      restart(tasks, of: user, at: now, into: &effects)
+    }
+    for i in ends.indices where cluster.state.active[ends[i].task]?.killReason == .inputChanged {
+      ends[i].override(by: .inputChanged)
+    }
+  }
+
+  /// Reopens the completed tasks, and stops the attempts of the others.
+  private mutating func restart(
+    _ outdated: OutdatedTasks,
+    of user: UserNumber,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) {
+    allocator.pacer.charge(outdated.steps, to: user, at: now.boot)
+    guard !outdated.tasks.isEmpty else { return }
+    let stopped = runs(outdated.tasks) { state, _ in !state.isTerminal }.tasks.filter { task in
+      cluster.state.active[task].map { $0.killReason == .none }
+        ?? (cluster.state.retryStates[task]?.missing != nil)
+    }
+    if !stopped.isEmpty { commit(.endOrdered(stopped, .inputChanged), into: &effects) }
+    for task in stopped { orderKill(of: task) }
+    let completed = runs(outdated.tasks) { state, _ in state == .succeeded }
+    // A round resets the records of its tasks.
+    var records = ClusterState.rows(of: completed, in: cluster.state.repeats)
+    for (task, count) in outdated.counts.sorted(by: { $0.key < $1.key }) {
+      var record = cluster.state.repeats[task] ?? RepeatRecord()
+      record.changes += 1
+      record.outdatedTasks += UInt64(count)
+      records.append(NumberedTask(task: task, value: record))
+    }
+    if !completed.isEmpty { beginRound(of: completed, at: now.wall, into: &effects) }
+    commit(.repeatsCounted(records), into: &effects)
+  }
+
+  /// Looks up the values and the files of a launch.
+  mutating func launchValues(
+    of taskIndex: Int,
+    in job: JobNumber,
+    nodes: Int = 1,
+    at now: Now,
+    into effects: inout [MasterEffect]
+  ) -> [ReferredOutput] {
+    let lookup = allocator.pacer.lookUp(taskIndex, in: job, nodes: nodes, cluster.state, at: now.boot)
+    record(lookup.readFiles, into: &effects)
+    return lookup.values
+  }
+
+  /// Binds the inputs that nodes wait for, because no task had written them at their launch.
+  mutating func bind(_ soughtNames: [DataName], for rack: RackNumber, into effects: inout [MasterEffect]) {
+    var readFiles: [TaskNumber: [WrittenFile]] = [:]
+    for name in soughtNames {
+      guard let file = cluster.state.soleFile(named: name) else { continue }
+      if let read = file.value.adding(reader: WrittenFile.anyReader) {
+        readFiles[file.task, default: []].append(read)
+      }
+      cluster.racks.send(bound: name.bound(to: file.value.origin), to: rack)
+    }
+    record(readFiles, into: &effects)
+  }
+
+  private mutating func record(_ files: [TaskNumber: [WrittenFile]], into effects: inout [MasterEffect]) {
+    for (task, files) in files.sorted(by: { $0.key < $1.key }) {
+      commit(.filesRecorded(task, files), into: &effects)
+    }
+  }
+
+  /// Frees the space of files. Copies on absent nodes do no harm, because no launch names them any more.
+  mutating func withdraw(_ files: [WrittenFile], of job: JobNumber) {
+    guard !files.isEmpty else { return }
+    let fileID = cluster.state.jobs[job].spec.fileID
+    let names = files.compactMap { $0.name(in: fileID) }
+    for rack in cluster.state.registry.rackList where cluster.racks[rack].isSynchronized {
+      cluster.racks.withdraw(names, on: rack)
+    }
+  }
+}

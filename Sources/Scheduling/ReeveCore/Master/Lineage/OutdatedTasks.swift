@@ -1,0 +1,202 @@
+import ReeveModel
+
+/// Collects the tasks that must run again because results have changed: their readers, and all that depend on these.
+///
+/// Spark rolls back the stages after an indeterminate one in the same way. Finished jobs keep their results.
+struct OutdatedTasks {
+  /// Distinct ranges of tasks that have completed, have an attempt, or have had one.
+  private(set) var tasks: [TaskRange] = []
+  /// The number of these tasks for each changed one.
+  private(set) var counts: [TaskNumber: Int] = [:]
+  /// Beyond this budget, a change is rejected.
+  private var budget = WorkBudget()
+  /// Beyond this one, a task counts as a reader if its template may name a changed file.
+  private var exactBudget = WorkBudget()
+
+  var steps: Int { budget.spent + exactBudget.spent }
+
+  /// Adds the tasks that a change outdates.
+  /// - Throws: a refusal if one of them can't run again. The change must not count then.
+  mutating func add(_ change: ResultChange, in state: ClusterState) throws(Refusal) {
+    let known = (tasks + [TaskRange(first: change.task, count: 1)]).distinct
+    budget.spend(steps: 16 * known.count)
+    let readers = readers(of: change, among: candidates(for: change, in: state).subtracting(known), in: state)
+    let dependents = DependentSearch(after: readers, in: state) { indices, job in
+      startedTasks(in: state.jobs[job].run(indices), state).map { state.jobs[job].taskIndices($0) }
+    }
+    let outdated = (readers + dependents.ranges(in: state)).distinct.subtracting(known)
+    let id = state.fullName(ofJob: change.job)
+    let resuming = "submit the job again with --resume \(id.shellWord)"
+    guard !budget.isExhausted else {
+      throw change.refusal("too many tasks may have read them", hint: resuming, state)
+    }
+    guard !outdated.isEmpty else { return }
+    guard state.repeats[change.task]?.changes ?? 0 < RepeatRecord.changesMax else {
+      throw change.refusal(
+        "its readers were already repeated \(RepeatRecord.changesMax) times",
+        hint: resuming,
+        state
+      )
+    }
+    if let (task, reason) = Self.obstacle(among: outdated, in: state) {
+      throw change.refusal(
+        "\(state.fullName(of: task)) has used the earlier ones and \(reason)",
+        hint: resuming,
+        state
+      )
+    }
+    tasks = (tasks + outdated).distinct
+    counts[change.task] = outdated.taskCount
+  }
+
+  /// The started tasks of unfinished jobs that depend directly on the changed task, or may be its distant readers.
+  private mutating func candidates(for change: ResultChange, in state: ClusterState) -> [TaskRange] {
+    guard !budget.isExhausted else { return [] }
+    let (taskIndex, head) = (state.jobs[change.job].taskIndex(change.task), state.jobs[change.job].head)
+    let edges =
+      state.edges(to: taskIndex..<taskIndex + 1, of: change.job, withWholeEntry: true)
+      + (state.externalDependents[head]?.wholeEdges ?? [])
+    var ranges = edges.map {
+      state.jobs[$0.job].run(state.jobs.tasks(waitingFor: taskIndex..<taskIndex + 1, along: $0))
+    }
+    for reader in change.distantReaders
+    where reader != WrittenFile.anyReader && state.jobs.number(of: reader) != nil {
+      ranges.append(TaskRange(first: reader, count: 1))
+    }
+    if change.distantReaders.contains(WrittenFile.anyReader) {
+      let dataSet = state.jobs[head].spec.fileID.text
+      for i in state.jobs.jobs.indices
+      where budget.spend(steps: 4) && state.jobs.jobs[i].inputSets.contains(dataSet) {
+        ranges.append(state.jobs.jobs[i].run(0..<state.jobs.jobs[i].count))
+      }
+    }
+    return ranges.distinct.flatMap { startedTasks(in: $0, state) }
+  }
+
+  /// Failed and cancelled tasks are left out, because nothing counts on their results.
+  private mutating func startedTasks(in range: TaskRange, _ state: ClusterState) -> [TaskRange] {
+    let job = state.jobs.job(of: range.first)
+    let searchSteps = Int(range.count) / 64 + 4 * min(Int(range.count), state.retryStates.count)
+    guard budget.spend(steps: 16 + searchSteps), !state.jobs.isOver(state.jobs[job].head) else { return [] }
+    let ranges = state.jobs[job].runs(in: state.jobs[job].taskIndices(range)) { state, _ in
+      state == .succeeded || state.hasAttempt
+    }
+    budget.spend(items: ranges.count)
+    let retried = state.retryStates.tasks(in: range).filter { state.retryStates[$0]?.mayHaveRun == true }
+    return (ranges + retried.map { TaskRange(first: $0, count: 1) }).distinct
+  }
+
+  private mutating func readers(
+    of change: ResultChange,
+    among candidates: [TaskRange],
+    in state: ClusterState
+  ) -> [TaskRange] {
+    var readers: [TaskRange] = []
+    let (paths, dataSet) = (change.paths.sorted(), state.jobs[change.job].spec.fileID.text)
+    for (job, indices, template) in state.pieces(of: candidates) where budget.spend(items: 1) {
+      let mayReadFiles = state.templates[template.index].inputs.contains { input in
+        guard budget.spend(steps: 32),
+          let name = try? DataName(parsing: input, of: state.jobs[job].spec.fileID), name.set == dataSet
+        else { return false }
+        guard input.utf8.contains(UInt8(ascii: "%")) else { return change.paths.contains(name.path) }
+        return paths.contains { budget.isExhausted || PathPattern.mayOverlap(name.path, $0, &budget) }
+      }
+      guard mayReadFiles || change.isDifferentRepeat && !state.jobs[job].references.isEmpty else { continue }
+      var values = ReferredValues()
+      for taskIndex in indices where budget.spend(steps: 8) {
+        guard
+          change.isDifferentRepeat && refers(taskIndex, of: job, to: change.task, state)
+            || mayReadFiles && readsFile(taskIndex, of: job, from: change, &values, state)
+        else { continue }
+        readers.append(state.jobs[job].run(taskIndex..<taskIndex + 1), joining: taskIndex > 0)
+      }
+    }
+    return readers
+  }
+
+  /// Whether a task uses values of a producer, or selects among its outputs with a pattern.
+  private mutating func refers(
+    _ taskIndex: Int,
+    of job: JobNumber,
+    to producer: TaskNumber,
+    _ state: ClusterState
+  ) -> Bool {
+    let entry = state.jobs[job].layout.entry(at: taskIndex)
+    let element = taskIndex - state.jobs[job].layout.indices(ofEntry: entry).lowerBound
+    func isProducer(_ source: OutputReferences.Source) -> Bool {
+      guard budget.spend(steps: 8), let target = state.target(of: source, in: job, element) else {
+        return false
+      }
+      return target.indices.contains(state.jobs[target.job].taskIndex(producer))
+    }
+    return state.jobs[job].references[entry].contains { isProducer($0.source) }
+      || state.jobs[job].references.producers[entry]?.contains { isProducer($0.source) } == true
+  }
+
+  /// Whether a task names a changed path, and has no nearer producer for it.
+  private mutating func readsFile(
+    _ taskIndex: Int,
+    of job: JobNumber,
+    from change: ResultChange,
+    _ values: inout ReferredValues,
+    _ state: ClusterState
+  ) -> Bool {
+    let inputs = state.templates[state.jobs[job].template(at: taskIndex).index].inputs
+    guard !exactBudget.isExhausted,
+      exactBudget.spend(items: 4 * inputs.count, steps: inputs.byteCount + values.takeSteps())
+    else { return true }
+    let placeholders = state.jobs[job].spec.placeholders(
+      at: taskIndex,
+      state.jobs[job].layout,
+      values: values.values(of: taskIndex, in: job, state)
+    )
+    let (head, dataSet) = (state.jobs[change.job].head, state.jobs[change.job].spec.fileID.text)
+    let names = (try? placeholders.names(ofInputs: inputs, in: state.jobs[job].spec.fileID)) ?? []
+    let paths = names.filter { $0.set == dataSet && change.paths.contains($0.path) }.map { $0.path }
+    guard !paths.isEmpty else { return false }
+    let search = ProducerSearch(for: taskIndex, in: job, state, &exactBudget)
+    let distance = search.distance(to: change.task, of: head)
+    return paths.contains { distance <= search.producer(of: $0, in: head, state, &exactBudget).distance }
+  }
+
+  /// The first task that can't start over, with the reason.
+  private static func obstacle(among tasks: [TaskRange], in state: ClusterState) -> (TaskNumber, String)? {
+    for (job, indices, number) in state.pieces(of: tasks) {
+      let template = state.templates[number.index]
+      if template.checkpoint != nil, let unfinished = state.jobs[job].firstUnfinished(in: indices) {
+        return (state.jobs[job].task(unfinished), "would continue from its checkpoint")
+      }
+      // The others run again in any case.
+      guard
+        let task = state.jobs[job].runs(
+          in: indices,
+          where: { state, _ in state == .succeeded || state.hasAttempt }
+        ).first?.first
+      else { continue }
+      if template.onNodeLoss != .requeue {
+        return (task, "must not run twice (onNodeLoss: \(template.onNodeLoss.word))")
+      }
+      if template.hasTerminal { return (task, "has a terminal") }
+      if state.jobs[job].framework != .batch { return (task, "belongs to a framework") }
+    }
+    return nil
+  }
+}
+
+extension ResultChange {
+  fileprivate func refusal(_ obstacle: String, hint: String, _ state: ClusterState) -> Refusal {
+    let name = state.fullName(of: task)
+    guard let rival else {
+      return Refusal(
+        .conflict,
+        "the results of \(name) differ from those of its earlier run, but \(obstacle)",
+        hint: hint
+      )
+    }
+    return Refusal(
+      .conflict,
+      "\(rival.value.quoted) is ambiguous for its readers, because \(state.fullName(of: rival.task).quoted) and \(name.quoted) both write it",
+      hint: "name the files apart, for example with %{task}"
+    )
+  }
+}

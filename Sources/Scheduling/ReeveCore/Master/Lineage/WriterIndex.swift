@@ -1,0 +1,72 @@
+import ReeveModel
+
+/// The tasks that have written each path of each job. It follows from `ClusterState.outputs`.
+struct WriterIndex: Equatable, Sendable {
+  private var tasks: [JobNumber: [String: [TaskNumber]]] = [:]
+
+  /// The writers in ascending order.
+  subscript(path: String, in head: JobNumber) -> [TaskNumber] { tasks[head]?[path] ?? [] }
+
+  mutating func insert(_ task: TaskNumber, for path: String, in head: JobNumber) {
+    let index = self[path, in: head].partitioningIndex { $0 >= task }
+    tasks[head, default: [:]][path, default: []].insert(task, at: index)
+  }
+
+  mutating func remove(_ task: TaskNumber, for path: String, in head: JobNumber) {
+    let index = self[path, in: head].partitioningIndex { $0 >= task }
+    tasks[head]?[path]?.remove(at: index)
+    if tasks[head]?[path]?.isEmpty == true { tasks[head]?[path] = nil }
+    if tasks[head]?.isEmpty == true { tasks[head] = nil }
+  }
+}
+
+extension ClusterState {
+  /// The job whose tasks write a data set. `nil`: it is a shared directory, or the master doesn't have its job.
+  func head(ofSet set: String) -> JobNumber? { jobs[files: JobID(set)] }
+
+  /// The current file that a name without an origin means in its whole job. `nil`: there is none, or several.
+  func soleFile(named name: DataName) -> NumberedTask<WrittenFile>? {
+    guard name.origin == .none, let head = head(ofSet: name.set) else { return nil }
+    let tasks = writers[name.path, in: head]
+    guard tasks.count == 1, let file = outputs[tasks[0]]?.file(at: name.path), !file.isOutdated else {
+      return nil
+    }
+    return NumberedTask(task: tasks[0], value: file)
+  }
+
+  /// Binds a name that no task reads, such as one that a framework wants to locate.
+  func bind(_ name: DataName) -> DataName {
+    soleFile(named: name).map { name.bound(to: $0.value.origin) } ?? name
+  }
+
+  /// Whether the launches of a job need values or files of other tasks.
+  func needsLookups(_ job: JobNumber) -> Bool {
+    jobs[job].isPaced
+      || !jobs[job].inputSets.isEmpty && jobs[job].inputSets.contains { head(ofSet: $0) != nil }
+  }
+}
+
+extension JobSpec {
+  /// The data sets of those inputs that tasks may have written, sorted.
+  var inputSets: [String] {
+    let fileID = fileID
+    var sets: Set<String> = []
+    for i in templates.indices {
+      for input in templates[i].inputs where !DataName.isObject(input) {
+        sets.insert(DataName.set(of: input, in: fileID))
+      }
+    }
+    return sets.filter { !DataName.isUploadSet($0) }.sorted()
+  }
+
+  /// With up to this many dependencies, the search for a task's producers costs less than its start.
+  private static let cheapDependenciesMax = 64
+
+  /// Whether a `ProducerSearch` may visit many tasks or dependencies for each task.
+  var hasCostlyProducers: Bool {
+    hasOptionalDependencies
+      || arrays.contains {
+        dependencyRange(Int($0.entry)).count + outerRange(Int($0.entry)).count > Self.cheapDependenciesMax
+      }
+  }
+}
