@@ -33,26 +33,29 @@ extension JobSpec {
     }
     let sharedPaths = writers.filter { $0.value.count > 1 }.keys.sorted()
     for task in sharedPaths.isEmpty ? 0..<0 : 0..<layout.count {
-      for input in paths(\.inputs, of: task) where !budget.isExhausted {
-        var levels = directDependencies(of: task, layout, ownTargets: targets)
-        let rangeCount = 2 + levels.joined().count
-        budget.spend(items: rangeCount)
+      let inputs = paths(\.inputs, of: task)
+      guard !inputs.isEmpty else { continue }
+      let (counterparts, dependencies) = directDependencies(of: task, layout, ownTargets: targets)
+      func isNear(_ other: Int) -> Bool { dependencies.contains { $0.contains(other) } }
+      budget.spend(items: dependencies.count)
+      for input in inputs where !budget.isExhausted {
         let pattern = PathPattern.hasWildcard(input) ? PathPattern(input) : nil
-        if pattern == nil { levels.append([0..<task, task + 1..<layout.count]) }
         for path in pattern.map({ pattern in sharedPaths.filter { pattern.matches($0, &budget) } }) ?? [input]
         {
           guard let certain = writers[path], certain.count > 1,
-            budget.spend(steps: rangeCount * (certain.count + uncertain.count))
+            budget.spend(steps: 8 * (1 + dependencies.count) * (certain.count + uncertain.count))
           else { continue }
-          for ranges in levels {
-            let near = certain.filter { writer in ranges.contains { $0.contains(writer) } }
-            if near.count > 1 { throw ambiguity(of: path, for: task, between: near, layout) }
-            let mayBeWritten = uncertain.contains { output in
-              ranges.contains { $0.contains(output.task) }
-                && (budget.isExhausted || PathPattern.mayOverlap(path, output.path, &budget))
-            }
-            if near.count == 1 || mayBeWritten { break }
+          let possible = uncertain.filter {
+            isNear($0.task) && (budget.isExhausted || PathPattern.mayOverlap(path, $0.path, &budget))
+          }.map(\.task)
+          var rivals = certain.filter(isNear)
+          if rivals.isEmpty, possible.isEmpty, pattern == nil { rivals = certain.filter { $0 != task } }
+          for counterpart in counterparts
+          where certain.contains(counterpart) || possible.contains(counterpart) {
+            let array = layout.indices(ofEntry: layout.entry(at: counterpart))
+            rivals.removeAll { $0 != counterpart && array.contains($0) }
           }
+          if rivals.count > 1 { throw ambiguity(of: path, for: task, between: rivals, layout) }
         }
       }
     }
@@ -76,15 +79,17 @@ extension JobSpec {
     return refusal
   }
 
-  /// Two lists of the tasks in this submission that a task depends on: those at its own position, and the others.
-  package func directDependencies(of task: Int, _ layout: TaskLayout, ownTargets: [Range<Int>?]) -> [[Range<
-    Int
-  >]] {
+  /// The tasks in this submission that a task depends on directly. The counterparts are those with `each`.
+  package func directDependencies(of task: Int, _ layout: TaskLayout, ownTargets: [Range<Int>?]) -> (
+    counterparts: [Int], all: [Range<Int>]
+  ) {
     let entry = layout.entry(at: task)
     let position = task - layout.indices(ofEntry: entry).lowerBound
-    var (each, whole): ([Range<Int>], [Range<Int>]) = ([], [])
+    var (counterparts, all): ([Int], [Range<Int>]) = ([], [])
     func add(_ indices: Range<Int>, _ kind: DependencyKind) {
-      if kind.isEach { each.append(indices.dropFirst(position).prefix(1)) } else { whole.append(indices) }
+      let tasks = kind.isEach ? indices.dropFirst(position).prefix(1) : indices
+      all.append(tasks)
+      if kind.isEach { counterparts += tasks }
     }
     for edge in dependencyRange(entry) {
       add(layout.indices(ofEntry: Int(dependencies[edge])), dependencyKind(edge))
@@ -92,7 +97,7 @@ extension JobSpec {
     for i in outerRange(entry) {
       if let indices = ownTargets[i] { add(indices, externalDependencies[i].kind) }
     }
-    return [each, whole]
+    return (counterparts, all)
   }
 }
 

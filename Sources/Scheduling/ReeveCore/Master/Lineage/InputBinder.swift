@@ -77,11 +77,11 @@ struct InputBinder {
     _ launch: inout LaunchLookup
   ) throws(Problem) -> AttemptID {
     guard let head = state.head(ofSet: name.set) else { return .none }
-    let (outcome, distance) = search.producer(of: name.path, in: head, state, &budget)
+    let (outcome, isDistant) = search.producer(of: name.path, in: head, state, &budget)
     switch outcome {
     case .unwritten: return .none
     case .file(let producer, let file):
-      guard distance == .distant else { return file.origin }
+      guard isDistant else { return file.origin }
       guard !file.isOutdated else { return .none }
       if let read = file.adding(reader: search.reader) {
         launch.readFiles[producer, default: []].append(read)

@@ -155,8 +155,10 @@ struct OutdatedTasks {
     let paths = names.filter { $0.set == dataSet && change.paths.contains($0.path) }.map { $0.path }
     guard !paths.isEmpty else { return false }
     let search = ProducerSearch(for: taskIndex, in: job, state, &exactBudget)
-    let distance = search.distance(to: change.task, of: head)
-    return paths.contains { distance <= search.producer(of: $0, in: head, state, &exactBudget).distance }
+    return paths.contains {
+      search.dependencies(for: $0, in: head, state, &exactBudget).hasTask(change.task)
+        || search.producer(of: $0, in: head, state, &exactBudget).isDistant
+    }
   }
 
   /// The first task that can't start over, with the reason.

@@ -1,17 +1,9 @@
 import ReeveModel
 
-/// Finds the one producer of each input of a task. The nearest writers of the path decide.
+/// Finds the one producer of each input of a task: among its direct dependencies, or else in the file's whole job.
 ///
 /// Only the journaled state counts. A search on the nodes would miss the files of a node that is down.
 struct ProducerSearch {
-  enum Distance: Comparable, CaseIterable {
-    /// The reader's counterpart in an array that it depends on with `each`.
-    case samePosition
-    case dependency
-    /// Any other task of the file's job.
-    case distant
-  }
-
   enum Outcome {
     case file(TaskNumber, WrittenFile)
     case ambiguous(TaskNumber, TaskNumber)
@@ -21,65 +13,81 @@ struct ProducerSearch {
   }
 
   let reader: TaskNumber
-  private var counterparts: [TaskRange] = []
   private var dependencies: [TaskRange] = []
   private var wholeJobs: Set<JobNumber> = []
+  /// The dependencies with `each` that come with other dependencies on their arrays.
+  private var counterparts: [(task: TaskNumber, array: TaskRange)] = []
   /// The dependencies that needn't succeed.
   private var optionalTargets: [ExternalTarget] = []
 
   init(for taskIndex: Int, in job: JobNumber, _ state: ClusterState, _ budget: inout WorkBudget) {
     reader = state.jobs[job].task(taskIndex)
-    for (target, condition, isEach) in state.targets(of: taskIndex, in: job) {
-      budget.spend(steps: 16)
-      if condition != .succeeded { optionalTargets.append(target) }
-      if target.isWhole {
-        wholeJobs.insert(target.job)
-      } else if isEach {
-        counterparts.append(state.jobs[target.job].run(target.indices))
-      } else {
-        dependencies.append(state.jobs[target.job].run(target.indices))
+    let targets = state.targets(of: taskIndex, in: job)
+    budget.spend(steps: 32 * targets.count)
+    optionalTargets = targets.filter { $0.condition != .succeeded }.map { $0.target }
+    wholeJobs = Set(targets.filter { $0.target.isWhole }.map { $0.target.job })
+    dependencies =
+      targets.filter { !$0.target.isWhole }.map { state.jobs[$0.target.job].run($0.target.indices) }.distinct
+    for (target, _, isEach) in targets where isEach {
+      let (layout, index) = (state.jobs[target.job].layout, target.indices.lowerBound)
+      let array = state.jobs[target.job].run(layout.indices(ofEntry: layout.entry(at: index)))
+      guard !wholeJobs.isEmpty || [array].subtracting(dependencies).taskCount < Int(array.count) - 1 else {
+        continue
       }
+      counterparts.append((state.jobs[target.job].task(index), array))
     }
-    (counterparts, dependencies) = (counterparts.distinct, dependencies.distinct)
-  }
-
-  func distance(to task: TaskNumber, of head: JobNumber) -> Distance {
-    if counterparts.hasTask(task) { return .samePosition }
-    return wholeJobs.contains(head) || dependencies.hasTask(task) ? .dependency : .distant
   }
 
   /// The result is invalid if the budget runs out.
+  /// - Returns: also whether no direct dependency has decided the outcome.
   func producer(of path: String, in head: JobNumber, _ state: ClusterState, _ budget: inout WorkBudget) -> (
-    outcome: Outcome, distance: Distance
+    outcome: Outcome, isDistant: Bool
   ) {
-    let writers = state.writers[path, in: head]
-    for distance in Distance.allCases where budget.spend(items: 1) {
-      var found: [(task: TaskNumber, file: WrittenFile)] = []
-      for task in select(writers, at: distance, in: head, &budget).joined() where task != reader {
-        guard found.count < 2, budget.spend(items: 1) else { break }
-        guard let file = state.outputs[task]?.file(at: path) else { continue }
-        let isVoid = distance != .distant && file.isOutdated && state.state(of: task)?.isTerminal == true
-        if !isVoid { found.append((task, file)) }
-      }
-      if found.count == 2 { return (.ambiguous(found[0].task, found[1].task), distance) }
-      if found.count == 1 { return (.file(found[0].task, found[0].file), distance) }
-      if distance != .distant, let task = failedDeclarer(of: path, at: distance, in: head, state, &budget) {
-        return (.failed(task), distance)
-      }
+    guard !budget.isExhausted else { return (.unwritten, true) }
+    let (writers, near) = (state.writers[path, in: head], dependencies(for: path, in: head, state, &budget))
+    var found: [TaskNumber] = []
+    for task in Self.select(writers, in: near, &budget).joined() {
+      guard found.count < 2, budget.spend(items: 1) else { break }
+      let hasFailedRepeat =
+        state.outputs[task]?.file(at: path)?.isOutdated == true && state.state(of: task)?.isTerminal == true
+      if !hasFailedRepeat { found.append(task) }
     }
-    return (.unwritten, .distant)
+    let isDistant = found.isEmpty
+    if isDistant {
+      if let task = failedDeclarer(of: path, among: near, in: head, state, &budget) {
+        return (.failed(task), false)
+      }
+      found = writers.prefix(3).filter { $0 != reader }
+    }
+    if found.count > 1 { return (.ambiguous(found[0], found[1]), isDistant) }
+    guard let task = found.first, let file = state.outputs[task]?.file(at: path) else {
+      return (.unwritten, true)
+    }
+    return (.file(task, file), isDistant)
   }
 
-  /// The writers within a distance. It visits the writers or the dependencies, whichever are fewer.
-  private func select(
-    _ writers: [TaskNumber],
-    at distance: Distance,
-    in head: JobNumber,
-    _ budget: inout WorkBudget
-  ) -> [ArraySlice<TaskNumber>] {
-    if distance == .distant || distance == .dependency && wholeJobs.contains(head) { return [writers[...]] }
-    let ranges = distance == .samePosition ? counterparts : dependencies
-    budget.spend(steps: 16 * min(writers.count, ranges.count))
+  /// The direct dependencies that count for a path. A counterpart with that path stands for its whole array.
+  func dependencies(for path: String, in head: JobNumber, _ state: ClusterState, _ budget: inout WorkBudget)
+    -> [TaskRange]
+  {
+    // Tasks of other jobs between the parts do no harm, because they aren't among the writers.
+    let first = state.jobs[head].firstTask
+    var ranges = wholeJobs.contains(head) ? [TaskRange(first: first, count: .max)] : dependencies
+    for (task, array) in counterparts where budget.spend(items: 1, steps: 8 * ranges.count) {
+      guard
+        state.outputs[task]?.file(at: path) != nil
+          || state.state(of: task) != .succeeded && Self.declares(path, task, state, &budget)
+      else { continue }
+      ranges = ranges.subtracting([array].subtracting([TaskRange(first: task, count: 1)]))
+    }
+    return ranges
+  }
+
+  /// The writers in some ranges. It visits the writers or the ranges, whichever are fewer.
+  private static func select(_ writers: [TaskNumber], in ranges: [TaskRange], _ budget: inout WorkBudget)
+    -> [ArraySlice<TaskNumber>]
+  {
+    budget.spend(items: 1, steps: 16 * min(writers.count, ranges.count))
     if writers.count < ranges.count { return [writers.filter(ranges.hasTask)[...]] }
     return ranges.map { range in
       writers[writers.partitioningIndex { $0 >= range.first }..<writers.partitioningIndex { $0 >= range.end }]
@@ -88,31 +96,46 @@ struct ProducerSearch {
 
   private func failedDeclarer(
     of path: String,
-    at distance: Distance,
+    among near: [TaskRange],
     in head: JobNumber,
     _ state: ClusterState,
     _ budget: inout WorkBudget
   ) -> TaskNumber? {
     for target in optionalTargets where budget.spend(items: 1) && state.jobs[target.job].head == head {
-      let ranges =
-        target.isWhole ? state.jobs.tasks(of: [head]) : [state.jobs[target.job].run(target.indices)]
-      for range in ranges where self.distance(to: range.first, of: head) <= distance {
+      for range in target.isWhole
+        ? state.jobs.tasks(of: [head]) : [state.jobs[target.job].run(target.indices)]
+      {
         let job = state.jobs[state.jobs.job(of: range.first)]
-        guard budget.spend(items: 2, steps: Int(range.count) / 8) else { return nil }
-        for task in job.runs(in: job.taskIndices(range), where: { state, _ in state != .succeeded }).tasks {
-          let declared = state.templates[job.template(at: job.taskIndex(task)).index].outputs.compactMap(
-            PathPattern.ownPath
-          )
-          let paths = job.spec.placeholders(at: job.taskIndex(task), job.layout).expand(all: declared)
-          guard budget.spend(items: 2), budget.spend(on: declared + paths) else { return nil }
-          if self.distance(to: task, of: head) == distance,
-            paths.contains(where: { PathPattern($0).matches(path, &budget) })
-          {
-            return task
-          }
+        let failed = job.runs(in: job.taskIndices(range)) { state, _ in state != .succeeded }
+        guard budget.spend(items: 2, steps: Int(range.count) / 8 + 8 * failed.taskCount) else { return nil }
+        if let task = failed.tasks.first(where: {
+          near.hasTask($0) && Self.declares(path, $0, state, &budget)
+        }) {
+          return task
         }
       }
     }
     return nil
+  }
+
+  /// Whether a path matches the declared outputs of a task.
+  private static func declares(
+    _ path: String,
+    _ task: TaskNumber,
+    _ state: ClusterState,
+    _ budget: inout WorkBudget
+  ) -> Bool {
+    let declared = state.templates[state.template(of: task).index].outputs
+    guard !declared.isEmpty, !budget.isExhausted, budget.spend(on: declared) else { return false }
+    let job = state.jobs[state.jobs.job(of: task)]
+    let paths = job.spec.placeholders(at: job.taskIndex(task), job.layout).expand(
+      all: declared.compactMap(PathPattern.ownPath)
+    )
+    return budget.spend(on: paths)
+      && paths.contains { text in
+        // The master may lack the values in a name.
+        text.utf8.contains(UInt8(ascii: "%"))
+          ? PathPattern.mayOverlap(text, path, &budget) : PathPattern(text).matches(path, &budget)
+      }
   }
 }

@@ -108,7 +108,7 @@ extension ResumePlan {
     var last: (task: Int, dependencies: [Range<Int>]) = (-1, [])
     for (i, path) in inputs where reasons[i] == nil {
       if last.task != i {
-        last = (i, Array(spec.directDependencies(of: i, layout, ownTargets: targets).joined()))
+        last = (i, spec.directDependencies(of: i, layout, ownTargets: targets).all)
       }
       let tasks = writers[path] ?? []
       let isNear = last.dependencies.contains { range in
