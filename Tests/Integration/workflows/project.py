@@ -32,7 +32,7 @@ class Project:
         """Replaces the choices that make no sense with plainer ones."""
         links, stems = step["links"] or {}, set()
         # Each task of this step waits for the first task of the awaited steps.
-        step.update(links={}, ancestors=set(), awaited=set())
+        step.update(links={}, awaited=set())
         for source, link in links.items():
             other, after, reads = self.steps[source], link.get("after"), link.get("reads")
             if after in ("each", "both") and not step["links"]:
@@ -46,7 +46,6 @@ class Project:
                 reads = "b"
             uses_value = after != "indirect" and (link.get("value") or other["random"] == "value" and other["node"] == "doomed")
             step["links"][source] = after, other["stem"] not in stems and reads, uses_value
-            step["ancestors"] |= {source} | other["ancestors"]
             step["awaited"] |= other["awaited"] | (set() if after == "each" else {source})
             other["sets_value"] = other["sets_value"] or uses_value
             if reads:

@@ -71,31 +71,26 @@ class Story:
         if action in ("get", "read"):
             self.await_loss()
             return self.get_files() if action == "get" else self.read_from_other_job(step)
-        earlier, earlier_runs = self.actual, self.count_runs()
-        is_intact = not any(map(self.is_lost, earlier)) and not self.is_loss_due
+        earlier_runs, self.attempts_at_loss = self.count_runs(), {}
+        is_intact = not any(map(self.is_lost, self.actual)) and not self.is_loss_due
+        self.can_repeat = action == "repeat" or not is_intact
         with open(self.project.gate, "a") as gate:
             fcntl.flock(gate, fcntl.LOCK_EX if self.is_loss_due else fcntl.LOCK_UN)
             if action == "repeat":
-                self.repeat(self.with_dependants(step))
+                self.cluster.reeve("retry", "--completed", f"{self.project.id}/{step}")
             else:
                 self.edit(step if action == "command" else action)
                 self.submit_workflow(action)
             self.await_loss()
         self.wait_and_retry()
+        self.run_reference()
         runs = self.count_runs() - earlier_runs
-        self.check_run(runs)
+        self.check_single_runs(runs, action, step)
+        self.check_results(runs)
         if is_intact and action in ("resume", "memory", "command", "repeat"):
-            affected = self.with_dependants(step) if action in ("command", "repeat") else []
-            needed = {task.name for task in self.expected if task.step["id"] in affected}
-            assert set(runs) == needed, f"wrong tasks ran: {sorted(runs)} instead of {sorted(needed)}"
+            self.check_choice_of_tasks(set(runs), action, step)
         if set(self.actual) - set(runs):
             self.events.add("event: tasks kept")
-
-    def with_dependants(self, name):
-        return [other for other, step in self.project.steps.items() if name in {other, *step["ancestors"]}]
-
-    def repeat(self, steps):
-        self.cluster.reeve("retry", "--completed", *(f"{self.project.id}/{step}" for step in steps))
 
     def edit(self, part):
         project = self.project
@@ -231,42 +226,54 @@ class Story:
     def explains_ambiguity(self, message, task):
         return any(names_two(message, producers) for producers in task.producers.values())
 
-    def cause_of_failure(self, task):
+    def cause_of_failure(self, task, runs):
         message = self.message(self.actual[task.name])
         if self.explains_ambiguity(message, task):
             return "failed as ambiguous"
         if "NODE_LOST" in message and "onNodeLoss" in task.step and self.is_lost(task.name):
             return "failed with its node"
         for path, (producer, *_) in task.producers.items():
-            is_final = "onNodeLoss" in producer.step or not producer.declares(path)
-            if "DATA_" in message and path in message and is_final and self.is_lost(producer.name):
+            if "DATA_" in message and path in message and "onNodeLoss" in producer.step and self.is_lost(producer.name):
                 return "failed for a file that can't be made again"
-        for other in self.expected:
-            is_named = "onNodeLoss" in other.step and "twice" in message and (other is task or other.name in message)
-            has_changed = any(self.choices(each)["random"] and self.was_repeated(each) for each in other.ancestors)
-            if is_named and has_changed:
-                return "failed for a reader that must not run twice"
+        all_runs = self.count_runs()
+        has_changed = any(self.choices(each)["random"] and runs[each.name] for each in {task, *task.ancestors})
+        if self.can_repeat and has_changed and all_runs[task.name] > 1 and "twice" in message:
+            for other in self.expected:
+                if "onNodeLoss" in other.step and other.name in message and task in other.ancestors and all_runs[other.name]:
+                    return "failed for a reader that must not run twice"
         raise AssertionError(f"failed without cause: {task.name}: {message}")
 
     def was_repeated(self, task):
         """Whether a task that had started before the loss has run again."""
         return task.name in self.attempts_at_loss and self.attempts_at_loss[task.name] != self.actual[task.name].get("attemptId")
 
-    def check_run(self, runs):
-        self.run_reference()
+    def check_single_runs(self, runs, action, step):
+        for task in self.expected:
+            if "onNodeLoss" in task.step:
+                allowed = action != "repeat" or task.step["id"] == step
+                assert runs[task.name] <= allowed and not self.was_repeated(task), f"ran twice: {task.name}"
+
+    def check_choice_of_tasks(self, ran, action, step):
+        chosen = set(reference.select(step, self.expected) if action in ("command", "repeat") else [])
+        spreads = action == "command" or self.project.steps[step]["random"]
+        allowed = {task.name for task in self.expected if task in chosen or spreads and task.ancestors & chosen}
+        assert {task.name for task in chosen} <= ran <= allowed, f"wrong tasks ran: {sorted(ran)} instead of {sorted(allowed)}"
+        if action == "repeat" and len(ran) > len(chosen):
+            self.events.add("event: reader repeated after a retry")
+
+    def check_results(self, runs):
         failures = self.failures()
         unplanned = [task for task in self.expected if task.name in failures and not self.is_planned_failure(task.name)]
-        causes = {self.cause_of_failure(task) for task in unplanned}
+        causes = {self.cause_of_failure(task, runs) for task in unplanned}
         assert causes or not failures, f"failed without cause: {failures} after a retry"
         for task in self.expected:
-            assert "onNodeLoss" not in task.step or runs[task.name] <= 1, f"ran twice: {task.name}"
-            # A job that has failed because of a loss can keep results from before it.
-            if self.actual[task.name]["state"] == COMPLETED and not (causes and self.attempts_at_loss):
+            # A job that has failed during a repeat can keep results from before it.
+            if self.actual[task.name]["state"] == COMPLETED and not (causes and self.can_repeat):
                 self.check_result(task)
         if causes:
             raise JustifiedEnd(min(causes))
         for task in self.expected:
-            if self.is_loss_due and self.was_repeated(task):
+            if self.was_repeated(task):
                 kind = "lost task" if self.choices(task)["node"] == "doomed" else "reader"
                 self.events.add(f"event: {'running ' * (self.choices(task)['gate'] == 'inside')}{kind} repeated")
 
