@@ -57,6 +57,7 @@ final class MasterRuntime: Sendable {
   enum RackMessage: Sendable {
     case assignment(RackAssignment)
     case orders(RackCommands)
+    case part(RackCommands)
     case tunnels([UInt32: UInt64])
     case heartbeat
     case refused(String)
@@ -308,7 +309,9 @@ final class MasterRuntime: Sendable {
         ]
       )
       racks[session]?.post(.assignment(assignment))
-    case .order(let session, let commands): racks[session]?.post(.orders(commands))
+    case .order(let session, var commands):
+      for part in commands.removeParts() { racks[session]?.post(.part(part)) }
+      racks[session]?.post(.orders(commands))
     case .refuseRack(let session, let reason):
       refusalCounter.increment()
       racks[session]?.post(.refused(reason))

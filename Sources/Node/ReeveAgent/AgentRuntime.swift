@@ -3,6 +3,7 @@ import Logging
 import Metrics
 import ReeveCore
 import ReeveRuntime
+import ReeveWire
 import ReeveModel
 
 /// Connects an agent's core with its tasks and with the stream to its rack scheduler.
@@ -71,14 +72,17 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
         )
         exit(1)
       }
-    case .state(let session, let registration): racks[session]?.post(.statement(registration))
-    case .report(let session, let report):
+    case .state(let session, var registration):
+      for part in registration.removeParts() { racks[session]?.post(.part(part)) }
+      racks[session]?.post(.statement(registration))
+    case .report(let session, var report):
       if let usage = report.usage { measure(usage) }
       if let trace = StageTrace.shared, let end = report.ends.first {
         trace.end(.supervisor, at: end.started)
         trace.end(.process, at: end.ended)
         trace.end(.agentBack)
       }
+      for part in report.removeParts() { racks[session]?.post(.part(part)) }
       racks[session]?.post(.report(report))
     case .spawn(let spawns):
       launches.increment(by: spawns.count)
@@ -118,5 +122,6 @@ final class AgentRuntime<Tasks: Executor>: Sendable {
 enum NodeUpMessage: Sendable {
   case statement(NodeRegistration)
   case report(NodeReport)
+  case part(NodeReport)
   case heartbeat
 }

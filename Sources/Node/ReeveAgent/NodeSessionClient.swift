@@ -145,7 +145,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       runtime.post(.rackDisconnected(session))
     }
     runtime.post(.rackConnected(session))
-    let stream = LatestValue<DirectStream>()
+    let (stream, parts) = (LatestValue<DirectStream>(), MessageParts<NodeCommands>())
     try await openStream(answeredWithin: timeout + connection.allowance) { answered in
       try await Reeve_V1_NodeSession.Client(wrapping: connection.opened.channel).open(
         options: callOptions,
@@ -162,7 +162,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
             heartbeatTimeout: Self.heartbeatTimeout + connection.allowance,
             inbound: response.messages,
             on: stream.value,
-            handle: { try handle($0, on: session, orphaned) }
+            handle: { try handle($0, after: parts, on: session, orphaned) }
           )
         }
       )
@@ -171,6 +171,7 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
 
   private func handle(
     _ message: Reeve_V1_NodeDown,
+    after parts: MessageParts<NodeCommands>,
     on session: SessionNumber,
     _ orphaned: Outbox<Void>
   ) throws {
@@ -179,7 +180,8 @@ struct NodeSessionClient<Tasks: Executor>: Sendable {
       runtime.post(.rackWelcomed(session, try Generation(wire: wire.generation)))
       onWelcome()
     case .tunnel(let request): runtime.tunnel.open(for: request)
-    case .orders(let wire): runtime.post(.rackOrdered(session, try NodeCommands(wire: wire)))
+    case .orders(let wire): runtime.post(.rackOrdered(session, try parts.join(NodeCommands(wire: wire))))
+    case .part(let wire): parts.add(try NodeCommands(wire: wire))
     case .heartbeat(let heartbeat):
       masters.learn(heartbeat.masters)
       if heartbeat.withoutMaster { orphaned.post(()) }
@@ -201,6 +203,7 @@ extension NodeUpMessage {
       upMessage.statement.rack = location.rack
       upMessage.statement.ticket = location.ticket
     case .report(let report): upMessage.report = Reeve_V1_NodeReport(report)
+    case .part(let part): upMessage.part = Reeve_V1_NodeReport(part)
     case .heartbeat: upMessage.heartbeat = Reeve_V1_Heartbeat()
     }
     return upMessage

@@ -33,7 +33,7 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
         runtime.post(.nodeDisconnected(session, number))
       }
     }
-    let stream = context.directStream()
+    let (stream, parts) = (context.directStream(), MessageParts<NodeReport>())
     do {
       try await converse(
         outbox: outbox,
@@ -47,9 +47,17 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
         },
         handle: { message in
           if let (number, runtime) = node.value {
-            try handle(message, of: number, on: session, at: runtime)
+            try handle(message, after: parts, of: number, on: session, at: runtime)
+          } else if case .part(let wire)? = message.message {
+            parts.add(try NodeReport(wire: wire))
           } else {
-            node.value = try handle(statement: message, from: context.peer, on: session, answering: outbox)
+            node.value = try handle(
+              statement: message,
+              after: parts,
+              from: context.peer,
+              on: session,
+              answering: outbox
+            )
           }
         }
       )
@@ -64,6 +72,7 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
 
   private func handle(
     statement message: Reeve_V1_NodeUp,
+    after parts: MessageParts<NodeReport>,
     from peer: Peer,
     on session: SessionNumber,
     answering outbox: Outbox<RackRuntime.NodeMessage>
@@ -96,6 +105,7 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
       name: registration.name
     )
     .verify(wire.ticket, with: token)
+    registration.ends += parts.join(NodeReport()).ends
     registration.attributeToSender()
     runtime.nodes.insert(outbox, for: session)
     // The process may have stopped serving the rack meanwhile. It would then never close this stream.
@@ -108,15 +118,19 @@ struct NodeSessionService: Reeve_V1_NodeSession.SimpleServiceProtocol {
 
   private func handle(
     _ message: Reeve_V1_NodeUp,
+    after parts: MessageParts<NodeReport>,
     of node: NodeNumber,
     on session: SessionNumber,
     at runtime: RackRuntime
   ) throws {
     switch message.message {
     case .report(let wire):
-      var report = try NodeReport(wire: wire)
+      var report = try parts.join(NodeReport(wire: wire))
       report.attribute(to: node)
       runtime.post(.nodeReported(session, node, report))
+    case .part(let wire):
+      parts.add(try NodeReport(wire: wire))
+      runtime.post(.nodeBeat(session, node))
     case .heartbeat: runtime.post(.nodeBeat(session, node))
     case .statement, nil:
       throw RPCError(
@@ -134,6 +148,7 @@ extension RackRuntime.NodeMessage {
     case .welcome(let generation): downMessage.welcome.generation = Reeve_V1_Generation(generation)
     case .tunnel(let request): downMessage.tunnel = request
     case .orders(let commands): downMessage.orders = Reeve_V1_NodeOrders(commands)
+    case .part(let part): downMessage.part = Reeve_V1_NodeOrders(part)
     case .heartbeat:
       downMessage.heartbeat.withoutMaster = isWithoutMaster
       downMessage.heartbeat.masters = masters.announced

@@ -2,6 +2,7 @@ import Logging
 import Metrics
 import ReeveCore
 import ReeveRuntime
+import ReeveWire
 import ReeveModel
 
 /// Runs the core of one rack, and passes its effects on to the streams.
@@ -29,6 +30,7 @@ final class RackRuntime: Sendable {
   enum MasterMessage: Sendable {
     case statement(RackReport)
     case report(RackReport)
+    case part(RackReport)
     case heartbeat
   }
 
@@ -36,6 +38,7 @@ final class RackRuntime: Sendable {
   enum NodeMessage: Sendable {
     case welcome(Generation)
     case orders(NodeCommands)
+    case part(NodeCommands)
     case tunnel(request: UInt64)
     case heartbeat
     case refused(String)
@@ -70,21 +73,25 @@ final class RackRuntime: Sendable {
 
   private func perform(_ effect: RackEffect) {
     switch effect {
-    case .state(let session, let report): master[session]?.post(.statement(report))
-    case .report(let session, let report):
+    case .state(let session, var report):
+      for part in report.removeParts() { master[session]?.post(.part(part)) }
+      master[session]?.post(.statement(report))
+    case .report(let session, var report):
       for node in report.nodes where node.state == .lost {
         log.warning("node lost", metadata: ["name": "\(node.name)", "reason": "\(node.trialReason)"])
       }
       if !report.ends.isEmpty { StageTrace.shared?.end(.rackBack) }
+      for part in report.removeParts() { master[session]?.post(.part(part)) }
       master[session]?.post(.report(report))
     case .welcome(let session, let node, let generation):
       nodeSessions.insert(session, for: node)
       nodes[session]?.post(.welcome(generation))
-    case .order(let session, _, let commands):
+    case .order(let session, _, var commands):
       if !commands.launches.isEmpty {
         launches.increment(by: commands.launches.count)
         StageTrace.shared?.end(.rack)
       }
+      for part in commands.removeParts() { nodes[session]?.post(.part(part)) }
       nodes[session]?.post(.orders(commands))
     case .refuse(let session, let node, let reason):
       refusalCounter.increment()

@@ -73,7 +73,7 @@ struct RackSessionClient: Sendable {
       if runtime.orphanedSince.value == nil { runtime.orphanedSince.value = BootClock.boot() }
       runtime.post(.masterDisconnected(session))
     }
-    let stream = LatestValue<DirectStream>()
+    let (stream, parts) = (LatestValue<DirectStream>(), MessageParts<RackCommands>())
     try await openStream(answeredWithin: timeout) { answered in
       try await Reeve_V1_RackSession.Client(wrapping: channel).open(
         options: callOptions,
@@ -90,7 +90,7 @@ struct RackSessionClient: Sendable {
             heartbeatTimeout: Self.heartbeatTimeout + options.masters.allowance,
             inbound: response.messages,
             on: stream.value,
-            handle: { try handle($0, on: session) }
+            handle: { try handle($0, after: parts, on: session) }
           )
         }
       )
@@ -113,7 +113,11 @@ struct RackSessionClient: Sendable {
     return upMessage
   }
 
-  private func handle(_ message: Reeve_V1_RackDown, on session: SessionNumber) throws {
+  private func handle(
+    _ message: Reeve_V1_RackDown,
+    after parts: MessageParts<RackCommands>,
+    on session: SessionNumber
+  ) throws {
     switch message.message {
     case .assignment(let wire):
       let assignment = try RackAssignment(wire: wire)
@@ -127,7 +131,8 @@ struct RackSessionClient: Sendable {
       process.racks.begin(runtime, assignment)
       runtime.post(.masterConnected(session, assignment))
     case .tunnels(let wire): runtime.requestTunnels(wire.ids)
-    case .orders(let wire): runtime.post(.masterOrdered(session, try RackCommands(wire: wire)))
+    case .orders(let wire): runtime.post(.masterOrdered(session, try parts.join(RackCommands(wire: wire))))
+    case .part(let wire): parts.add(try RackCommands(wire: wire))
     case .heartbeat(let heartbeat): options.masters.learn(heartbeat.masters)
     case nil: throw RPCError(code: .invalidArgument, message: "the master sent an empty message")
     }
@@ -140,6 +145,7 @@ extension RackRuntime.MasterMessage {
     switch self {
     case .statement(let report): upMessage.statement = Reeve_V1_RackReport(report)
     case .report(let report): upMessage.report = Reeve_V1_RackReport(report)
+    case .part(let part): upMessage.part = Reeve_V1_RackReport(part)
     case .heartbeat: upMessage.heartbeat = Reeve_V1_Heartbeat()
     }
     return upMessage

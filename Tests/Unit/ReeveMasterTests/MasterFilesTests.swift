@@ -34,6 +34,18 @@ import Testing
     #expect(data.warnings.isEmpty)
   }
 
+  @Test func `the large results of one turn are journaled in several groups`() throws {
+    let detail = TaskEnd.Detail(stdoutTail: Array(repeating: 1, count: Limits.tail))
+    let ends = (1...300).map { TaskEnd(attempt: AttemptID($0), task: TaskNumber($0), detail: detail) }
+    _ = try data.open().append([.retried(ends)], at: .none)
+    var (tasks, groups) = ([TaskNumber](), 0)
+    try data.open().replay { _, entries, _, _ in
+      for case .retried(let batch) in entries { tasks += batch.map(\.task) }
+      groups += 1
+    }
+    #expect(tasks == ends.map(\.task) && groups == 2)
+  }
+
   @Test func `a standby with a full disk keeps its results when it starts to lead`() throws {
     let ends = data.path + "/master/history/\(0.padded(to: 20)).ends"
     _ = try data.open()

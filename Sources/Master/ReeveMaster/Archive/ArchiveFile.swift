@@ -19,7 +19,7 @@ final class ArchiveFile: Sendable {
   private let log = Logger(label: "reeve.master")
 
   /// Raise the first number if the tables change.
-  private static let version = 2_000 + Int64(snapshotContentVersion)
+  private static let version = 3_000 + Int64(snapshotContentVersion)
   /// Each connection has a cache of 2 MB.
   private static let idleReadersMax = 2
 
@@ -39,7 +39,8 @@ final class ArchiveFile: Sendable {
     CREATE TABLE names(job INTEGER REFERENCES jobs ON DELETE CASCADE, name TEXT, PRIMARY KEY(job, name)) WITHOUT ROWID;
     CREATE INDEX names_name ON names(name);
     CREATE TABLE results(
-      next_task INTEGER PRIMARY KEY, first_task INTEGER, job INTEGER REFERENCES jobs ON DELETE CASCADE, frame BLOB);
+      next_task INTEGER PRIMARY KEY, first_task INTEGER, job INTEGER REFERENCES jobs ON DELETE CASCADE, frame BLOB,
+      frame_with_files BLOB);
     CREATE INDEX results_job ON results(job);
     CREATE TABLE status(is_complete INTEGER);
     INSERT INTO status VALUES(0);

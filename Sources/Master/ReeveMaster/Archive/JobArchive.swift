@@ -20,7 +20,7 @@ final class JobArchive: Sendable {
   /// Durable entries that the next write applies. They wait here while the disk is full.
   private let unwritten = Mutex<[(job: JobNumber, isForgotten: Bool)]>([])
   /// The block or gap that was read last, because lists read neighbouring tasks.
-  private let lastBlock = Mutex<(tasks: Range<UInt64>, ends: [TaskEnd])>((0..<0, []))
+  private let lastBlock = Mutex<(tasks: Range<UInt64>, ends: [TaskEnd], hasFiles: Bool)>((0..<0, [], false))
 
   /// A block is decoded in less than a millisecond.
   private static let blockTasks = 1_024
@@ -78,26 +78,33 @@ final class JobArchive: Sendable {
     case .name(let name):
       try database.rows("SELECT job FROM names WHERE name = ?", [.text(name)]) { $0.integer(0) }
     case .task(let task):
-      try database.rows("SELECT job FROM (\(nextBlock)) WHERE first_task <= ?1", [Value(task.rawValue)]) {
+      try database.rows(
+        "SELECT job FROM (SELECT first_task, job \(nextBlock)) WHERE first_task <= ?1",
+        [Value(task.rawValue)]
+      ) {
         $0.integer(0)
       }
     }
   }
 
-  private static let nextBlock =
-    "SELECT first_task, next_task, job, frame FROM results WHERE next_task > ?1 ORDER BY next_task LIMIT 1"
+  private static let nextBlock = "FROM results WHERE next_task > ?1 ORDER BY next_task LIMIT 1"
 
   /// The block of results around a task, by ascending task. Empty: there is none.
-  func results(around task: TaskNumber) throws -> [TaskEnd] {
+  func results(around task: TaskNumber, withFiles: Bool) throws -> [TaskEnd] {
     try lastBlock.withLock { block in
-      if !block.tasks.contains(task.rawValue) { block = try readBlock(around: task.rawValue) }
+      if !block.tasks.contains(task.rawValue) || withFiles && !block.hasFiles {
+        (block.tasks, block.ends) = try readBlock(around: task.rawValue, withFiles: withFiles)
+        block.hasFiles = withFiles
+      }
       return block.ends
     }
   }
 
-  private func readBlock(around task: UInt64) throws -> (Range<UInt64>, [TaskEnd]) {
+  private func readBlock(around task: UInt64, withFiles: Bool) throws -> (Range<UInt64>, [TaskEnd]) {
+    let frame = withFiles ? "iif(length(frame_with_files), frame_with_files, frame)" : "frame"
     let blocks: [(Range<UInt64>, [TaskEnd])] = try read { database in
-      try database.rows(Self.nextBlock, [Value(task)]) { row in
+      try database.rows("SELECT first_task, next_task, job, \(frame) \(Self.nextBlock)", [Value(task)]) {
+        row in
         let (first, next) = (UInt64(clamping: row.integer(0)), UInt64(clamping: row.integer(1)))
         guard first <= task else { return (task..<first, []) }
         return (first..<max(first, next), try decodeResults(payload(of: row.blob(3), job: row.integer(2))))
@@ -146,7 +153,7 @@ final class JobArchive: Sendable {
   func store(_ rows: [ArchiveRow], history: FileHistory) throws {
     let codec = FrameCodec(cluster: 0)
     // The results are read first, because a read can need the writer's lock.
-    var statements: [(String, [Value])] = []
+    var statements = StatementSpool(folder: file.folder)
     for row in rows {
       var job = row.progress
       if !row.job.parts[0].job.spec.files.isDeleted { job.keptUntil = job.ended }
@@ -158,25 +165,28 @@ final class JobArchive: Sendable {
         .text(row.fileID.text), .integer(row.lastUse.microseconds),
         .blob(try Reeve_Api_V1_Job(job).serializedBytes()),
       ]
-      statements.append(("REPLACE INTO jobs VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1, ?, 0)", columns))
+      try statements.add("REPLACE INTO jobs VALUES(?, ?, ?, ?, ?, ?, ?, ?, ?, ?, 1, ?, 0)", columns)
       let record = try codec.encode(encodeArchivedJob(row.job), position: position)
-      statements.append(("INSERT INTO records VALUES(?, ?)", [number, .blob(record)]))
-      for name in row.names { statements.append(("REPLACE INTO names VALUES(?, ?)", [number, .text(name)])) }
+      try statements.add("INSERT INTO records VALUES(?, ?)", [number], blobs: [record])
+      for name in row.names { try statements.add("REPLACE INTO names VALUES(?, ?)", [number, .text(name)]) }
       for range in row.tasks {
         for first in stride(from: range.first.rawValue, to: range.end.rawValue, by: Self.blockTasks) {
           let next = min(first + UInt64(Self.blockTasks), range.end.rawValue)
-          let block = try codec.encode(encodeResults(history.results(of: first..<next)), position: position)
-          statements.append(
-            ("REPLACE INTO results VALUES(?, ?, ?, ?)", [Value(next), Value(first), number, .blob(block)])
-          )
+          try history.readBatches(of: first..<next) { tasks, ends in
+            let hasFiles = ends.contains { $0.detail?.outputs.files.isEmpty == false }
+            let short = try codec.encode(encodeResults(ends.map { $0.withoutFiles }), position: position)
+            let whole = hasFiles ? try codec.encode(encodeResults(ends), position: position) : []
+            let keys = [Value(tasks.upperBound), Value(tasks.lowerBound), number]
+            try statements.add("REPLACE INTO results VALUES(?, ?, ?, ?, ?)", keys, blobs: [short, whole])
+          }
         }
       }
-      statements.append((Self.measureJob, [number]))
+      try statements.add(Self.measureJob, [number])
     }
     let limits = Dictionary(rows.map { ($0.progress.user, $0.ownerBytesMax) }) { first, _ in first }
     let storedJobs = Set(rows.map { Int64($0.job.number.rawValue) })
     try write { database in
-      for (sql, values) in statements { try database.run(sql, values) }
+      try statements.run(in: database)
       for (user, limit) in limits where limit < .max {
         try Self.removeOldestJobs(of: user, beyond: limit, sparing: storedJobs, in: database)
       }
@@ -185,7 +195,8 @@ final class JobArchive: Sendable {
 
   private static let measureJob = """
     UPDATE jobs SET bytes = \(rowBytes) + length(progress) + (SELECT length(frame) FROM records WHERE job = ?1)
-      + (SELECT coalesce(sum(\(rowBytes) + length(frame)), 0) FROM results WHERE job = ?1) WHERE number = ?1
+      + (SELECT coalesce(sum(\(rowBytes) + length(frame) + coalesce(length(frame_with_files), 0)), 0)
+        FROM results WHERE job = ?1) WHERE number = ?1
     """
 
   /// Lets jobs expire early, so that a user's history neither fills the disk nor blocks new jobs.
@@ -283,7 +294,7 @@ final class JobArchive: Sendable {
           INSERT OR IGNORE INTO main.jobs SELECT * FROM other.jobs;
           INSERT OR IGNORE INTO main.records SELECT * FROM other.records;
           INSERT OR IGNORE INTO main.names SELECT * FROM other.names;
-          INSERT OR IGNORE INTO main.results SELECT * FROM other.results
+          INSERT OR IGNORE INTO main.results SELECT * FROM other.results WHERE job NOT IN (SELECT job FROM main.results)
           """
       )
     }
@@ -291,7 +302,7 @@ final class JobArchive: Sendable {
 
   /// Runs `body` in one transaction, after the entries that are waiting.
   func write(_ body: (SQLiteDatabase) throws -> Void) throws(Refusal) {
-    defer { lastBlock.withLock { $0 = (0..<0, []) } }
+    defer { lastBlock.withLock { $0 = (0..<0, [], false) } }
     try file.write { database in
       let changes = unwritten.withLock { $0 }
       try database.transaction {

@@ -55,7 +55,7 @@ package struct MasterFiles {
     let archive = try JobArchive(in: directory)
     self.archive = archive
     if journal.nextPosition == 1 { try? archive.mark(isComplete: true) }
-    history.setFallback { try archive.results(around: $0) }
+    history.setFallback { try archive.results(around: $0, withFiles: $1) }
     history.remember(restored.state.registry)
     history.complete(restored.unwrittenEnds)
     // An earlier leader may have died before it had added the last results to the history.
@@ -94,32 +94,29 @@ package struct MasterFiles {
 
   /// Appends the entries of one turn. They are durable when the function returns.
   ///
-  /// A turn with several large jobs is written as several groups. A crash between two of them is safe,
+  /// A turn with large jobs or results is written as several groups. A crash between two of them is safe,
   /// because no effect of the turn has left the process.
   /// - Returns: The number of bytes written.
   package func append(_ entries: [JournalEntry], at wall: WallTime) throws -> Int {
     for entry in entries { try entry.checkRecord() }
+    let entries = entries.flatMap { $0.dividedIfLarge() ?? [$0] }
     var (start, bytes, written) = (0, 0, 0)
     func write(through end: Int) throws {
-      let group = try encodeGroup(Array(entries[start..<end]), at: wall)
+      let groupEntries = Array(entries[start..<end])
+      let group = try encodeGroup(groupEntries, at: wall)
       _ = try replica?.append(group)
       _ = try journal.append(group)
+      history.remember(groupEntries)
       let overhead = replica == nil ? 0 : EtcdJournal.overheadBytes
       (start, bytes, written) = (end, 0, written + group.count + overhead)
     }
     for (i, entry) in entries.enumerated() {
-      let size: Int
-      switch entry {
-      case .jobSubmitted(let job): size = job.spec.wireBytesMax
-      case .jobUnarchived(let job): size = job.wireBytesMax
-      default: continue
-      }
-      if bytes > 0, bytes + size > Self.groupBytesMax { try write(through: i) }
+      let size = entry.wireBytes
+      if size > 0, bytes > 0, bytes + size > Self.groupBytesMax { try write(through: i) }
       bytes += size
     }
     try write(through: entries.count)
     try noteTerms(in: entries)
-    history.remember(entries)
     return written
   }
 
@@ -144,7 +141,7 @@ package struct MasterFiles {
   /// The reason why the journal has no space for new jobs. `nil`: it has enough.
   var shortage: JournalError? { journal.shortage ?? replica?.shortage }
 
-  /// The maximum size of several jobs in one group, in bytes. The limit exists because a group is in memory
+  /// The maximum size of several entries in one group, in bytes. The limit exists because a group is in memory
   /// several times during the write. A larger job gets a group of its own.
   private static let groupBytesMax = 16 << 20
 

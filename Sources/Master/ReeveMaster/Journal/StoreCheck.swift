@@ -41,7 +41,8 @@ package struct StoreCheck: Sendable {
     do {
       let (database, codec) = (try archive.connect(), FrameCodec(cluster: 0))
       let frames = try database.rows(
-        "SELECT job, frame FROM records UNION ALL SELECT job, frame FROM results"
+        "SELECT job, frame FROM records UNION ALL SELECT job, frame FROM results "
+          + "UNION ALL SELECT job, frame_with_files FROM results WHERE length(frame_with_files)"
       ) {
         codec.decode($0.blob(1), position: UInt64(clamping: $0.integer(0))) != nil
       }

@@ -28,7 +28,7 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
       _ = runtime.racks.remove(session)
       runtime.post(.rackDisconnected(session, silentFor: silence))
     }
-    let stream = context.directStream()
+    let (stream, parts) = (context.directStream(), MessageParts<RackReport>())
     do {
       try await converse(
         outbox: outbox,
@@ -44,7 +44,7 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
             allowance.value = .microseconds(Int64(message.hello.allowanceMicros))
             name.value = try handle(hello: message, on: session)
           } else {
-            try handle(message, on: session)
+            try handle(message, after: parts, on: session)
           }
         }
       )
@@ -85,11 +85,17 @@ struct RackSessionService: Reeve_V1_RackSession.SimpleServiceProtocol {
     return hello.rack
   }
 
-  private func handle(_ message: Reeve_V1_RackUp, on session: SessionNumber) throws {
+  private func handle(
+    _ message: Reeve_V1_RackUp,
+    after parts: MessageParts<RackReport>,
+    on session: SessionNumber
+  ) throws {
     switch message.message {
     case .statement(let report):
-      runtime.post(.rackRegistered(session, try RackReport("statement", wire: report)))
-    case .report(let report): runtime.post(.rackReported(session, try RackReport("report", wire: report)))
+      runtime.post(.rackRegistered(session, try parts.join(RackReport("statement", wire: report))))
+    case .report(let report):
+      runtime.post(.rackReported(session, try parts.join(RackReport("report", wire: report))))
+    case .part(let part): parts.add(try RackReport("part", wire: part))
     case .heartbeat: break
     case .hello, nil:
       throw RPCError(code: .invalidArgument, message: "a hello is only allowed at the start of a stream")
@@ -106,6 +112,7 @@ extension MasterRuntime.RackMessage {
       downMessage.assignment.cluster = .init(cluster.bytes)
     case .tunnels(let ids): downMessage.tunnels.ids = ids
     case .orders(let commands): downMessage.orders = Reeve_V1_RackOrders(commands)
+    case .part(let part): downMessage.part = Reeve_V1_RackOrders(part)
     case .heartbeat: downMessage.heartbeat.masters = masters
     case .refused(let reason): throw RPCError(code: .aborted, message: reason)
     }

@@ -1,4 +1,5 @@
 package import ReeveModel
+import ReeveWire
 import Synchronization
 
 /// The results of tasks on disk.
@@ -11,7 +12,7 @@ import Synchronization
 /// isn't trimmed until they are written.
 package final class FileHistory: Sendable {
   /// Returns archived results by ascending task. They include this task, if the archive has it.
-  package typealias Fallback = @Sendable (TaskNumber) throws -> [TaskEnd]
+  package typealias Fallback = @Sendable (TaskNumber, _ withFiles: Bool) throws -> [TaskEnd]
 
   private let state: Mutex<State>
   /// Locked after `state`, if both are needed.
@@ -120,13 +121,18 @@ package final class FileHistory: Sendable {
   }
 
   /// The last result of a task, with its details. `nil`: it has none, or it can't be read.
-  package func result(of task: TaskNumber) -> TaskEnd? {
-    try? results(of: task.rawValue..<task.rawValue + 1).first
+  package func result(of task: TaskNumber, withFiles: Bool = true) -> TaskEnd? {
+    var end: TaskEnd?
+    try? read([task], state.withLock { $0 }, withFiles: withFiles, needsDetail: { _ in true }) {
+      end = $1.end
+    }
+    return end
   }
 
-  /// The last results of a range of task numbers, with their details. Tasks that never ran have none.
-  package func results(of tasks: Range<UInt64>) throws -> [TaskEnd] {
-    try results(of: tasks, state.withLock { $0 })
+  /// Divides task numbers into ranges, and passes each with its last results to `body`. Tasks that never ran have none.
+  package func readBatches(of tasks: Range<UInt64>, _ body: (Range<UInt64>, [TaskEnd]) throws -> Void) throws
+  {
+    try readBatches(of: tasks, state.withLock { $0 }, body)
   }
 
   /// Fills in how tasks ended. Records that are close together are read with one call.
@@ -134,24 +140,24 @@ package final class FileHistory: Sendable {
     let state = state.withLock { $0 }
     let indices = views.indices.filter { views[$0].needsOutcome }
     let hasDetails = indices.map { views[$0].details != nil }
-    try read(indices.map { views[$0].resultNumber }, state, needsDetail: { hasDetails[$0] }) { i, record in
+    try read(indices.map { views[$0].resultNumber }, state, withFiles: false, needsDetail: { hasDetails[$0] })
+    { i, record in
       state.fill(&views[indices[i]], record.end, record.rack)
     }
   }
 
-  /// Passes the results in all segments to `body` in batches, the newest batch first.
+  /// Passes the results in all segments to `body` in batches, roughly the newest first.
   package func readAll(_ body: ([TaskEnd]) throws -> Void) throws {
     for number in try segments.withLock({ try $0.numbers() }).reversed() {
       let start = number * HistorySegment.tasks + 1
       for first in stride(from: start, to: start + HistorySegment.tasks, by: Int(Self.batchTasks)).reversed()
       {
-        let batch = try results(of: first..<first + Self.batchTasks, State())
-        if !batch.isEmpty { try body(batch) }
+        try readBatches(of: first..<first + Self.batchTasks, State()) { if !$1.isEmpty { try body($1) } }
       }
     }
   }
 
-  /// A batch fits into a frame, even if all its tasks have large details.
+  /// The most records that one call reads or writes.
   private static let batchTasks: UInt64 = 2_048
 
   // MARK: Records
@@ -189,18 +195,30 @@ package final class FileHistory: Sendable {
     return isStored
   }
 
-  private func results(of tasks: Range<UInt64>, _ state: State) throws -> [TaskEnd] {
-    var ends: [TaskEnd] = []
-    try read(tasks.map { TaskNumber($0) }, state, needsDetail: { _ in true }) { ends.append($1.end) }
-    return ends
+  private func readBatches(
+    of tasks: Range<UInt64>,
+    _ state: State,
+    _ body: (Range<UInt64>, [TaskEnd]) throws -> Void
+  ) throws {
+    var (first, ends, bytes) = (tasks.lowerBound, [TaskEnd](), 0)
+    try read(tasks.map { TaskNumber($0) }, state, needsDetail: { _ in true }) { _, record in
+      if bytes >= wireBatchBytes {
+        try body(first..<record.end.task.rawValue, ends)
+        (first, ends, bytes) = (record.end.task.rawValue, [], 0)
+      }
+      ends.append(record.end)
+      bytes += record.end.wireBytes
+    }
+    try body(first..<tasks.upperBound, ends)
   }
 
   /// Passes each result with its index in `tasks` to `body`. It comes from memory, a segment or the archive.
   private func read(
     _ tasks: [TaskNumber],
     _ state: State,
+    withFiles: Bool = true,
     needsDetail: (Int) -> Bool,
-    _ body: (Int, HistoryRecord) -> Void
+    _ body: (Int, HistoryRecord) throws -> Void
   ) throws {
     var archived: [TaskEnd] = []
     // A few unneeded records cost less than another call.
@@ -211,12 +229,12 @@ package final class FileHistory: Sendable {
       let bytes = try segment?.records(bytes: count, at: start) ?? []
       for (i, task) in zip(range, tasks[range]) {
         if let record = state.pending[task] {
-          body(i, record)
+          try body(i, record)
         } else if var record = HistoryRecord(bytes, at: HistoryRecord.offset(of: task) - start, of: task) {
-          if needsDetail(i) { record.end.detail = try segment?.detail(of: record) }
-          body(i, record)
-        } else if let end = try state.archivedResult(of: task, block: &archived) {
-          body(i, HistoryRecord(end, rack: state.rack(of: end.node)))
+          if needsDetail(i) { record.end.detail = try segment?.detail(of: record, withFiles: withFiles) }
+          try body(i, record)
+        } else if let end = try state.archivedResult(of: task, withFiles: withFiles, block: &archived) {
+          try body(i, HistoryRecord(end, rack: state.rack(of: end.node)))
         }
       }
     }
@@ -246,10 +264,12 @@ package final class FileHistory: Sendable {
 
 extension FileHistory.State {
   /// `block` keeps the last answer of the fallback, because it mostly has the next task, too.
-  fileprivate func archivedResult(of task: TaskNumber, block: inout [TaskEnd]) throws -> TaskEnd? {
+  fileprivate func archivedResult(of task: TaskNumber, withFiles: Bool, block: inout [TaskEnd]) throws
+    -> TaskEnd?
+  {
     guard let fallback else { return nil }
     if block.isEmpty || task < block[0].task || task > block[block.count - 1].task {
-      block = try fallback(task)
+      block = try fallback(task, withFiles)
     }
     let index = block.partitioningIndex { $0.task >= task }
     return index < block.count && block[index].task == task ? block[index] : nil
@@ -275,7 +295,7 @@ extension FileHistory.State {
           isOver: true
         )
       }
-      var detail = end.detail
+      var detail = end.withoutFiles.detail
       detail?.members = []
       detail?.pastAttempts = []
       detail?.image = nil

@@ -1,5 +1,5 @@
 import Glibc
-import ReeveModel
+package import ReeveModel
 
 /// The two files with the results of consecutive tasks. Readers can keep using them after their removal.
 final class HistorySegment: Sendable {
@@ -25,8 +25,12 @@ final class HistorySegment: Sendable {
     var (recordBytes, detailBytes) = ([UInt8](), [UInt8]())
     recordBytes.reserveCapacity(records.count * HistoryRecord.bytes)
     for var record in records {
-      if let detail = record.end.detail {
+      if let detail = record.end.withoutFiles.detail {
         record.detail = UInt64(detailsEnd + detailBytes.count)
+        detailBytes += try HistoryDetail.encode(detail, of: record.end.task)
+      }
+      // The whole details follow separately, so that lists of tasks needn't read their files.
+      if let detail = record.end.detail, !detail.outputs.files.isEmpty {
         detailBytes += try HistoryDetail.encode(detail, of: record.end.task)
       }
       recordBytes += record.encoded
@@ -38,15 +42,34 @@ final class HistorySegment: Sendable {
   func records(bytes: Int, at offset: Int) throws -> [UInt8] { try ends.read(bytes, at: offset) }
 
   /// `nil`: the record has no details, or they are damaged.
-  func detail(of record: HistoryRecord) throws -> TaskEnd.Detail? {
-    let offset = Int(record.detail)
+  func detail(of record: HistoryRecord, withFiles: Bool) throws -> TaskEnd.Detail? {
+    var offset = Int(record.detail)
+    guard let short = try detail(of: record, at: &offset) else { return nil }
+    // Following details without files belong to a later result.
+    guard withFiles, let whole = try detail(of: record, at: &offset), !whole.outputs.files.isEmpty else {
+      return short
+    }
+    return whole
+  }
+
+  private func detail(of record: HistoryRecord, at offset: inout Int) throws -> TaskEnd.Detail? {
     guard offset > 0,
       let count = HistoryDetail.length(
         try details.read(HistoryDetail.headBytes, at: offset),
         of: record.end.task
       )
     else { return nil }
+    defer { offset += count }
     return HistoryDetail.decode(try details.read(count, at: offset))
+  }
+}
+
+extension TaskEnd {
+  /// The result without its list of files, which can have megabytes.
+  package var withoutFiles: TaskEnd {
+    var end = self
+    end.detail?.outputs.removeFiles()
+    return end
   }
 }
 

@@ -17,6 +17,8 @@ package final class DirectStream: TaskExecutor {
   private let loop: any EventLoop
   /// Closes when the last write that has found the stream's buffer full has left.
   private let blockedWrite = LatestValue<Outbox<Void>>()
+  /// A batch leaves when it has this size, so that the peer hears something while the rest is encoded.
+  private static let batchBytes = 256 << 10
   /// The memory of posted messages that the socket hasn't taken yet.
   private let postedBytes = Atomic(0)
   /// Below this amount, a writer continues without a change of threads.
@@ -33,16 +35,21 @@ package final class DirectStream: TaskExecutor {
     loop.execute { job.runSynchronously(on: self.asUnownedTaskExecutor()) }
   }
 
-  /// Writes messages as one batch, after the call's headers. It waits while the peer is too slow.
+  /// Writes messages in batches, after the call's headers. It waits while the peer is too slow.
   ///
   /// If the stream has ended, they are dropped, and its reader gets the reason.
   /// - Throws: The error of `wire`, after the messages before the failed one were written.
   package func write<Item>(_ items: [Item], as wire: (Item) throws -> any Message) async throws {
-    _ = await blockedWrite.value?.next()
-    try Task.checkCancellation()
-    var frame = ByteBuffer()
-    defer { if frame.readableBytes > 0 { send(frame) } }
-    for item in items { try frame.writeMessage(wire(item)) }
+    var unsent = items[...]
+    while !unsent.isEmpty {
+      _ = await blockedWrite.value?.next()
+      try Task.checkCancellation()
+      var frame = ByteBuffer()
+      defer { if frame.readableBytes > 0 { send(frame) } }
+      while frame.readableBytes < Self.batchBytes, let item = unsent.popFirst() {
+        try frame.writeMessage(wire(item))
+      }
+    }
   }
 
   /// Like `write`, for any number of writers on other threads. The caller can drop the messages before it waits.
@@ -130,7 +137,9 @@ extension RPCWriter where Element: Message {
     on stream: LatestValue<DirectStream>,
     as wire: @escaping @Sendable (Item) -> Element
   ) async throws {
-    while stream.value == nil, let items = await outbox.next() { try await write(items, as: wire) }
+    while stream.value == nil, let items = await outbox.next() {
+      for item in items { try await write(wire(item)) }
+    }
     guard let stream = stream.value else { return }
     try await withTaskExecutorPreference(stream) {
       try await pump(outbox) { try await stream.write($0, as: wire) }

@@ -48,6 +48,15 @@ package nonisolated struct Reeve_V1_NodeUp: Sendable {
     set {message = .report(newValue)}
   }
 
+  /// some items of the long lists of the next statement or report
+  package var part: Reeve_V1_NodeReport {
+    get {
+      if case .part(let v)? = message {return v}
+      return Reeve_V1_NodeReport()
+    }
+    set {message = .part(newValue)}
+  }
+
   package var heartbeat: Reeve_V1_Heartbeat {
     get {
       if case .heartbeat(let v)? = message {return v}
@@ -61,6 +70,8 @@ package nonisolated struct Reeve_V1_NodeUp: Sendable {
   package nonisolated enum OneOf_Message: Equatable, Sendable {
     case statement(Reeve_V1_NodeStatement)
     case report(Reeve_V1_NodeReport)
+    /// some items of the long lists of the next statement or report
+    case part(Reeve_V1_NodeReport)
     case heartbeat(Reeve_V1_Heartbeat)
 
   }
@@ -91,6 +102,15 @@ package nonisolated struct Reeve_V1_NodeDown: Sendable {
     set {message = .orders(newValue)}
   }
 
+  /// some items of the long lists of the next orders
+  package var part: Reeve_V1_NodeOrders {
+    get {
+      if case .part(let v)? = message {return v}
+      return Reeve_V1_NodeOrders()
+    }
+    set {message = .part(newValue)}
+  }
+
   /// the ID of the master's request for a tunnel
   package var tunnel: UInt64 {
     get {
@@ -113,6 +133,8 @@ package nonisolated struct Reeve_V1_NodeDown: Sendable {
   package nonisolated enum OneOf_Message: Equatable, Sendable {
     case welcome(Reeve_V1_NodeWelcome)
     case orders(Reeve_V1_NodeOrders)
+    /// some items of the long lists of the next orders
+    case part(Reeve_V1_NodeOrders)
     /// the ID of the master's request for a tunnel
     case tunnel(UInt64)
     case heartbeat(Reeve_V1_Heartbeat)
@@ -1451,7 +1473,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_NodeUp: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeUp"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}statement\0\u{1}report\0\u{1}heartbeat\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}statement\0\u{1}report\0\u{1}heartbeat\0\u{1}part\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1498,6 +1520,19 @@ nonisolated extension Reeve_V1_NodeUp: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.message = .heartbeat(v)
         }
       }()
+      case 4: try {
+        var v: Reeve_V1_NodeReport?
+        var hadOneofValue = false
+        if let current = self.message {
+          hadOneofValue = true
+          if case .part(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.message = .part(v)
+        }
+      }()
       default: break
       }
     }
@@ -1521,6 +1556,10 @@ nonisolated extension Reeve_V1_NodeUp: SwiftProtobuf.Message, SwiftProtobuf._Mes
       guard case .heartbeat(let v)? = self.message else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
     }()
+    case .part?: try {
+      guard case .part(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -1535,7 +1574,7 @@ nonisolated extension Reeve_V1_NodeUp: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeDown"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}welcome\0\u{1}orders\0\u{1}heartbeat\0\u{2}9tunnel\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}welcome\0\u{1}orders\0\u{1}heartbeat\0\u{1}part\0\u{2}8tunnel\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1582,6 +1621,19 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
           self.message = .heartbeat(v)
         }
       }()
+      case 4: try {
+        var v: Reeve_V1_NodeOrders?
+        var hadOneofValue = false
+        if let current = self.message {
+          hadOneofValue = true
+          if case .part(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.message = .part(v)
+        }
+      }()
       case 60: try {
         var v: UInt64?
         try decoder.decodeSingularFixed64Field(value: &v)
@@ -1612,6 +1664,10 @@ nonisolated extension Reeve_V1_NodeDown: SwiftProtobuf.Message, SwiftProtobuf._M
     case .heartbeat?: try {
       guard case .heartbeat(let v)? = self.message else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .part?: try {
+      guard case .part(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     }()
     case .tunnel?: try {
       guard case .tunnel(let v)? = self.message else { preconditionFailure() }

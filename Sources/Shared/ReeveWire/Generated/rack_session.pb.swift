@@ -56,6 +56,15 @@ package nonisolated struct Reeve_V1_RackUp: Sendable {
     set {message = .report(newValue)}
   }
 
+  /// some items of the long lists of the next statement or report
+  package var part: Reeve_V1_RackReport {
+    get {
+      if case .part(let v)? = message {return v}
+      return Reeve_V1_RackReport()
+    }
+    set {message = .part(newValue)}
+  }
+
   package var heartbeat: Reeve_V1_Heartbeat {
     get {
       if case .heartbeat(let v)? = message {return v}
@@ -70,6 +79,8 @@ package nonisolated struct Reeve_V1_RackUp: Sendable {
     case hello(Reeve_V1_RackHello)
     case statement(Reeve_V1_RackReport)
     case report(Reeve_V1_RackReport)
+    /// some items of the long lists of the next statement or report
+    case part(Reeve_V1_RackReport)
     case heartbeat(Reeve_V1_Heartbeat)
 
   }
@@ -100,6 +111,15 @@ package nonisolated struct Reeve_V1_RackDown: Sendable {
     set {message = .orders(newValue)}
   }
 
+  /// some items of the long lists of the next orders
+  package var part: Reeve_V1_RackOrders {
+    get {
+      if case .part(let v)? = message {return v}
+      return Reeve_V1_RackOrders()
+    }
+    set {message = .part(newValue)}
+  }
+
   package var tunnels: Reeve_V1_TunnelRequests {
     get {
       if case .tunnels(let v)? = message {return v}
@@ -121,6 +141,8 @@ package nonisolated struct Reeve_V1_RackDown: Sendable {
   package nonisolated enum OneOf_Message: Equatable, Sendable {
     case assignment(Reeve_V1_RackAssignment)
     case orders(Reeve_V1_RackOrders)
+    /// some items of the long lists of the next orders
+    case part(Reeve_V1_RackOrders)
     case tunnels(Reeve_V1_TunnelRequests)
     case heartbeat(Reeve_V1_Heartbeat)
 
@@ -1071,7 +1093,7 @@ fileprivate nonisolated let _protobuf_package = "reeve.internal.v1"
 
 nonisolated extension Reeve_V1_RackUp: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackUp"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hello\0\u{1}statement\0\u{1}report\0\u{1}heartbeat\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}hello\0\u{1}statement\0\u{1}report\0\u{1}heartbeat\0\u{1}part\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1131,6 +1153,19 @@ nonisolated extension Reeve_V1_RackUp: SwiftProtobuf.Message, SwiftProtobuf._Mes
           self.message = .heartbeat(v)
         }
       }()
+      case 5: try {
+        var v: Reeve_V1_RackReport?
+        var hadOneofValue = false
+        if let current = self.message {
+          hadOneofValue = true
+          if case .part(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.message = .part(v)
+        }
+      }()
       default: break
       }
     }
@@ -1158,6 +1193,10 @@ nonisolated extension Reeve_V1_RackUp: SwiftProtobuf.Message, SwiftProtobuf._Mes
       guard case .heartbeat(let v)? = self.message else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     }()
+    case .part?: try {
+      guard case .part(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    }()
     case nil: break
     }
     try unknownFields.traverse(visitor: &visitor)
@@ -1172,7 +1211,7 @@ nonisolated extension Reeve_V1_RackUp: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension Reeve_V1_RackDown: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RackDown"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}assignment\0\u{1}orders\0\u{1}heartbeat\0\u{2}9tunnels\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}assignment\0\u{1}orders\0\u{1}heartbeat\0\u{1}part\0\u{2}8tunnels\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1219,6 +1258,19 @@ nonisolated extension Reeve_V1_RackDown: SwiftProtobuf.Message, SwiftProtobuf._M
           self.message = .heartbeat(v)
         }
       }()
+      case 4: try {
+        var v: Reeve_V1_RackOrders?
+        var hadOneofValue = false
+        if let current = self.message {
+          hadOneofValue = true
+          if case .part(let m) = current {v = m}
+        }
+        try decoder.decodeSingularMessageField(value: &v)
+        if let v = v {
+          if hadOneofValue {try decoder.handleConflictingOneOf()}
+          self.message = .part(v)
+        }
+      }()
       case 60: try {
         var v: Reeve_V1_TunnelRequests?
         var hadOneofValue = false
@@ -1254,6 +1306,10 @@ nonisolated extension Reeve_V1_RackDown: SwiftProtobuf.Message, SwiftProtobuf._M
     case .heartbeat?: try {
       guard case .heartbeat(let v)? = self.message else { preconditionFailure() }
       try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    }()
+    case .part?: try {
+      guard case .part(let v)? = self.message else { preconditionFailure() }
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     }()
     case .tunnels?: try {
       guard case .tunnels(let v)? = self.message else { preconditionFailure() }

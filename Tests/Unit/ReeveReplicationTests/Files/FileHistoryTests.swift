@@ -221,6 +221,29 @@ import Testing
     #expect(filled.reason == .exitCode && filled.details?.end == nil)
   }
 
+  private func batches(of tasks: Range<UInt64>, in history: FileHistory) throws -> [Range<UInt64>: [TaskEnd]]
+  {
+    var batches: [Range<UInt64>: [TaskEnd]] = [:]
+    try history.readBatches(of: tasks) { batches[$0] = $1 }
+    return batches
+  }
+
+  @Test func `large results are read in small batches, and views lack their files`() throws {
+    let history = try FileHistory(directory: directory)
+    var detail = TaskEnd.Detail(message: "done")
+    let folder = String(repeating: "a", count: 3_000)
+    detail.outputs.set(
+      files: (1...200).map { WrittenFile(path: "\(folder)/\($0)", origin: .none, digest: 1) }
+    )
+    var ends = [end(2), end(3), end(5)]
+    for i in ends.indices { ends[i].detail = detail }
+    history.remember(Self.roster + [.ended(ends)])
+    #expect(try batches(of: 1..<9, in: history) == [1..<5: [ends[0], ends[1]], 5..<9: [ends[2]]])
+    var filled = view(3)
+    try history.fill(&filled)
+    #expect(filled.details?.end == TaskEnd.Detail(message: "done"))
+  }
+
   private func storedTasks(_ history: FileHistory) throws -> [UInt64] {
     var tasks: [UInt64] = []
     try history.readAll { tasks += $0.map(\.task.rawValue) }
@@ -231,7 +254,11 @@ import Testing
     let history = try FileHistory(directory: directory)
     let tasks: [UInt64] = [65_536, 65_537, 140_000, 1 << 34]
     history.remember(Self.roster + [.ended(tasks.map { end($0, .exitCode) })])
-    #expect(try history.results(of: 65_530..<65_540) == [end(65_536, .exitCode), end(65_537, .exitCode)])
+    #expect(
+      try batches(of: 65_530..<65_540, in: history) == [
+        65_530..<65_540: [end(65_536, .exitCode), end(65_537, .exitCode)]
+      ]
+    )
     try history.removeSegments(keeping: [], before: TaskNumber(1 << 34))
     #expect(try storedTasks(history) == tasks)
     try history.removeSegments(keeping: [1..<65_537], before: TaskNumber(1 << 34))
@@ -245,9 +272,9 @@ import Testing
   @Test func `results that no segment has come from the archive`() throws {
     let history = try FileHistory(directory: directory)
     let archived = [end(1, .signal), end(2, .signal), end(4), end(70_000, .exitCode)]
-    history.setFallback { _ in archived }
+    history.setFallback { _, _ in archived }
     history.remember(Self.roster + [.ended([end(2)])])
-    #expect(try history.results(of: 1..<6) == [archived[0], end(2), archived[2]])
+    #expect(try batches(of: 1..<6, in: history) == [1..<6: [archived[0], end(2), archived[2]]])
     try check(history, 70_000, .exitCode)
   }
 

@@ -40,7 +40,8 @@ extension JobAnalysis {
         cause.line =
           total >= Self.comparedMax
           ? nil
-          : Self.lastLine(call.runtime.history.result(of: view.number)?.detail).utf8.filter {
+          : Self.lastLine(call.runtime.history.result(of: view.number, withFiles: false)?.detail).utf8.filter
+          {
             !$0.isDecimalDigit
           }
       }
