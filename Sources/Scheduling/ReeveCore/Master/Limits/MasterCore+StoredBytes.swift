@@ -80,8 +80,10 @@ extension MasterCore {
   }
 
   /// Fails a task if its user has no room for its values or its retry.
+  ///
+  /// `admittedBytes` sums each user's files that aren't committed yet, because one report can exceed any limit.
   /// - Returns: whether the result may be kept as it is.
-  func admit(_ end: inout TaskEnd) -> Bool {
+  func admit(_ end: inout TaskEnd, after admittedBytes: inout [String: Int]) -> Bool {
     guard let job = cluster.state.active[end.task]?.job else { return true }
     let user = cluster.state.jobs[job].spec.user
     guard let limit = cluster.state.limits.storedBytesMax(of: user) else { return true }
@@ -90,7 +92,13 @@ extension MasterCore {
       max(0, bytes.finished - limit / Self.historyDivisor),
       cluster.archive.payers.pinnedBytes[user] ?? 0
     )
-    guard bytes.unfinished + pinned > limit + limit / Self.overdraftDivisor else { return true }
+    guard bytes.unfinished + pinned + admittedBytes[user, default: 0] > limit + limit / Self.overdraftDivisor
+    else {
+      if let outputs = end.detail?.outputs, !outputs.files.isEmpty {
+        admittedBytes[user, default: 0] += outputs.only([]).storedBytes
+      }
+      return true
+    }
     var detail = end.detail ?? TaskEnd.Detail()
     let effect = end.reason == .none ? "The task's files and values aren't kept" : "The task isn't retried"
     if end.reason == .none {

@@ -17,6 +17,7 @@ extension MasterCore {
     var retriedEnds: [TaskEnd] = []
     final.reserveCapacity(ends.count)
     var recovery = OutputRecovery()
+    var admittedBytes: [String: Int] = [:]
     for var end in ends {
       if end.awaitsInputs { recovery.review(&end, in: cluster.state) }
       end.memoryStep = memoryStep(after: end)
@@ -25,11 +26,14 @@ extension MasterCore {
       if end.reason == .inputChanged {
         retriedEnds.append(end)
       } else if end.reason != .none, isToBeRetried(end),
-        end.reason.isEviction || end.reason.isNodeLoss || end.awaitsInputs || admit(&end)
+        end.reason.isEviction || end.reason.isNodeLoss || end.awaitsInputs
+          || admit(&end, after: &admittedBytes)
       {
         retriedEnds.append(end)
       } else {
-        if end.reason == .none, end.detail?.outputs.isEmpty == false { _ = admit(&end) }
+        if end.reason == .none, end.detail?.outputs.isEmpty == false {
+          _ = admit(&end, after: &admittedBytes)
+        }
         final.append(counted(end))
       }
     }
