@@ -114,14 +114,17 @@ def test_a_killed_program_continues_with_its_workers_and_results(racks):
     assert sorted(runs.read_text().split()) == list("01234567")
 
 
+def test_no_write_to_a_mapped_file_is_lost_in_silence(racks):
+    racks.output("python3", PROGRAMS / "mapped_views.py")
+
+
 def test_joblib_shares_workers_within_a_block_and_continues_after_errors(racks):
     program = """
-        import gc, threading, joblib, numpy, reeve_scheduler.joblib
+        import gc, threading, joblib, reeve_scheduler.joblib
         def run(function, values, **options):
             return joblib.Parallel(**options)(map(joblib.delayed(function), values))
         with joblib.parallel_config(backend="reeve", cpus=2):
             print(joblib.effective_n_jobs(None), run(os.getenv, ["REEVE_CPUS"]))
-            print(run(lambda array: array.flags.writeable, [numpy.memmap("array", mode="w+", shape=1)]))
         with joblib.parallel_config(backend="reeve", n_jobs=2, inner_max_num_threads=3):
             for function, values in [(time.sleep, [3600, -1]), (id, [*range(50), threading.Lock()])]:
                 try:
@@ -137,6 +140,6 @@ def test_joblib_shares_workers_within_a_block_and_continues_after_errors(racks):
                 time.sleep(0.2)
         print(state)
     """
-    expected = ["4 ['2']", "[False]", "ValueError", "TypeError", "True", "499500", "completed"]
+    expected = ["4 ['2']", "ValueError", "TypeError", "True", "499500", "completed"]
     assert racks.output(*python(program)).splitlines() == expected
     racks.wait_until_idle()

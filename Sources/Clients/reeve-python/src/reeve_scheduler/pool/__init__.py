@@ -9,6 +9,7 @@ A worker is a task of the framework. It connects to the executor and runs calls 
     dispatcher.py    assigns calls to workers
     calls.py         calls and their futures
     pickling.py      functions and global variables of the main program
+    mapped.py        arrays in mapped files
     inheritance.py   the module path and the environment for workers
     record.py        state that outlives the process
     frames.py        the protocol between executor and worker

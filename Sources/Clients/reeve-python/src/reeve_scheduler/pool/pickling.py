@@ -16,6 +16,8 @@ from typing import Any
 
 import cloudpickle
 
+from . import mapped
+
 main = ModuleType("__main__")
 """In a worker, the copy of the caller's main program."""
 # The caller's latest value of each global variable. If `main` has another one, the worker has assigned it.
@@ -65,9 +67,8 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
         # With copies, all workers would draw the same numbers.
         if (place := _DEFAULT_GENERATORS.get(type(value).__name__)) and value is _imported(*place):
             return pkgutil.resolve_name, (":".join(place),)
-        # The worker gets a copy. Writes to it would be lost without notice.
-        if isinstance(value, _imported("numpy", "memmap")) and value.mode in ("r+", "w+"):
-            return _make_read_only, (value.__array__(),)
+        if isinstance(value, (_imported("numpy", "ndarray"), _imported("numpy", "void"))) and mapped.is_shared(value):
+            return mapped.reduce(value)
         # cloudpickle would copy a class method, and so cut it off from the variables of its module.
         if isinstance(value, MethodType) and isinstance(kind := value.__self__, type):
             is_imported = super().reducer_override(kind) is NotImplemented
@@ -96,11 +97,6 @@ class _Pickler(cloudpickle.Pickler):  # type: ignore[misc]
 
 def _make_cache(function: FunctionType, parameters: dict[str, Any]) -> object:
     return functools.lru_cache(**parameters)(function)
-
-
-def _make_read_only(array: Any) -> object:
-    array.flags.writeable = False
-    return array
 
 
 def _make_function(make: Callable[..., object], is_main: bool, has_file: bool, *arguments: Any) -> object:

@@ -22,7 +22,7 @@ from typing import Any, NoReturn
 import cloudpickle
 
 from ..workers import tls
-from . import frames, output, pickling
+from . import frames, mapped, output, pickling
 from .channel import Channel
 
 _RETRY_SECONDS = 0.1
@@ -104,9 +104,13 @@ class Worker:
         try:
             function, (args, kwargs) = self._unpickle(call, pickled)
             outcome, succeeded = _dumps(function(*args, **kwargs)), True
+            mapped.check_unchanged()
         # `SystemExit` ends only the call.
         except BaseException as error:
             outcome, succeeded = _dumps_error(error, self._name), False
+        if mapped.forget_copies() and not succeeded:
+            # The function may hold a changed copy.
+            self._function = None
         return frames.Result(call.key, succeeded, outcome, time.perf_counter() - began)
 
     def _unpickle(self, call: frames.Call, pickled: bytes) -> tuple[Callable[..., Any], Any]:
