@@ -70,7 +70,8 @@ async def test_secrets_are_repeated_and_a_requeued_worker_is_killed_and_replaced
         async with demanding(1) as (group, stream, ends):
             (id,) = await start_workers(group, stream)
             await confirm(stream, "send_message")
-            assert (await stream.expect("send_message")).send_message.line == b'1.1 {"KEY": "hidden"}'
+            lines = [f"1.1 {line}".encode() for line in launcher.encode(group.inherited, {"KEY": "hidden"})]
+            assert (await stream.expect("send_message")).send_message.line in lines
             requeued = task_update(0, id, TaskState.PENDING, reason="FAILURE_REASON_PREEMPTED")
             await stream.say(updates={"updates": [requeued]})
             assert counts(await stream.expect("set_demand")) == [1]
@@ -125,10 +126,25 @@ async def test_the_end_of_the_framework_ends_all_workers() -> None:
         assert len(ends) == 2 and not group.workers
 
 
+@story
+async def test_a_launch_at_a_passing_limit_is_demanded_again() -> None:
+    async with demanding(1) as (group, stream, _):
+        await stream.reply(await stream.expect("accept"), problem=("rate-limited", "", "jobs are still moving"))
+        await confirm(stream, "decline")
+        assert counts(await stream.expect("set_demand")) == [1] and not group.error
+
+
+@story
+async def test_a_container_inherits_no_variables() -> None:
+    async with demanding(1, image="python:3") as (group, stream, _):
+        await stream.expect("accept")
+        assert not group.inherited
+
+
 @pytest.mark.parametrize(
     ("needs", "output"),
     [
-        (f"{launcher.version()},json", "second"),
+        (f"{launcher.version()},json", "second inherited 1.2"),
         (f"{launcher.version()},json,absent", 'lacks the package "absent"'),
         ("cpython 3.2", "your program runs in cpython 3.2"),
     ],
@@ -136,7 +152,16 @@ async def test_the_end_of_the_framework_ends_all_workers() -> None:
 def test_the_launcher_checks_the_node_and_takes_the_secrets_of_its_attempt(
     tmp_path: Path, needs: str, output: str
 ) -> None:
-    (messages := tmp_path / "messages").write_text('1.21 {"KEY": "first"}\n1.2 {"KEY": "second"}\n')
+    inherited = {"OTHER": "inherited", "REEVE_ATTEMPT": "7.7", "LARGE": os.urandom(60_000).hex()}
+    first, second = (launcher.encode(inherited, {"KEY": value}) for value in ("first", "second"))
+    # Another attempt gets all parts. This one misses some, and then gets the others.
+    lines = [f"1.21 {line}\n" for line in first] + [f"1.2 {line}\n" for line in (first[0], second[1], second[0])]
+    (messages := tmp_path / "messages").write_text("".join(lines))
     env = {**os.environ, "REEVE_WORKER_NEEDS": needs, "REEVE_ATTEMPT": "1.2", "REEVE_MESSAGES": str(messages)}
-    command = [sys.executable, launcher.__file__, "-c", "import os; exit(os.environ['KEY'])"]
+    command = [
+        sys.executable,
+        launcher.__file__,
+        "-c",
+        "import os; exit(os.path.expandvars('$KEY $OTHER $REEVE_ATTEMPT'))",
+    ]
     assert output in subprocess.run(command, env=env, capture_output=True, text=True, timeout=120).stderr

@@ -13,11 +13,15 @@ import psutil
 import pytest
 from distributed import Client
 from distributed.comm import connect
+from stored import files_with
 
 import reeve_scheduler
 from reeve_scheduler import Constraint, ReeveError
 from reeve_scheduler.dask import ReeveCluster
 from reeve_scheduler.workers import tls
+
+# The first value needs several messages.
+INHERITED = {"LARGE": os.urandom(60_000).hex(), "odd.name": "it's\n%{index} é", "MKL_NUM_THREADS": "3", "PYTHONHASHSEED": "7"}
 
 
 def reeve(*words):
@@ -47,6 +51,7 @@ def variable(client, name):
 
 @pytest.fixture(scope="module")
 def client():
+    os.environ.update(INHERITED, MODE="slow", OMP_NUM_THREADS="64")
     with ReeveCluster(1, cpus=2, memory="1GiB", gpus=1, env={"MODE": "fast"}) as cluster, Client(cluster) as client:
         client.wait_for_workers(1, 180)
         yield client
@@ -58,6 +63,10 @@ def test_a_worker_has_its_settings_and_the_directory_of_the_program(client):
     assert (worker["nthreads"], worker["memory_limit"], worker["resources"]) == (2, 1 << 30, {"GPU": 1})
     assert [variable(client, name) for name in ("MODE", "PWD", "OMP_NUM_THREADS")] == ["fast", os.getcwd(), "1"]
     assert variable(client, "REEVE_GPU")
+
+
+def test_a_worker_has_the_variables_of_the_program(client):
+    assert {name: variable(client, name) for name in INHERITED} == INHERITED
 
 
 def test_a_worker_imports_modules_next_to_the_program(client):
@@ -80,13 +89,11 @@ def test_only_holders_of_the_key_can_connect(client):
 
 def test_only_the_private_sandbox_has_the_secrets(client):
     sandbox, data = Path(variable(client, "REEVE_SANDBOX")), Path(os.environ["REEVE_TOKEN_FILE"]).parent
-
-    def files_with(text):
-        return subprocess.run(["grep", "-rlsF", text, data], capture_output=True, text=True).stdout.splitlines()
-
+    messages = variable(client, "REEVE_MESSAGES")
     # The search would find an ordinary variable in the journal.
-    assert any("journal" in path for path in files_with("REEVE_DASK_PATH"))
-    assert files_with("REEVE_DASK_SETTINGS") == [variable(client, "REEVE_MESSAGES")]
+    assert any("journal" in path for path in files_with("REEVE_DASK_PATH", data))
+    assert files_with(Path(messages).read_text().split()[4][:64], data) == [messages]
+    assert not files_with("REEVE_DASK_SETTINGS", data) and not files_with(INHERITED["LARGE"][:64], data)
     assert sandbox.stat().st_mode & 0o077 == 0
 
 

@@ -120,7 +120,7 @@ def block(gpus):
 
     (directory / "started").touch()
     wait_for((directory / "continue").exists)
-    return len(gpus), own_module.VALUE
+    return len(gpus), own_module.VALUE, os.environ["MARK"]
 
 
 directory = Path.cwd()
@@ -134,7 +134,7 @@ with pytest.raises(ReeveError, match="removed|cancelled"), system.start(workers=
     reeve("cancel", cluster.job_id)
     system.run_on_gpu(len)
 
-cluster = system.start(workers=0, gpus=1, env={"MARK": os.environ["MARK"]}, retire_timeout="1h")
+cluster = system.start(workers=0, gpus=1, retire_timeout="1h")
 cluster.scale(1)
 cluster.wait_for_workers()
 result = ThreadPoolExecutor().submit(system.run_on_gpu, block)
@@ -146,6 +146,6 @@ try:
     wait_for(lambda: system.retirement in reeve("logs", cluster.job_id))
 finally:
     (directory / "continue").touch()
-assert result.result() == (1, 7)
+assert result.result() == (1, 7, os.environ["MARK"])
 wait_for(lambda: reeve("ps", cluster.job_id, "--state", "completed", "-o", "name").strip())
 os.kill(os.getpid(), signal.SIGKILL)

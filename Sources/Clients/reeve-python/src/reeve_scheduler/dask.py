@@ -160,6 +160,8 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
         # A nanny would set these. They keep each thread of a worker from starting one thread per CPU.
         nanny = dask.config.get("distributed.nanny")
         env = {"PYTHONHASHSEED": 1, **nanny["pre-spawn-environ"], **nanny["environ"]}
+        # As with a nanny, the caller's values take precedence. Each task has its own number of threads for OpenMP.
+        env |= dict.fromkeys(self._group.inherited.keys() - {"OMP_NUM_THREADS"})
         env["REEVE_DASK_PATH"] = os.pathsep.join(self._module_path)
         settings = cloudpickle.dumps((dask.config.config, self.new_spec["options"]))
         return Program(

@@ -47,8 +47,6 @@ class Welcome(NamedTuple):
     path: list[str]
     """The module search path. Relative entries are in the uploaded directory."""
     argv: list[str]
-    environment: dict[str, str]
-    """The variables of the worker's task take precedence over these."""
     manager_key: bytes
     """The key for proxies of a `multiprocessing.Manager`."""
     log_levels: dict[str, int]

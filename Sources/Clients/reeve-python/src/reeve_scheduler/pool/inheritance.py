@@ -2,11 +2,11 @@
 
 import logging
 import multiprocessing
-import os
 import sys
 from collections.abc import Mapping
 from typing import Any
 
+from ..client.spec import user_environment
 from ..workers.template import module_path
 from . import frames
 
@@ -15,15 +15,19 @@ _LOCAL_PREFIXES = ("REEVE_", "SLURM_", "HOSTNAME", "XDG_RUNTIME_DIR", "GPU_DEVIC
 _LOCAL_SUFFIXES = ("_VISIBLE_DEVICES",)
 
 
-def capture(settings: Mapping[str, Any], initializer: bytes | None) -> frames.Welcome:
-    """Returns the first frame for workers with these settings."""
-    environment = {
+def variables(settings: Mapping[str, Any]) -> dict[str, str]:
+    """Returns the variables that each adapter passes to the launcher of a task with these settings."""
+    return {
         name: value
-        for name, value in os.environ.items()
+        for name, value in user_environment().items()
         if not (settings.get("image") or name.startswith(_LOCAL_PREFIXES) or name.endswith(_LOCAL_SUFFIXES))
     }
+
+
+def capture(settings: Mapping[str, Any], initializer: bytes | None) -> frames.Welcome:
+    """Returns the first frame for workers with these settings."""
     manager_key = bytes(multiprocessing.current_process().authkey)
-    return frames.Welcome(module_path(settings), list(sys.argv), environment, manager_key, _log_levels(), initializer)
+    return frames.Welcome(module_path(settings), list(sys.argv), manager_key, _log_levels(), initializer)
 
 
 def _log_levels() -> dict[str, int]:

@@ -86,7 +86,6 @@ class Worker:
         sys.modules["__main__"] = pickling.main
         sys.path[:] = dict.fromkeys(map(os.path.abspath, welcome.path + sys.path))
         sys.argv[:] = welcome.argv
-        os.environ.update(welcome.environment | dict(os.environ))
         multiprocessing.current_process().authkey = welcome.manager_key
         for name, level in welcome.log_levels.items():
             logging.getLogger(name).setLevel(level)

@@ -17,7 +17,10 @@ from ..cluster import Cluster
 from ..errors import ReeveError, SessionEnded
 from ..framework import FinalState, Framework
 from ..model import Constraint, Offer, Update
+from ..pool import inheritance
+from . import launcher
 from .causes import describe_end, last_output
+from .limits import LimitWait, is_temporary
 from .template import Program, Template, WorkerSettings, checked, local_host
 
 log = logging.getLogger("reeve")
@@ -26,8 +29,10 @@ log = logging.getLogger("reeve")
 _FAILED_STARTS_MAX = 3
 # If that happens to a worker on each of this many nodes, more tries wouldn't help.
 _FAILED_NODES_MAX = 3
-# The pause before a request or a message is repeated.
+# The pause before a message is repeated.
 _RETRY_SECONDS = 2
+# After this many pauses, a message is repeated only once in as many. It would fill the disk during a long initializer.
+_EAGER_PAUSES = 10
 # This outlasts the election of a leader.
 _TEAR_DOWN_SECONDS_MAX = 20
 _POLL_SECONDS = 0.02
@@ -85,8 +90,11 @@ class WorkerGroup:
         self.host: str = given.pop("host", "") or local_host(self._cluster)
         """The address at which workers reach this machine."""
         name, role, failover = given.pop("name", kind), given.pop("role", ""), given.pop("failover", "30s")
-        self.framework = Framework(self.id, name=name, role=role, failover=failover, cluster=self._cluster)
+        self._new_framework = lambda: Framework(self.id, name=name, role=role, failover=failover, cluster=self._cluster)
+        self.framework = self._new_framework()
         self._start_seconds = quantity.micros(given.pop("start_timeout", "2m"), "start_timeout") / 1e6
+        self.inherited = inheritance.variables(given)
+        """The variables of this process that workers get, unless their tasks have others."""
         self._template = Template(self._cluster, given)
         self.python = self._template.python
         """The interpreter on the nodes."""
@@ -115,10 +123,12 @@ class WorkerGroup:
     async def start(self, program: Program, adopt: Iterable[str] = ()) -> None:
         """Subscribes. `adopt` names the workers of an earlier process. Raises `ReeveError` if workers fit on no node."""
         self._program = program
+        self._secret_lines = launcher.encode(self.inherited, dict(program.secrets))
         self.workers.update((id, Worker(id)) for id in adopt)
         try:
-            await self._session.enter_async_context(self.framework)
-            await self.framework.demand([self._template.demand])
+            await self._subscribe()
+            self._launch_wait = self._new_wait()
+            await self._new_wait().repeat(lambda: self.framework.demand([self._template.demand]))
             if self.workers:
                 await self.framework.reconcile(self.workers)
         except BaseException as error:
@@ -189,6 +199,19 @@ class WorkerGroup:
                 self._spawn(self._kill(id))
         self._demand_changed.set()
 
+    def _new_wait(self) -> LimitWait:
+        return LimitWait(self._cluster, self.framework.job_id)
+
+    async def _subscribe(self) -> None:
+        wait = self._new_wait()
+        while True:
+            try:
+                await self._session.enter_async_context(self.framework)
+                return
+            except ReeveError as error:
+                await wait.sleep_after(error)
+                self.framework = self._new_framework()
+
     # Offers.
 
     def _missing(self) -> int:
@@ -208,7 +231,7 @@ class WorkerGroup:
             self._demand_changed.clear()
             if self._missing() != self._demanded:
                 try:
-                    await _retrying(demand)
+                    await self._new_wait().repeat(demand)
                 except ReeveError as error:
                     if self._avoided and not isinstance(error, SessionEnded):
                         # No other node fits.
@@ -221,20 +244,27 @@ class WorkerGroup:
                 self._spawn(self._answer(offer))
 
     async def _answer(self, offer: Offer) -> None:
-        if ids := list(itertools.islice(self._ids, min(offer.count, self._missing()))):
-            self.workers.update((id, Worker(id)) for id in ids)
-            self._demanded -= len(ids)
-            self._on_launch(ids)
-            try:
-                await self.framework.accept([offer], [self._template.task(id, self._program) for id in ids])
-                return
-            except ReeveError as error:
-                if not _is_temporary(error) and not (error.code == "conflict" and "offer" in error.field):
+        if not (ids := list(itertools.islice(self._ids, min(offer.count, self._missing())))):
+            return await self._decline(offer)
+        self.workers.update((id, Worker(id)) for id in ids)
+        self._demanded -= len(ids)
+        self._on_launch(ids)
+        try:
+            await self.framework.accept([offer], [self._template.task(id, self._program) for id in ids])
+            self._launch_wait = self._new_wait()
+        except ReeveError as error:
+            self._spawn(self._decline(offer))
+            if not is_temporary(error) and not (error.code == "conflict" and "offer" in error.field):
+                try:
+                    await self._launch_wait.sleep_after(error)
+                except ReeveError:
                     self._fail(error)
-                # The master's demand still has these slices. This value differs from every new demand.
-                self._demanded = -1
-                for id in ids:
-                    self._remove(id, f"wasn't launched: {error.message}")
+            # The master's demand still has these slices. This value differs from every new demand.
+            self._demanded = -1
+            for id in ids:
+                self._remove(id, f"wasn't launched: {error.message}")
+
+    async def _decline(self, offer: Offer) -> None:
         # The offer may have been rescinded.
         with suppress(ReeveError):
             await self.framework.decline([offer])
@@ -254,7 +284,7 @@ class WorkerGroup:
         await self._kill(worker.id)
 
     async def _kill(self, id: str) -> None:
-        await _retrying(lambda: self.framework.kill([id]))
+        await self._new_wait().repeat(lambda: self.framework.kill([id]))
 
     # Updates.
 
@@ -291,9 +321,10 @@ class WorkerGroup:
             if pauses * _RETRY_SECONDS >= self._start_seconds:
                 break
             try:
-                await self.framework.send(worker.id, self._program.secrets_message(worker._attempt))
+                for line in self._secret_lines if pauses < _EAGER_PAUSES or pauses % _EAGER_PAUSES == 0 else ():
+                    await self.framework.send(worker.id, f"{worker._attempt} {line}".encode())
             except ReeveError as error:
-                if error.code not in ("conflict", "unavailable"):
+                if error.code not in ("conflict", "rate-limited", "unavailable"):
                     raise
             await asyncio.sleep(_RETRY_SECONDS)
         cause = f"didn't connect to the host {self.host} within the start_timeout of {self._start_seconds:g}s"
@@ -367,19 +398,3 @@ def final_state(error: BaseException | None) -> FinalState:
 
 def _with_setting(error: ReeveError) -> ReeveError:
     return type(error)(error.code, error.message, _REQUEST_PATH.sub("", error.field), error.hint)
-
-
-def _is_temporary(error: ReeveError) -> bool:
-    return error.code == "unavailable" and not isinstance(error, SessionEnded)
-
-
-async def _retrying(request: Callable[[], Awaitable[object]]) -> None:
-    while True:
-        try:
-            await request()
-            return
-        except ReeveError as error:
-            if not _is_temporary(error):
-                raise
-            log.warning("request rejected, retrying error=%r", error.message)
-        await asyncio.sleep(_RETRY_SECONDS)

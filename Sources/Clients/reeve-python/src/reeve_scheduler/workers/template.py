@@ -1,7 +1,6 @@
 """The settings of workers, as a demand and as tasks."""
 
 import inspect
-import json
 import os
 import site
 import socket
@@ -19,6 +18,7 @@ from ..cluster import Cluster
 from ..errors import ReeveError
 from ..model import Constraint, Demand, Resources
 from . import launcher
+from .limits import LimitWait
 
 # The master's limit for one demand.
 _LOCATED_INPUTS_MAX = 64
@@ -80,11 +80,7 @@ class Program:
     env: Mapping[str, str] = field(default_factory=dict)
     """Variables. The user's `env` takes precedence."""
     secrets: Mapping[str, str] = field(default_factory=dict, repr=False)
-    """Variables that reach the worker as a message, so that they aren't in the journal. At most 64 KiB together."""
-
-    def secrets_message(self, attempt: str) -> bytes:
-        """Returns the line that the launcher of an attempt waits for."""
-        return f"{attempt} {json.dumps(dict(self.secrets))}".encode()
+    """Variables that reach the worker as a message, so that they aren't in the journal."""
 
 
 class Template:
@@ -98,7 +94,8 @@ class Template:
         shape = Resources(**extract("cpus", "memory", "disk", "gpus", "resources"))
         placement = extract("constraints", "allow_pending")
         with Client(cluster) as client:
-            self._defaults, _ = prepare_tasks(client._connection, [TaskSpec("", [])], settings)
+            wait = LimitWait(cluster, upload=settings.get("upload"))
+            self._defaults, _ = wait.call(lambda: prepare_tasks(client._connection, [TaskSpec("", [])], dict(settings)))
         inputs = [each for each in self._defaults.inputs if "%{" not in each][:_LOCATED_INPUTS_MAX]
         self.demand = Demand(
             shape, 0, inputs=inputs, image=self._defaults.image, driver=self._defaults.driver, **placement
