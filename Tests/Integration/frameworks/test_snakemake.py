@@ -1,5 +1,6 @@
 """The unmodified Snakemake with `--executor reeve`, on two racks."""
 
+import getpass
 import os
 import re
 import signal
@@ -7,6 +8,8 @@ import textwrap
 
 import pytest
 import support
+from frameworks.programs.stored import files_with
+from frameworks.racks import PROGRAMS
 
 pytestmark = pytest.mark.frameworks
 
@@ -88,19 +91,69 @@ def test_tasks_get_the_resources_of_their_rules(racks, snakemake):
             group: "pair"
             shell: "echo $REEVE_TASK_ID | cat {input} - >{output}"
     """
-    options = ["--prioritize", "second", "--envvars", "SECRET", "--default-resources"]
+    options = ["--prioritize", "second", "--envvars", "SECRET", "--reeve-overhead-mb", "200", "--default-resources"]
     run = snakemake(snakefile, *options, SECRET="it's $secret")
     run.wait(0)
     assert run.read("large/a b.1") == "2 2 node-3 0 it's $secret\n"
     assert run.read("second") == "pair_first_second\n" * 2
     large, pair = (racks.json("show", f"{run.job()}/{task}") for task in ["large-a-b-1", "pair_first_second"])
-    assert (large["memory"], large["disk"], large["time"], pair["disk"]) == (700 * 10**6, 20 * 10**6, 7_200, 0)
+    assert (large["memory"], large["disk"], large["time"], pair["disk"]) == (900 * 10**6, 20 * 10**6, 7_200, 0)
     assert (large["priority"], pair["priority"]) == (7, 8)
     assert racks.json("show", run.job())["state"] == "completed"
 
     jobs = racks.reeve("ps", "--all", "-o", "name")
     assert "Nothing to be done" in snakemake(snakefile).wait(0)
     assert racks.reeve("ps", "--all", "-o", "name") == jobs
+
+
+def test_the_tests_of_snakemake_for_executor_plugins_pass(racks):
+    options = ["--noconftest", "-p", "no:cacheprovider"]
+    assert "2 passed" in racks.output("python3", "-m", "pytest", *options, PROGRAMS / "snakemake_cases.py", timeout=540)
+
+
+def test_a_small_rule_of_a_large_snakefile_sees_the_variables_of_a_local_run(racks, snakemake):
+    snakefile = """
+        import os
+        TABLE = bytes([1]) * 200_000_000
+        envvars: "KEY"
+        rule show:
+            output: "seen"
+            params: build=os.environ.get("BUILD", "default")
+            resources: mem_mb=5
+            shell: "(echo {params.build}; greet; printenv KEY odd.name) >{output}"
+    """
+    needle = os.urandom(8).hex()
+    variables = {"KEY": needle, "BUILD": needle, "odd.name": "it's\n%{index} é", "BASH_FUNC_greet%%": "() { echo hi; }"}
+    seen = []
+    for executor in ["local", "reeve"]:
+        run = snakemake(snakefile, "--forceall", "--executor", executor, **variables)
+        run.wait(0)
+        seen.append(run.read("seen"))
+    assert seen[0] == seen[1] and needle in seen[0]
+    master = racks.directory / "data/master"
+    assert files_with("--target-jobs", master) and not files_with(needle, master)
+    assert not list(run.directory.glob(".snakemake/tmp.*"))
+
+
+def test_a_workflow_waits_at_a_limit_unless_it_can_never_fit_or_is_cancelled(racks, snakemake, request):
+    def start_waiting():
+        run = snakemake(snakefile, "--rerun-incomplete")
+        support.wait_for(run.read, lambda: "waiting at a limit" in run.read())
+        return run
+
+    snakefile = "rule all:\n input: 'a.out', 'b.out'\nrule make:\n output: '{name}.out'\n shell: 'touch {output}'\n"
+    user = "users", "set", getpass.getuser()
+    request.addfinalizer(lambda: racks.reeve(*user, "--reset"))
+    racks.reeve(*user, "--max-pending", "0")
+    assert "is limited to 0 pending tasks" in snakemake(snakefile).wait(1)
+    racks.reeve(*user, "--max-pending", "1")
+    held = racks.reeve("submit", "-q", "--hold", "--", "true").strip()
+    run = start_waiting()
+    racks.reeve("cancel", str(int(held) + 1))
+    run.wait(1)
+    run = start_waiting()
+    racks.reeve("release", held)
+    assert run.wait(0).count("waiting at a limit") == 1
 
 
 def test_each_failure_names_its_cause_and_other_rules_continue(snakemake):
@@ -117,7 +170,7 @@ def test_each_failure_names_its_cause_and_other_rules_continue(snakemake):
         rule hungry:
             output: "hungry"
             resources: mem_mb=250
-            shell: "python3 -c 'import signal; data = bytes([1]) * 400_000_000; signal.pause()'"
+            shell: "python3 -c 'import signal; data = bytes([1]) * 600_000_000; signal.pause()'"
     """
     rejected = {
         "wide": ("threads: 64", "64 CPUs.*\n.*--reeve-allow-pending"),
@@ -163,6 +216,7 @@ def test_tasks_end_with_snakemake(racks, snakemake, number, code):
     racks.wait_until_idle()
     assert racks.json("show", job)["state"] == "cancelled"
     support.wait_for("the end of the watchdog", lambda: not support.processes("reeve-watchdog"))
+    assert not list(run.directory.glob(".snakemake/tmp.*/variables"))
     # Half a file must never count as a result.
     again = racks.output("snakemake", "--dry-run", "--rerun-incomplete", cwd=run.directory)
     assert "rule gated:" in again

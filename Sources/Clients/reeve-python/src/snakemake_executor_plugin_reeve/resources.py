@@ -11,8 +11,18 @@ from reeve_scheduler import Constraint, ReeveError, Settings
 _OWN_RESOURCES = ("reeve_constraints", "reeve_on_node_loss", "reeve_resources")
 # Snakemake's default for a job without inputs. Many nodes have less.
 _GUESSED_DISK_MB = 50_000
+# The estimate has a margin of one to two steps.
+_OVERHEAD_STEP_MB = 25
 # Longer names would crowd the tables of `reeve ps`.
 _NAME_LENGTH_MAX = 80
+
+
+def measured_overhead_mb() -> int:
+    """Estimates the memory of Snakemake on a node by the peak of this process, which has read the same Snakefile."""
+    # `getrusage` would include the peak of the parent process.
+    with open("/proc/self/status", "rb") as status:
+        peak_mb = next(int(line.split()[1]) for line in status if line.startswith(b"VmHWM:")) * 1_024 // 10**6
+    return (peak_mb // _OVERHEAD_STEP_MB + 2) * _OVERHEAD_STEP_MB
 
 
 def task_name(job: JobExecutorInterface) -> str:
@@ -21,8 +31,11 @@ def task_name(job: JobExecutorInterface) -> str:
     return re.sub("[^A-Za-z0-9_]+", "-", "-".join(words))[:_NAME_LENGTH_MAX].strip("-") or "task"
 
 
-def task_settings(job: JobExecutorInterface, rules: Iterable[Any]) -> Settings:
-    """Returns the settings for a job of the workflow with `rules`. Raises `ReeveError` for an invalid resource."""
+def task_settings(job: JobExecutorInterface, rules: Iterable[Any], overhead_mb: int) -> Settings:
+    """Returns the settings for a job of the workflow with `rules`. Raises `ReeveError` for an invalid resource.
+
+    `overhead_mb` is the memory of one process of Snakemake.
+    """
     resources = {name: value for name, value in job.resources.items() if value}
     for name in resources:
         if name.startswith("reeve_") and name not in _OWN_RESOURCES:
@@ -37,9 +50,10 @@ def task_settings(job: JobExecutorInterface, rules: Iterable[Any]) -> Settings:
     custom = _parse(resources, "reeve_resources", "([^=]+)=([0-9]{1,9})", "licence=2")
     members = job.jobs if job.is_group() else [job]
     is_disk_guessed = any(not each.input and each.resources.get("disk_mb") == _GUESSED_DISK_MB for each in members)
+    memory = _amount(resources, "mem_mb", 10**6)
     return Settings(
         cpus=max(job.threads, 1),
-        memory=_amount(resources, "mem_mb", 10**6),
+        memory=memory and memory + _snakemake_count(job) * overhead_mb * 10**6,
         disk=None if is_disk_guessed else _amount(resources, "disk_mb", 10**6),
         gpus=_amount(resources, "gpu", 1),
         time_limit=_amount(resources, "runtime", 60),
@@ -50,6 +64,12 @@ def task_settings(job: JobExecutorInterface, rules: Iterable[Any]) -> Settings:
         # With a grace period, Snakemake deletes the outputs. On a lost node that returns, these are the next attempt's.
         grace_period=None if resources.get("reeve_on_node_loss") == "wait" else 0,
     )
+
+
+def _snakemake_count(job: JobExecutorInterface) -> int:
+    """Returns the most processes of Snakemake that run at once. In a group, some kinds of rules get their own."""
+    layers = job.toposorted if job.is_group() else []
+    return 1 + max((sum(bool(each.is_run or each.is_shadow) for each in layer) for layer in layers), default=0)
 
 
 def _amount(resources: dict[str, Any], name: str, unit: int) -> int | None:
