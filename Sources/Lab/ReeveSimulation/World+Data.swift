@@ -9,10 +9,16 @@ extension World {
   /// Stores the output files of a task, before its end is reported.
   mutating func publish(_ spawn: AgentEffect.Spawn, on agentIndex: Int) -> [WrittenFile] {
     guard !spawn.template.outputs.isEmpty, let paths = try? spawn.outputPatterns() else { return [] }
+    // Each third task is random. The others give the same files for the same inputs.
+    let seed = spawn.task.rawValue.isMultiple(of: 3) ? spawn.attempt.rawValue : spawn.task.rawValue
+    let content = spawn.inputs.reduce(seed) { $0 &* 31 &+ (fileContents[$1.origin] ?? 0) }
+    fileContents[spawn.attempt] = content
     var storedData: [HeldData] = []
     for path in paths {
       guard let name = try? DataName(set: spawn.fileID.text, path: path),
-        let checksum = DataChecksum(bytes: (0..<32).map { _ in UInt8(random.below(256)) })
+        let checksum = DataChecksum(
+          bytes: (0..<32).map { (i: Int) in UInt8(truncatingIfNeeded: content >> (8 * i)) }
+        )
       else { continue }
       let size = Int64(random.pick([0, 1, 1 << 10, 20 << 10]))
       let item = DataItem(name: name.bound(to: spawn.attempt), size: size, checksum: checksum)

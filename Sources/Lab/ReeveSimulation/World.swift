@@ -21,6 +21,8 @@ struct World {
   /// By the attempt of the first member.
   var gangs: [AttemptID: SimulatedGang] = [:]
   var invariants: InvariantChecks
+  /// A number that stands for the content of the files of each attempt.
+  var fileContents: [AttemptID: UInt64] = [:]
   var scheduling = SchedulingChecks()
   /// The members for which a planted bug has passed on a kill command.
   var killedMembers: Set<AttemptID> = []

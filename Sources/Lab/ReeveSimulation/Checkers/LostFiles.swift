@@ -26,7 +26,7 @@ struct LostFiles: Checker {
   }
 
   private func check(_ spawn: AgentEffect.Spawn, on agent: Int, _ ledger: ReferenceLedger) -> [String] {
-    guard let task = ledger.task(spawn.task), ledger.isCurrent(spawn.attempt), !task.isCancelOrdered else {
+    guard let task = ledger.task(spawn.task), ledger.isCurrent(spawn.attempt), !task.isEndOrdered else {
       return []
     }
     return task.edges.flatMap { edge in edge.wholeJob.flatMap { ledger.jobs[$0]?.tasks } ?? edge.targets }

@@ -72,10 +72,13 @@ extension ReferenceLedger {
     /// The last lost attempt. `none`: there is none, or a later attempt has ended.
     var missing = AttemptID.none
     var isCancelOrdered = false
+    /// Whether the current attempt is being stopped because its inputs have changed.
+    var isOutdated = false
     /// Whether an attempt of the task was lost or returned.
     var wasRequeued = false
     var reason = FailureReason.none
 
+    var isEndOrdered: Bool { isCancelOrdered || isOutdated }
     var readsData: Bool { !template.inputs.isEmpty }
     /// Whether the task needs a node for itself, because it has lost several.
     var runsAlone: Bool { losses + 1 >= Limits.defaultNodeLosses }

@@ -149,8 +149,7 @@ struct ReferenceLedger: Sendable {
       lastWall = max(lastWall, wall)
       for task in tasks(in: runs) { finish(task.index, reason) }
       updateUrgencies()
-    case .endOrdered(let numbers, _):
-      for number in numbers { tasks[number.index - 1].isCancelOrdered = true }
+    case .endOrdered(let numbers, let reason): for number in numbers { orderEnd(number.index - 1, reason) }
     case .held(let runs): for task in tasks(in: runs) { tasks[task.index - 1].isHeld = true }
     case .released(let runs): for task in tasks(in: runs) { tasks[task.index - 1].isHeld = false }
     case .prioritySet(let runs, let priority):
@@ -192,6 +191,7 @@ struct ReferenceLedger: Sendable {
   private mutating func assign(_ attempt: AttemptID, members: Int = 1, to task: TaskNumber) {
     tasks[task.index - 1].state = .assigned
     tasks[task.index - 1].attempt = attempt
+    tasks[task.index - 1].isOutdated = false
     tasks[task.index - 1].assignedTemplate = tasks[task.index - 1].template
     for rank in 0..<members { taskOf[attempt.advanced(by: rank)] = task.index }
     highestAttempt = max(highestAttempt, attempt.advanced(by: members - 1))
@@ -212,6 +212,14 @@ struct ReferenceLedger: Sendable {
     tasks[i].retries += 1
     if end.reason == .preempted { tasks[i].preemptions += 1 }
     (tasks[i].state, tasks[i].missing, tasks[i].mayWait) = (.queued, .none, true)
+    guard end.reason == .inputChanged, !isReady(tasks[i]) else { return }
+    tasks[i].state = .blocked
+    updateUrgencies()
+  }
+
+  private mutating func orderEnd(_ i: Int, _ reason: FailureReason) {
+    guard reason == .inputChanged else { return tasks[i].isCancelOrdered = true }
+    (tasks[i].isOutdated, tasks[i].missing) = (true, .none)
   }
 
   private mutating func add(_ job: SubmittedJob) {
@@ -323,6 +331,15 @@ struct ReferenceLedger: Sendable {
     for job in reopened { jobs[job]?.rounds += 1 }
     for number in numbers { queueIfReady(number.index) }
     updateUrgencies()
+  }
+
+  /// Whether another task of the same job couldn't start over if this task's repeat gave other results.
+  func mayRejectRepeat(of task: LedgerTask) -> Bool {
+    task.round > 0
+      && tasks.contains {
+        $0.job == task.job && $0.attempt != task.attempt
+          && ($0.template.onNodeLoss != .requeue || $0.template.checkpoint != nil)
+      }
   }
 
   func count(_ state: TaskState, of job: JobID) -> Int {

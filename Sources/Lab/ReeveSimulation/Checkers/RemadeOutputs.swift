@@ -13,7 +13,16 @@ struct RemadeOutputs: Checker {
     case .durable(.retried(let ends)):
       for end in ends { missingByReader[end.task.index] = end.detail?.missingInputs.map(\.path) }
     case .durable(.repeatsCounted(let rows)):
-      return rows.compactMap { check($0.task.index, $0.value.lostPath, ledger) }
+      // The entry for a changed result only carries the counts of losses over into the readers' new round.
+      return rows.compactMap { row in
+        let (number, round) = (row.task.index, ledger.tasks[row.task.index - 1].round)
+        guard row.value.losses > max(repeats(of: number, upTo: round - 1), repeats(of: number, upTo: round))
+        else {
+          repeatsByProducer[number] = (Int(row.value.losses), round)
+          return nil
+        }
+        return check(number, row.value.lostPath, ledger)
+      }
     case .durable(.ended(let ends)):
       for end in ends { missingByReader[end.task.index] = nil }
       return ends.filter { [.dataMissing, .dataUnavailable].contains($0.reason) && isAvoidable($0, ledger) }

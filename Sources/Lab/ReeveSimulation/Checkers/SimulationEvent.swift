@@ -78,7 +78,7 @@ struct InvariantChecks: Sendable {
       Cancellation(),
       CapacityCheck(),
       Launches(), Matching(),
-      References(),
+      References(), ConsistentInputs(),
       Claims(), RacksApart(),
       TrueEnds(),
       Reasons(),
@@ -135,7 +135,7 @@ extension InvariantChecks {
     case .held(let runs): tally[.held] += runs.taskCount
     case .roundBegan(let runs): tally[.reopened] += runs.taskCount
     case .resized(let runs, _): tally[.requestChanged] += runs.taskCount
-    case .repeatsCounted(let rows): tally[.outputRemade] += rows.count
+    case .repeatsCounted(let rows): tally[.outputRemade] += rows.count { $0.value.losses > 0 }
     case .prioritySet(let runs, _): tally[.prioritised] += runs.taskCount
     case .policySet: tally[.policySet] += 1
     case .jobsArchived(let jobs): tally[.archived] += jobs.count

@@ -22,6 +22,10 @@ struct TrueEnds: Checker {
     return recorded.compactMap { end in
       switch end.reason {
       case .cancelled, .jobStopped, .nodeLost, .dependencyFailed, .notNeeded: return nil
+      case .dataMissing
+      where ends[end.attempt]?.reason == FailureReason.none
+        && ledger.task(end.task).map(ledger.mayRejectRepeat) == true:
+        return nil
       case .dataMissing, .dataUnavailable:
         // The inputs never arrived, so the attempt can't have started.
         return spawnedAttempts.contains(end.attempt)

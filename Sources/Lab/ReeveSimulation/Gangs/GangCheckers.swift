@@ -54,7 +54,7 @@ struct GangStops: Checker {
       return unended(attempts.map(\.task), ledger)
     case .signalled(let attempt, let reason) where ledger.isCurrent(attempt):
       guard let task = ledger.task(of: attempt), ledger.gangs[task]?.ends.isEmpty == true,
-        reason == .gangStopped || reason == .cancelled && ledger.task(task)?.isCancelOrdered == false
+        reason == .gangStopped || reason == .cancelled && ledger.task(task)?.isEndOrdered == false
       else { return [] }
       return ["member \(attempt) is stopped as \(reason), and no other one has ended"]
     default: return []
@@ -84,10 +84,11 @@ struct GangResults: Checker {
   }
 
   private func isJustified(_ end: TaskEnd, _ ledger: ReferenceLedger) -> Bool {
-    guard let gang = ledger.gangs[end.task], ledger.task(end.task)?.isCancelOrdered == false else {
+    guard let gang = ledger.gangs[end.task], ledger.task(end.task)?.isEndOrdered == false else {
       return true
     }
     if gang.ends[gang.first]?.reason == FailureReason.none {
+      if end.reason == .dataMissing { return ledger.task(end.task).map(ledger.mayRejectRepeat) == true }
       let defects = gang.ends.values.map(\.reason).filter { $0 == .outOfMemory || $0 == .outOfDisk }
       return defects.isEmpty ? end.reason == .none : defects.contains(end.reason)
     }
