@@ -46,7 +46,11 @@ import Testing
         set: "job",
         origin: AttemptID(7)
       )
-      #expect(stored.map(\.item.name.description) == ["job:a.out", "job:deep/er/b.out", "job:deep/er/c.out"])
+      #expect(
+        stored.map(\.item.name.unbound.description) == [
+          "job:a.out", "job:deep/er/b.out", "job:deep/er/c.out",
+        ]
+      )
       #expect(stored.allSatisfy { !$0.isCopy && $0.item.origin == AttemptID(7) })
       // sha256sum of "one".
       #expect(

@@ -9,7 +9,21 @@ extension RandomValues {
   mutating func dataItem() -> DataItem {
     let checksum = DataChecksum(bytes: (0..<32).map { _ in UInt8(bits(8)) })
     guard let checksum else { fatalError("32 bytes are a checksum") }
-    return DataItem(name: dataName(), size: amount(), checksum: checksum, origin: attempt())
+    return DataItem(name: dataName().bound(to: attempt()), size: amount(), checksum: checksum)
+  }
+
+  mutating func writtenFile() -> WrittenFile {
+    var file = WrittenFile(dataItem(), isDeclared: bool())
+    (file.distantReaders, file.isOutdated) = (list { $0.task() }, bool())
+    return file
+  }
+
+  mutating func repeatRecord() -> RepeatRecord {
+    var record = RepeatRecord()
+    (record.lostPath, record.losses, record.changes, record.outdatedTasks) = (
+      word(), UInt8(bits(8)), UInt8(bits(8)), bits(30)
+    )
+    return record
   }
 
   mutating func location() -> DataLocation {
@@ -92,6 +106,7 @@ extension RandomValues {
   mutating func nodeDataOrders() -> NodeDataCommands {
     var orders = NodeDataCommands()
     orders.located = list { $0.location() }
+    orders.bound = list { $0.dataItem().name }
     orders.superseded = list { $0.dataName() }
     return orders
   }
@@ -108,6 +123,7 @@ extension RandomValues {
       )
     }
     exchange.holders = list { InputHolder(query: $0.bits(62), node: $0.node(), bytes: $0.amount()) }
+    exchange.bound = list { $0.dataItem().name }
     exchange.withdrawn = exchange.soughtNames.reversed()
     exchange.lastAnswered = bits(62)
     return exchange

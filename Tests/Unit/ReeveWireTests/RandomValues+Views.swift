@@ -74,7 +74,9 @@ extension RandomValues {
     case 44: .writesSettled(node(), nodeWrites())
     case 45: .resized(runs(), resourceChange())
     case 46: .repeatsCounted(repeats())
-    case 47: .filesDeleted(JobNumber(UInt32(count(1...9))))
+    case 47:
+      bool()
+        ? .filesRecorded(task(), list { $0.writtenFile() }) : .filesDeleted(JobNumber(UInt32(count(1...9))))
     case 48: .jobsArchived(list { JobNumber($0.u32()) })
     case 49: .jobUnarchived(archivedJob())
     case 50: .jobsForgotten(list { JobNumber($0.u32()) })
@@ -116,7 +118,7 @@ extension RandomValues {
     list {
       NumberedTask(
         task: $0.task(),
-        value: RepeatRecord(path: $0.word(), repeats: UInt8($0.bits(8)), remadeBefore: $0.attempt())
+        value: $0.repeatRecord()
       )
     }
   }

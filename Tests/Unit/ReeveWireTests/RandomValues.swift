@@ -226,7 +226,9 @@ extension RandomValues {
   /// The message is never empty, because a view drops an end without any detail.
   mutating func outputs() -> TaskOutputs {
     let values = list(0...3) { TaskTemplate.Variable(name: "k-\($0.bits(8))", value: $0.word()) }
-    return (try? TaskOutputs(values)) ?? TaskOutputs()
+    var outputs = (try? TaskOutputs(values)) ?? TaskOutputs()
+    outputs.set(files: list(0...2) { $0.writtenFile() })
+    return outputs
   }
   mutating func end() -> TaskEnd {
     var end = TaskEnd(
@@ -246,7 +248,7 @@ extension RandomValues {
     end.epoch = WriteEpoch(u32())
     end.placement = placement()
     end.detail?.pastAttempts = list { $0.pastAttempt() }
-    end.detail?.missingInputs = list { $0.word() }
+    end.detail?.missingInputs = list { $0.dataName() }
     end.locality = some { $0.locality() }
     return end
   }

@@ -39,6 +39,17 @@ import Testing
     }
   }
 
+  @Test mutating func `a launch reads the file of a task only when the master has bound its name`() {
+    let written = DataItem.file("a", by: 7)
+    story.at(1, .stored([HeldData(written, isCopy: false)]))
+    launch(1, reading: "a", at: 2)
+    #expect(story.spawned == [] && story.reported.data.missingInputs == [a.name])
+    var commands = NodeCommands()
+    commands.data.bound = [written.name]
+    story.at(3, .rackOrdered(1, commands))
+    #expect(story.spawned == [1])
+  }
+
   @Test mutating func `a launch with local inputs starts at once`() {
     story.at(1, .stored([HeldData(a, isCopy: false)]))
     #expect(story.reported.data.stored == [a])

@@ -113,7 +113,7 @@ import Testing
     )
   }
 
-  @Test mutating func `only referenced values are kept, as long as the job may need them`() {
+  @Test mutating func `only referenced values are kept, also for later rounds`() {
     begin(job(("fetch", [], []), ("other", [], []), ("use", ["%{fetch.rows}"], [0])))
     end(1, .none, ("rows", "1"), ("more", "3"))
     end(2, .none, ("rows", "2"))
@@ -125,44 +125,8 @@ import Testing
     offer()
     #expect(master.referred[3]?.map(\.value) == ["1"])
     end(3)
-    #expect(master.core.state.outputs.isEmpty)
+    #expect(master.core.state.outputs == [1: .of(("rows", "1"))])
     check()
-  }
-
-  /// An array of two tasks with an output, and a task with an input that depends on it.
-  private func gathering(_ input: String, from output: String, _ kind: DependencyKind = .init()) -> JobSpec {
-    var spec = job(array: 2, ("part", [], []), ("all", [], []))
-    spec.appendDependency(0, kind)
-    spec.templates += spec.templates
-    spec.templates[0].outputs = [output]
-    spec.templates[1].inputs = [input]
-    spec.taskTemplates[1] = 1
-    return spec
-  }
-
-  @Test mutating func `a pattern selects among the reported paths, which a snapshot keeps`() throws {
-    begin(gathering("*.txt", from: "p*"))
-    end(2, .none, (TaskOutputs.filesKey, "p2.txt\np2.log"))
-    end(1, .none, (TaskOutputs.filesKey, "p1.txt"))
-    #expect(master.referred[3]?.map(\.value) == ["p1.txt\np2.txt"])
-    var restoration = Restoration()
-    for part in master.core.state.parts() { try restoration.restore(part) }
-    #expect(try restoration.finish().state == master.core.state)
-    check()
-  }
-
-  @Test mutating func `a pattern never selects only the known part of the outputs`() {
-    begin(gathering("*.txt", from: "p*"))
-    end(1, .none, (TaskOutputs.filesKey, "p1.txt"))
-    end(2)
-    #expect(master.referred[3]?.first?.problem.contains("part.2") == true)
-  }
-
-  @Test mutating func `a pattern leaves out the outputs of tasks that were allowed to fail`() {
-    begin(gathering("*.txt", from: "p%{index}.txt", DependencyKind(.ended, isEach: false)))
-    end(1, .timedOut)
-    end(2)
-    #expect(master.referred[3]?.map(\.value) == ["p2.txt"])
   }
 
   @Test mutating func `a restarted master sends the same values`() throws {
@@ -209,7 +173,6 @@ import Testing
     end(2)
     #expect(master.core.state.outputs == [1: .of(("rows", "5"))])
     master.order(.close, "j")
-    #expect(master.core.state.outputs.isEmpty)
     check()
   }
 }

@@ -202,7 +202,6 @@ import Testing
     #expect(master.launches.map(\.task) == [1, 2, 2] && master.referred[2]?.map(\.value) == ["10"])
     end(2, epoch: 13)
     report(NodeWrites(unsynced: WriteEpoch(14)...WriteEpoch(15)))
-    #expect(master.core.state.outputs.isEmpty)
     try check()
   }
 

@@ -75,7 +75,7 @@ import Testing
     spec.templates[0].outputs = ["out"]
     run(spec)
     var evidence = ResumePlan.Evidence()
-    evidence.published = ["out": master.attempt(1)]
+    evidence.published = [master.attempt(1): ["out"]]
     #expect(try plan(spec, evidence).files.reusedCount == 0)
     evidence.result = { [end = master.end(1)] _ in end }
     #expect(try plan(spec, evidence).files.reusedCount == 1)

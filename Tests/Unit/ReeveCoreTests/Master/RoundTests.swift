@@ -30,7 +30,15 @@ import Testing
     offer()
     var end = master.end(task, paths.isEmpty ? reason : .dataMissing)
     end.detail = TaskEnd.Detail()
-    end.detail?.missingInputs = paths
+    let names = ["a", "b", "c", "d"]
+    end.detail?.missingInputs = paths.compactMap { path in
+      try? DataName(set: "j", path: path).bound(
+        to: names.firstIndex(of: path).map { master.attempt($0 + 1) } ?? .none
+      )
+    }
+    if end.reason == .none {
+      end.detail?.outputs.set(files: [WrittenFile(path: names[task - 1], origin: end.attempt, digest: 1)])
+    }
     master.report { [end] in $0.ends = [end] }
     offer()
   }

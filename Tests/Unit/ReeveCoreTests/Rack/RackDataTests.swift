@@ -74,16 +74,20 @@ import Testing
     #expect(story.report.data.holders == [] && story.report.data.lastAnswered == 2)
   }
 
-  @Test mutating func `the file of a later attempt counts, and nodes with an older one must drop it`() {
-    let newer = DataItem.file("a", 200, sum: 2, by: 9)
-    store(a, on: 1, at: 1)
+  @Test mutating func `the files of two attempts stay apart, until the master withdraws one`() {
+    let (older, newer) = (DataItem.file("a", by: 1), DataItem.file("a", 200, sum: 2, by: 9))
+    store(older, on: 1, at: 1)
     store(newer, on: 2, at: 2)
-    #expect(story.commands[1]?.data.superseded == [a.name])
-    want(a, on: 3, at: 3)
-    #expect(located(3) == [DataLocation(newer, at: ["n-2:1"])])
-    // A node that reports the old file later must drop it too.
-    store(a, on: 1, at: 4)
-    #expect(story.commands[1]?.data.superseded == [a.name])
+    want(older, on: 3, at: 3)
+    #expect(located(3) == [DataLocation(older, at: ["n-1:1"])])
+    want(a, on: 3, at: 4)
+    #expect(located(3) == [])
+    var commands = RackCommands()
+    (commands.data.withdrawn, commands.data.bound) = ([older.name], [newer.name])
+    story.at(5, .masterOrdered(1, commands))
+    #expect(
+      story.commands[1]?.data.superseded == [older.name] && story.commands[3]?.data.bound == [newer.name]
+    )
   }
 
   @Test mutating func `if files in shared directories differ, the most frequent one counts`() {

@@ -1,0 +1,176 @@
+import ReeveCore
+import ReeveModel
+import ReeveTestSupport
+import Testing
+
+@Suite("Master: producers and readers of files") struct LineageTests {
+  private var master = MasterStory()
+  private var spec = JobSpec(id: "j")
+  private static let each = DependencyKind(isEach: true)
+
+  /// Adds a task, or an array of `count` tasks.
+  private mutating func step(
+    _ name: String,
+    count: UInt32 = 0,
+    reads: [String] = [],
+    writes: [String] = [],
+    after: [UInt32] = [],
+    _ kind: DependencyKind = .init()
+  ) {
+    let entry = UInt32(spec.entryCount)
+    spec.templates.append(TaskTemplate(command: ["run"], inputs: reads, outputs: writes))
+    spec.append(name: name, template: Int(entry), arguments: [], after: [])
+    for target in after { spec.appendDependency(target, kind) }
+    if count > 0 { spec.arrays.append(TaskArray(entry: entry, runs: [.init(first: 1, count: count)])) }
+  }
+
+  private mutating func begin() {
+    master.connect()
+    _ = master.place("n")
+    master.submit(spec)
+    settle()
+  }
+
+  private mutating func settle() {
+    master.offer(.cores(100, memory: 64))
+    var restoration = Restoration()
+    for part in master.core.state.parts() { try? restoration.restore(part) }
+    let isRestored =
+      (try? restoration.finish().state) == master.core.state && master.replayed == master.core.state
+    #expect(master.core.violations() == [] && isRestored)
+  }
+
+  private mutating func end(_ task: Int, _ reason: FailureReason = .none, with files: [String: UInt64] = [:])
+  {
+    var end = master.end(task, reason)
+    let written = files.map { WrittenFile(path: $0, origin: end.attempt, digest: $1) }
+    end.detail = TaskEnd.Detail()
+    end.detail?.outputs.set(files: written)
+    master.report { [end] in $0.ends = [end] }
+    settle()
+  }
+
+  private mutating func repeatFirst(with files: [String: UInt64]) {
+    master.order(.retry(alsoCancelled: false, alsoCompleted: true), "j/split")
+    settle()
+    end(1, with: files)
+  }
+
+  private func binding(_ task: Int) -> String {
+    master.referred[task]?.last.map { $0.value + $0.problem } ?? ""
+  }
+  private var states: [TaskState] { (1...spec.count).map(master.state) }
+
+  @Test(arguments: [false, true]) mutating func `each reader gets the file of its counterpart`(
+    awaitsAll: Bool
+  ) throws {
+    step("count", count: 2, writes: ["x"])
+    step("plot", count: 2, reads: ["x"], after: [0], Self.each)
+    if awaitsAll { spec.appendDependency(0, .init()) }
+    try spec.validate()
+    begin()
+    for task in [1, 2] { end(task, with: ["x": 1]) }
+    #expect([3, 4].map(binding) == [1, 2].map { "\(master.attempt($0))" })
+  }
+
+  @Test(arguments: [["x"], ["*"]]) mutating func `two producers reject the job, or fail the reader`(
+    reads: [String]
+  ) {
+    step("count", count: 2, writes: ["x"])
+    step("plot", reads: reads, after: [0])
+    let job = spec
+    let refusal = #expect(throws: Refusal.self) { try job.validate() }
+    #expect(refusal?.message.contains("\"count.1\" and \"count.2\"") == true)
+    spec.templates[0].outputs = ["*"]
+    begin()
+    for task in [1, 2] { end(task, with: ["x": 1]) }
+    #expect(binding(3).contains("\"j/count.1\" and \"j/count.2\""))
+  }
+
+  @Test mutating func `no other file replaces that of a failed counterpart`() {
+    step("count", count: 2, writes: ["x"])
+    step("plot", count: 2, reads: ["x"], after: [0], DependencyKind(.ended, isEach: true))
+    begin()
+    end(2, with: ["x": 1])
+    end(1, .exitCode)
+    #expect(binding(3).contains("j/count.1 didn't complete"))
+  }
+
+  @Test mutating func `a pattern selects the files of those producers that have completed`() {
+    step("part", count: 2, writes: ["p*"])
+    step("all", reads: ["*.txt"], after: [0], DependencyKind(.ended))
+    begin()
+    end(1, .timedOut)
+    end(2, with: ["p2.txt": 1, "p2.log": 2])
+    #expect(binding(3) == "\n/\(master.attempt(2))/j:p2.txt")
+  }
+
+  @Test mutating func `a second writer fails a distant reader that has completed`() {
+    step("first", writes: ["*"])
+    step("second", writes: ["*"])
+    step("between", after: [0])
+    step("read", reads: ["x"], after: [2])
+    begin()
+    end(1, with: ["x": 1])
+    for task in [3, 4] { end(task) }
+    end(2, with: ["x": 2])
+    #expect(master.state(4) == .assigned && binding(4).contains("ambiguous"))
+  }
+
+  /// A completed reader with a running dependent, and a dependent that reads nothing.
+  private mutating func beginSplit(_ edit: (inout JobSpec) -> Void = { _ in }) {
+    step("split", writes: ["x"])
+    step("read", reads: ["x"], after: [0])
+    step("later", after: [1])
+    step("beside", after: [0])
+    edit(&spec)
+    begin()
+    end(1, with: ["x": 1])
+    for task in [2, 4] { end(task) }
+    master.report { [start = master.start(3)] in $0.started = [start] }
+  }
+
+  @Test mutating func `only a different repeat outdates readers and their dependents`() {
+    beginSplit()
+    repeatFirst(with: ["x": 1])
+    #expect(states == [.succeeded, .succeeded, .running, .succeeded])
+    repeatFirst(with: ["x": 2])
+    end(3)
+    #expect(states == [.succeeded, .assigned, .blocked, .succeeded] && binding(2) == "\(master.attempt(1))")
+    for task in [2, 3] { end(task) }
+    #expect(Set(states) == [.succeeded])
+  }
+
+  @Test mutating func `a cancel counts while an outdated attempt stops`() {
+    beginSplit()
+    repeatFirst(with: ["x": 2])
+    master.order(.cancel, "j/later")
+    end(3)
+    #expect(master.state(3) == .cancelled)
+  }
+
+  @Test mutating func `an outdated attempt doesn't return with its lost node`() {
+    beginSplit()
+    let start = master.start(3)
+    master.offer(.zero)
+    master.turn(
+      .rackReported(
+        1,
+        {
+          var report = RackReport(); report.lost = [master.lost(3)]; return report
+        }()
+      ),
+      .ordered(master.request(), .hold, [TaskSelector(job: "j", task: "later")], by: "")
+    )
+    repeatFirst(with: ["x": 2])
+    end(2)
+    master.report { $0.started = [start] }
+    #expect(master.state(3) == .queued)
+  }
+
+  @Test(arguments: [1, 2]) mutating func `a different repeat fails if a task must not run twice`(entry: Int) {
+    beginSplit { $0.templates[entry].onNodeLoss = .fail }
+    repeatFirst(with: ["x": 2])
+    #expect(states == [.failed, .succeeded, .running, .succeeded])
+  }
+}
