@@ -21,7 +21,7 @@ from reeve_scheduler.dask import ReeveCluster
 from reeve_scheduler.workers import tls
 
 # The first value needs several messages.
-INHERITED = {"LARGE": os.urandom(60_000).hex(), "odd.name": "it's\n%{index} é", "MKL_NUM_THREADS": "3", "PYTHONHASHSEED": "7"}
+INHERITED = {"LARGE": os.urandom(60_000).hex(), "odd.name": "it's\n%{index} é", "MKL_NUM_THREADS": "3"}
 
 
 def reeve(*words):
@@ -51,7 +51,7 @@ def variable(client, name):
 
 @pytest.fixture(scope="module")
 def client():
-    os.environ.update(INHERITED, MODE="slow", OMP_NUM_THREADS="64")
+    os.environ.update(INHERITED, MODE="slow", OMP_NUM_THREADS="64", PYTHONHASHSEED="random")
     with ReeveCluster(1, cpus=2, memory="1GiB", gpus=1, env={"MODE": "fast"}) as cluster, Client(cluster) as client:
         client.wait_for_workers(1, 180)
         yield client
@@ -67,6 +67,7 @@ def test_a_worker_has_its_settings_and_the_directory_of_the_program(client):
 
 def test_a_worker_has_the_variables_of_the_program(client):
     assert {name: variable(client, name) for name in INHERITED} == INHERITED
+    assert variable(client, "PYTHONHASHSEED").isdecimal()
 
 
 def test_a_worker_imports_modules_next_to_the_program(client):

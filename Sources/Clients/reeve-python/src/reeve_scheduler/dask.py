@@ -23,6 +23,8 @@ from .workers.template import Program, WorkerSettings, module_path
 
 log = logging.getLogger("reeve")
 
+# All workers must hash alike. A nanny uses this seed, even if the caller has another one.
+_HASH_SEED = 6640
 _POLL_SECONDS = 0.5
 # A worker that has left the scheduler gets this time to exit. An earlier kill would hide the cause of its end.
 _EXIT_SECONDS_MAX = 10
@@ -159,9 +161,9 @@ class ReeveCluster(SpecCluster):  # type: ignore[misc]
     def _program(self) -> Program:
         # A nanny would set these. They keep each thread of a worker from starting one thread per CPU.
         nanny = dask.config.get("distributed.nanny")
-        env = {"PYTHONHASHSEED": 1, **nanny["pre-spawn-environ"], **nanny["environ"]}
+        env = {"PYTHONHASHSEED": _HASH_SEED, **nanny["pre-spawn-environ"], **nanny["environ"]}
         # As with a nanny, the caller's values take precedence. Each task has its own number of threads for OpenMP.
-        env |= dict.fromkeys(self._group.inherited.keys() - {"OMP_NUM_THREADS"})
+        env |= dict.fromkeys(self._group.inherited.keys() - {"OMP_NUM_THREADS", "PYTHONHASHSEED"})
         env["REEVE_DASK_PATH"] = os.pathsep.join(self._module_path)
         settings = cloudpickle.dumps((dask.config.config, self.new_spec["options"]))
         return Program(

@@ -9,6 +9,7 @@ from collections import Counter
 from collections.abc import Awaitable, Callable, Coroutine, Iterable, Sequence
 from contextlib import AsyncExitStack, suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Any
 
 from .. import quantity
@@ -90,8 +91,8 @@ class WorkerGroup:
         self.host: str = given.pop("host", "") or local_host(self._cluster)
         """The address at which workers reach this machine."""
         name, role, failover = given.pop("name", kind), given.pop("role", ""), given.pop("failover", "30s")
-        self._new_framework = lambda: Framework(self.id, name=name, role=role, failover=failover, cluster=self._cluster)
-        self.framework = self._new_framework()
+        self._new_framework = partial(Framework, name=name, role=role, failover=failover, cluster=self._cluster)
+        self.framework = self._new_framework(self.id)
         self._start_seconds = quantity.micros(given.pop("start_timeout", "2m"), "start_timeout") / 1e6
         self.inherited = inheritance.variables(given)
         """The variables of this process that workers get, unless their tasks have others."""
@@ -122,8 +123,7 @@ class WorkerGroup:
 
     async def start(self, program: Program, adopt: Iterable[str] = ()) -> None:
         """Subscribes. `adopt` names the workers of an earlier process. Raises `ReeveError` if workers fit on no node."""
-        self._program = program
-        self._secret_lines = launcher.encode(self.inherited, dict(program.secrets))
+        self._program, self._secret_lines = program, launcher.encode(self.inherited, dict(program.secrets))
         self.workers.update((id, Worker(id)) for id in adopt)
         try:
             await self._subscribe()
@@ -210,7 +210,7 @@ class WorkerGroup:
                 return
             except ReeveError as error:
                 await wait.sleep_after(error)
-                self.framework = self._new_framework()
+                self.framework = self._new_framework(self.id)
 
     # Offers.
 
