@@ -77,6 +77,22 @@ import Testing
     #expect(!master.state(1).isTerminal && master.state(2) == .failed)
   }
 
+  @Test mutating func `the files of results in one report count together`() {
+    master.submit(.of(2))
+    master.offer(.cores(2))
+    let folder = String(repeating: "a", count: 200)
+    var ends = [master.end(1), master.end(2)]
+    for i in ends.indices {
+      let files = (1...600).map {
+        WrittenFile(path: "\(folder)/\(i)/\($0)", origin: ends[i].attempt, digest: 1)
+      }
+      ends[i].detail = TaskEnd.Detail()
+      ends[i].detail?.outputs.set(files: files)
+    }
+    master.report { $0.ends = ends }
+    #expect(master.state(1) == .succeeded && master.state(2) == .failed)
+  }
+
   @Test mutating func `racks forget the shapes of removed jobs, and the numbers are reused`() {
     var settings = MasterCore.Settings.prompt
     (settings.idleShapeBytesMax, settings.finishedMax.jobs) = (0, 0)
