@@ -3,6 +3,7 @@ import GRPCCore
 import ReeveAPI
 import ReeveGateway
 import ReeveModel
+import ReeveRuntime
 import ReeveWire
 
 // The methods of TaskService that change tasks or reach their nodes.
@@ -60,7 +61,11 @@ extension UserCall {
     }
     logRequest.attempt = try AttemptID(requested: request.attemptID)
     let relay = LogRelay(runtime: runtime, logRequest: logRequest, follows: request.follow) {
-      try await writer.write(Reeve_Api_V1_StreamLogsResponse($0))
+      let response = Reeve_Api_V1_StreamLogsResponse($0)
+      // The relay and the response each keep a copy of the output while its encoding waits.
+      let held = ConnectionBudget.current?.hold(2 * response.data.count)
+      defer { withExtendedLifetime(held) {} }
+      try await writer.write(response)
     }
     do { try await relay.run() } catch let refusal as Refusal { throw refusal.withRequestField }
   }
