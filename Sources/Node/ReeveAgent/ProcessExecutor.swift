@@ -282,7 +282,7 @@ final class ProcessExecutor: Executor {
     (tag.memberRank, tag.hasStepServer) = (spawn.member?.rank, spawn.needsStepServer)
     tag.locality = spawn.locality
     tag.hasMemoryLimit = template.memoryLimit != nil
-    tag.processors = live.pin(spawn.attempt, template.resources)
+    if !tag.isExclusive { tag.processors = live.pin(spawn.attempt, template.resources) }
     live.running.insert(tag, for: spawn.attempt)
     var request = SpawnRequest(
       attempt: spawn.attempt.rawValue,

@@ -36,11 +36,12 @@ extension RunningTasks {
   {
     guard let oldMetadata = running[attempt] else { return nil }
     var limits = kind.limits(of: resources)
+    if oldMetadata.isExclusive { limits.cpuLimitMillis = 0 }
     // If the memory stays the same, its limit does, too. Otherwise a task without a limit would get one.
     let hasNewLimit = resources.memory != oldMetadata.resources.memory
     if !hasNewLimit { limits.memory = 0 }
     var processors = oldMetadata.processors
-    if let pins, resources.cpuMillis != oldMetadata.resources.cpuMillis {
+    if let pins, !oldMetadata.isExclusive, resources.cpuMillis != oldMetadata.resources.cpuMillis {
       processors = pin(attempt, resources)
       limits.processors = pins.change(from: oldMetadata.processors, to: processors)
     }
