@@ -89,14 +89,14 @@ extension ClusterTests {
       return try #require(outcome)
     }
 
-    /// Reads the indices of the nodes: `+ CHECKSUM SIZE ORIGIN own INODE MODIFIED NAME`.
+    /// Reads the indices of the nodes: `+ CHECKSUM SIZE own INODE MODIFIED /ATTEMPT/NAME`.
     private func outputs(in data: String) throws -> [String: String] {
       var found: [String: String] = [:]
       for node in try FileManager.default.contentsOfDirectory(atPath: "\(data)/agent") {
         let index = try String(contentsOfFile: "\(data)/agent/\(node)/store/index", encoding: .utf8)
         for line in index.split(separator: "\n") where line.hasPrefix("+ ") {
-          let words = line.split(separator: " ", maxSplits: 7).map(String.init)
-          if words[4] == "own" { found[words[7]] = words[1] }
+          let words = line.split(separator: " ", maxSplits: 6).map(String.init)
+          if words[3] == "own" { found[String(words[6].split(separator: "/", maxSplits: 1)[1])] = words[1] }
         }
       }
       return found

@@ -105,7 +105,12 @@ extension ProcessExecutor {
       do {
         try preparation.get()
         try withArchive(of: request.rights.account, request.limits) {
-          try live.checkpoints.restore(attempt, into: directory, with: $0)
+          try live.checkpoints.restore(
+            attempt,
+            notBefore: spawn.firstValidCheckpoint,
+            into: directory,
+            with: $0
+          )
         }
         start(spawn, on: node, request, problem: nil)
       } catch { start(spawn, on: node, request, problem: "The checkpoint couldn't be read: \(error).") }
@@ -181,6 +186,11 @@ extension TaskData {
 extension AgentEffect.Spawn {
   /// The name `JOB/TASK`, under which the attempt's files are kept.
   var keptAs: String { "\(fileID)/\(name)" }
+
+  /// The checkpoints of earlier attempts come from outdated inputs.
+  fileprivate var firstValidCheckpoint: AttemptID {
+    outputs.first { $0.name == RepeatRecord.checkpointKey }.flatMap { AttemptID(text: $0.value) } ?? .none
+  }
 
   /// Whether files must be unpacked before the start.
   var needsFiles: Bool { template.checkpoint != nil || inputs.contains(where: \.isUpload) }

@@ -23,6 +23,7 @@ extension RandomValues {
     (record.lostPath, record.losses, record.changes, record.outdatedTasks) = (
       word(), UInt8(bits(8)), UInt8(bits(8)), bits(30)
     )
+    (record.lastChange, record.firstValidCheckpoint) = (attempt(), attempt())
     return record
   }
 

@@ -180,10 +180,15 @@ final class TaskCheckpoints: Sendable {
 
   /// Creates the directory, and unpacks the newest intact checkpoint of the task into it.
   /// - Throws: An error if there may be a checkpoint that can't be read now.
-  func restore(_ attempt: AttemptID, into directory: String, with archive: CheckpointArchive) throws {
+  func restore(
+    _ attempt: AttemptID,
+    notBefore first: AttemptID,
+    into directory: String,
+    with archive: CheckpointArchive
+  ) throws {
     try archive.make(directory)
     guard let task = rows.withLock({ $0[attempt]?.key }) else { return }
-    for checkpoint in try store.list(task) {
+    for checkpoint in try store.list(task) where checkpoint.attempt >= first {
       do throws(DataError) {
         var savedAt: WallTime?
         try store.read(checkpoint, of: task) { path throws(DataError) in

@@ -8,7 +8,7 @@ package struct WrittenFile: Hashable, Sendable {
   package var isDeclared: Bool
   /// The tasks that have read it without a direct dependency on its producer, or only `anyReader`.
   package var distantReaders: [TaskNumber] = []
-  /// Whether its task has begun a new round. The record stays for the comparison with the new file.
+  /// Whether its task starts over. The record stays for the comparison with the new file.
   package var isOutdated = false
 
   /// Stands for readers that are unknown or too many. Finding them takes a search.

@@ -4,15 +4,27 @@ package struct RepeatRecord: Hashable, Sendable {
   package var lostPath = ""
   /// How often the task ran again, because another task needed one of its outputs and no node had it.
   package var losses: UInt8 = 0
-  /// How often its results changed after other tasks had read them.
+  /// How many attempts changed its results after other tasks had read them, and the last of them.
   package var changes: UInt8 = 0
+  package var lastChange = AttemptID.none
   /// The number of tasks that ran again because of these changes.
   package var outdatedTasks: UInt64 = 0
+  /// The checkpoints of earlier attempts come from outdated inputs. This outlasts a user's retry.
+  package var firstValidCheckpoint = AttemptID.none
 
+  /// The name of `firstValidCheckpoint` among the values of a launch. No placeholder has it.
+  package static let checkpointKey = "/checkpoint"
   /// Otherwise a task that crashes its node after each run would never end.
   package static let lossesMax: UInt8 = 3
   /// Otherwise two tasks that read each other's published files could restart each other forever.
   package static let changesMax: UInt8 = 100
 
   package init() {}
+
+  /// The record for a new round. `nil`: nothing remains.
+  package var reset: RepeatRecord? {
+    var record = RepeatRecord()
+    record.firstValidCheckpoint = firstValidCheckpoint
+    return firstValidCheckpoint == .none ? nil : record
+  }
 }

@@ -46,7 +46,7 @@ extension TaskView {
 
   /// Says why Reeve has repeated the task or its readers. `nil`: it hasn't.
   package var rerunNote: String? {
-    guard let repeats = details?.repeats else { return nil }
+    guard let repeats = details?.repeats, repeats.losses > 0 || repeats.changes > 0 else { return nil }
     let times = repeats.losses > 1 ? " (\(repeats.losses) repeats)" : ""
     let loss =
       "\(state.isTerminal ? "ran" : "runs") again because its output \(repeats.lostPath.quoted) was lost\(times)"

@@ -7,6 +7,8 @@ extension Reeve_V1_RepeatColumns {
     lostPaths = rows.map { $0.value.lostPath }
     losses = rows.map { UInt32($0.value.losses) }
     changes = rows.map { UInt32($0.value.changes) }
+    lastChanges = rows.map { $0.value.lastChange.rawValue }
+    firstValidCheckpoints = rows.map { $0.value.firstValidCheckpoint.rawValue }
     outdatedTasks = rows.map { $0.value.outdatedTasks }
   }
 }
@@ -19,6 +21,8 @@ extension Array where Element == NumberedTask<RepeatRecord> {
     try check("losses", length: wire.losses.count, is: tasks.count)
     try check("changes", length: wire.changes.count, is: tasks.count)
     try check("outdated_tasks", length: wire.outdatedTasks.count, is: tasks.count)
+    try check("last_changes", length: wire.lastChanges.count, is: tasks.count)
+    try check("first_valid_checkpoints", length: wire.firstValidCheckpoints.count, is: tasks.count)
     try check("losses", wire.losses, bits: UInt8.bitWidth)
     try check("changes", wire.changes, bits: UInt8.bitWidth)
     try check("outdated_tasks", wire.outdatedTasks, bits: Limits.numberBits)
@@ -26,6 +30,8 @@ extension Array where Element == NumberedTask<RepeatRecord> {
       var record = RepeatRecord()
       (record.lostPath, record.losses) = (wire.lostPaths[i], UInt8(wire.losses[i]))
       (record.changes, record.outdatedTasks) = (UInt8(wire.changes[i]), wire.outdatedTasks[i])
+      record.lastChange = AttemptID(wire.lastChanges[i])
+      record.firstValidCheckpoint = AttemptID(wire.firstValidCheckpoints[i])
       return NumberedTask(task: tasks[i], value: record)
     }
   }

@@ -1422,6 +1422,12 @@ package nonisolated struct Reeve_V1_RepeatColumns: Sendable {
 
   package var outdatedTasks: [UInt64] = []
 
+  /// attempts
+  package var lastChanges: [UInt64] = []
+
+  /// attempts
+  package var firstValidCheckpoints: [UInt64] = []
+
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -4042,7 +4048,7 @@ nonisolated extension Reeve_V1_Resized: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension Reeve_V1_RepeatColumns: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".RepeatColumns"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{3}lost_paths\0\u{1}losses\0\u{1}changes\0\u{3}outdated_tasks\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}tasks\0\u{3}lost_paths\0\u{1}losses\0\u{1}changes\0\u{3}outdated_tasks\0\u{3}last_changes\0\u{3}first_valid_checkpoints\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4055,6 +4061,8 @@ nonisolated extension Reeve_V1_RepeatColumns: SwiftProtobuf.Message, SwiftProtob
       case 3: try { try decoder.decodeRepeatedUInt32Field(value: &self.losses) }()
       case 4: try { try decoder.decodeRepeatedUInt32Field(value: &self.changes) }()
       case 5: try { try decoder.decodeRepeatedUInt64Field(value: &self.outdatedTasks) }()
+      case 6: try { try decoder.decodeRepeatedFixed64Field(value: &self.lastChanges) }()
+      case 7: try { try decoder.decodeRepeatedFixed64Field(value: &self.firstValidCheckpoints) }()
       default: break
       }
     }
@@ -4076,6 +4084,12 @@ nonisolated extension Reeve_V1_RepeatColumns: SwiftProtobuf.Message, SwiftProtob
     if !self.outdatedTasks.isEmpty {
       try visitor.visitPackedUInt64Field(value: self.outdatedTasks, fieldNumber: 5)
     }
+    if !self.lastChanges.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.lastChanges, fieldNumber: 6)
+    }
+    if !self.firstValidCheckpoints.isEmpty {
+      try visitor.visitPackedFixed64Field(value: self.firstValidCheckpoints, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4085,6 +4099,8 @@ nonisolated extension Reeve_V1_RepeatColumns: SwiftProtobuf.Message, SwiftProtob
     if lhs.losses != rhs.losses {return false}
     if lhs.changes != rhs.changes {return false}
     if lhs.outdatedTasks != rhs.outdatedTasks {return false}
+    if lhs.lastChanges != rhs.lastChanges {return false}
+    if lhs.firstValidCheckpoints != rhs.firstValidCheckpoints {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

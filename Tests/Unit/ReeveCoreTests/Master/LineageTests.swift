@@ -141,6 +141,16 @@ import Testing
     #expect(Set(states) == [.succeeded])
   }
 
+  @Test mutating func `an outdated task doesn't continue from its checkpoint, even after a retry`() {
+    beginSplit { $0.templates[2].checkpoint = CheckpointRule(directory: "state") }
+    end(3, .timedOut)
+    repeatFirst(with: ["x": 2])
+    end(2)
+    master.order(.retry(alsoCancelled: false), "j")
+    settle()
+    #expect(binding(3) == "\(master.attempt(2))")
+  }
+
   @Test mutating func `a cancel counts while an outdated attempt stops`() {
     beginSplit()
     repeatFirst(with: ["x": 2])

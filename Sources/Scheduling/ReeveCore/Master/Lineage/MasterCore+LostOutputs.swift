@@ -36,13 +36,15 @@ extension MasterCore {
   /// Enqueues the readers whose producers have ended.
   mutating func releaseReaders() {
     let ended = queue.readersByProducer.keys.filter { cluster.state.state(of: $0)?.isTerminal != false }
-    for producer in ended.sorted() {
-      for reader in queue.readersByProducer.removeValue(forKey: producer) ?? []
-      where queue.backoffs.contains(reader) {
-        queue.backoffs.remove(reader)
-        queue.pending.append(reader)
-        markChanged(reader)
-      }
+    for producer in ended.sorted() { releaseReaders(of: producer) }
+  }
+
+  mutating func releaseReaders(of producer: TaskNumber) {
+    for reader in queue.readersByProducer.removeValue(forKey: producer) ?? []
+    where queue.backoffs.contains(reader) {
+      queue.backoffs.remove(reader)
+      queue.pending.append(reader)
+      markChanged(reader)
     }
   }
 

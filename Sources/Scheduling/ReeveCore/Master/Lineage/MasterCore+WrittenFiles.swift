@@ -11,6 +11,16 @@ extension MasterCore {
     at now: Now,
     into effects: inout [MasterEffect]
   ) throws(Refusal) {
+    let job = cluster.state.jobs.job(of: task)
+    guard allocator.pacer.pauseEnd(for: job, in: cluster.state.jobs, at: now.boot) == nil else {
+      throw Refusal(.rateLimited, "the master is busy with the files of this user", hint: "try again")
+    }
+    let recordedBytes = cluster.state.outputs[task]?.wireBytesMax ?? 0
+    allocator.pacer.charge(
+      LaunchCost.fileSteps * files.count + 2 * recordedBytes,
+      to: cluster.state.jobs.user(of: job),
+      at: now.boot
+    )
     var outputs = TaskOutputs()
     outputs.set(files: files)
     let change = ResultChange(to: outputs, isResult: false, of: task, in: cluster.state)
@@ -18,11 +28,15 @@ extension MasterCore {
       cluster.state.outputs[task]?.files.filter { !$0.isOutdated && outputs.file(at: $0.path) == nil } ?? []
     try WrittenFile.checkSize(of: (otherFiles + outputs.files).map { $0.path })
     try admit(bytes: outputs.storedBytes, of: cluster.state.jobs[change.job].spec.user)
+    guard change.isHarmless || cluster.state.active[task]?.killReason == FailureReason.none else {
+      throw Refusal(.conflict, "the task is being stopped, so it can't replace a file")
+    }
     var outdated = OutdatedTasks()
     if !change.isHarmless { try outdated.add(change, in: cluster.state) }
     restart(outdated, of: cluster.state.jobs.user(of: change.job), at: now, into: &effects)
     commit(.filesRecorded(task, change.files), into: &effects)
-    withdraw(change.replacedFiles, of: change.job)
+    withdraw(change.replacedFiles, of: job)
+    releaseReaders(of: task)
   }
 
   /// Completes the files of successful ends, and repeats the tasks that have read other results.
@@ -72,21 +86,14 @@ extension MasterCore {
     guard !outdated.tasks.isEmpty else { return }
     let stopped = runs(outdated.tasks) { state, _ in !state.isTerminal }.tasks.filter { task in
       cluster.state.active[task].map { $0.killReason == .none }
-        ?? (cluster.state.retryStates[task]?.missing != nil)
+        ?? (cluster.state.retryStates[task] != nil)
     }
     if !stopped.isEmpty { commit(.endOrdered(stopped, .inputChanged), into: &effects) }
     for task in stopped { orderKill(of: task) }
     let completed = runs(outdated.tasks) { state, _ in state == .succeeded }
-    // A round resets the records of its tasks.
-    var records = ClusterState.rows(of: completed, in: cluster.state.repeats)
-    for (task, count) in outdated.counts.sorted(by: { $0.key < $1.key }) {
-      var record = cluster.state.repeats[task] ?? RepeatRecord()
-      record.changes += 1
-      record.outdatedTasks += UInt64(count)
-      records.append(NumberedTask(task: task, value: record))
-    }
+    let records = outdated.records(keeping: completed, in: cluster.state)
     if !completed.isEmpty { beginRound(of: completed, at: now.wall, into: &effects) }
-    commit(.repeatsCounted(records), into: &effects)
+    if !records.isEmpty { commit(.repeatsCounted(records), into: &effects) }
   }
 
   /// Looks up the values and the files of a launch.
@@ -99,7 +106,10 @@ extension MasterCore {
   ) -> [ReferredOutput] {
     let lookup = allocator.pacer.lookUp(taskIndex, in: job, nodes: nodes, cluster.state, at: now.boot)
     record(lookup.readFiles, into: &effects)
-    return lookup.values
+    guard let first = cluster.state.repeats[cluster.state.jobs[job].task(taskIndex)]?.firstValidCheckpoint,
+      first != .none
+    else { return lookup.values }
+    return lookup.values + [ReferredOutput(name: RepeatRecord.checkpointKey, value: first.description)]
   }
 
   /// Binds the inputs that nodes wait for, because no task had written them at their launch.

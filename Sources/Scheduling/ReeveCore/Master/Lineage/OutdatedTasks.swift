@@ -4,9 +4,9 @@ import ReeveModel
 ///
 /// Spark rolls back the stages after an indeterminate one in the same way. Finished jobs keep their results.
 struct OutdatedTasks {
-  /// Distinct ranges of tasks that have completed, have an attempt, or have had one.
+  /// Distinct ranges of tasks that have completed, have an attempt, or may continue an earlier one.
   private(set) var tasks: [TaskRange] = []
-  /// The number of these tasks for each changed one.
+  /// For each changed task, the number of those that lose a result or an attempt.
   private(set) var counts: [TaskNumber: Int] = [:]
   /// Beyond this budget, a change is rejected.
   private var budget = WorkBudget()
@@ -46,7 +46,31 @@ struct OutdatedTasks {
       )
     }
     tasks = (tasks + outdated).distinct
-    counts[change.task] = outdated.taskCount
+    let count = outdated.reduce(0) { $0 + state.tasksWithWork(in: $1).taskCount }
+    if count > 0 { counts[change.task] = count }
+  }
+
+  /// The records after the repeat. They include those of the reopened tasks, because a round resets them.
+  func records(keeping reopened: [TaskRange], in state: ClusterState) -> [NumberedTask<RepeatRecord>] {
+    var records: [TaskNumber: RepeatRecord] = [:]
+    func change(_ task: TaskNumber, _ body: (inout RepeatRecord) -> Void) {
+      body(&records[task, default: state.repeats[task] ?? RepeatRecord()])
+    }
+    for row in ClusterState.rows(of: reopened, in: state.repeats) { records[row.task] = row.value }
+    for (task, count) in counts {
+      change(task) {
+        let attempt = state.active[task]?.attempt ?? .none
+        if $0.lastChange != attempt { ($0.changes, $0.lastChange) = ($0.changes + 1, attempt) }
+        $0.outdatedTasks += UInt64(count)
+      }
+    }
+    for (job, indices, template) in state.pieces(of: tasks)
+    where state.templates[template.index].checkpoint != nil {
+      for taskIndex in indices {
+        change(state.jobs[job].task(taskIndex)) { $0.firstValidCheckpoint = state.firstFreeAttempt }
+      }
+    }
+    return records.map { NumberedTask(task: $0.key, value: $0.value) }.sorted { $0.task < $1.task }
   }
 
   /// The started tasks of unfinished jobs that depend directly on the changed task, or may be its distant readers.
@@ -73,17 +97,22 @@ struct OutdatedTasks {
     return ranges.distinct.flatMap { startedTasks(in: $0, state) }
   }
 
-  /// Failed and cancelled tasks are left out, because nothing counts on their results.
+  /// Failed and cancelled tasks count only if they may have a checkpoint.
   private mutating func startedTasks(in range: TaskRange, _ state: ClusterState) -> [TaskRange] {
     let job = state.jobs.job(of: range.first)
     let searchSteps = Int(range.count) / 64 + 4 * min(Int(range.count), state.retryStates.count)
     guard budget.spend(steps: 16 + searchSteps), !state.jobs.isOver(state.jobs[job].head) else { return [] }
-    let ranges = state.jobs[job].runs(in: state.jobs[job].taskIndices(range)) { state, _ in
-      state == .succeeded || state.hasAttempt
-    }
+    let ranges = state.tasksWithWork(in: range)
     budget.spend(items: ranges.count)
     let retried = state.retryStates.tasks(in: range).filter { state.retryStates[$0]?.mayHaveRun == true }
-    return (ranges + retried.map { TaskRange(first: $0, count: 1) }).distinct
+    var saving: [TaskRange] = []
+    for (_, indices, template) in state.pieces(of: [range])
+    where budget.spend(steps: 8) && state.templates[template.index].checkpoint != nil {
+      // Each of them gets a record.
+      budget.spend(items: 8 * indices.count)
+      saving.append(state.jobs[job].run(indices))
+    }
+    return (ranges + saving + retried.map { TaskRange(first: $0, count: 1) }).distinct
   }
 
   private mutating func readers(
@@ -165,16 +194,7 @@ struct OutdatedTasks {
   private static func obstacle(among tasks: [TaskRange], in state: ClusterState) -> (TaskNumber, String)? {
     for (job, indices, number) in state.pieces(of: tasks) {
       let template = state.templates[number.index]
-      if template.checkpoint != nil, let unfinished = state.jobs[job].firstUnfinished(in: indices) {
-        return (state.jobs[job].task(unfinished), "would continue from its checkpoint")
-      }
-      // The others run again in any case.
-      guard
-        let task = state.jobs[job].runs(
-          in: indices,
-          where: { state, _ in state == .succeeded || state.hasAttempt }
-        ).first?.first
-      else { continue }
+      guard let task = state.tasksWithWork(in: state.jobs[job].run(indices)).first?.first else { continue }
       if template.onNodeLoss != .requeue {
         return (task, "must not run twice (onNodeLoss: \(template.onNodeLoss.word))")
       }
@@ -182,6 +202,16 @@ struct OutdatedTasks {
       if state.jobs[job].framework != .batch { return (task, "belongs to a framework") }
     }
     return nil
+  }
+}
+
+extension ClusterState {
+  /// The tasks of a range that have completed or have an attempt.
+  fileprivate func tasksWithWork(in range: TaskRange) -> [TaskRange] {
+    let job = jobs.job(of: range.first)
+    return jobs[job].runs(in: jobs[job].taskIndices(range)) { state, _ in
+      state == .succeeded || state.hasAttempt
+    }
   }
 }
 

@@ -17,7 +17,7 @@ struct ResultChange {
   private(set) var rival: NumberedTask<String>?
 
   /// Whether no reader is affected.
-  var isHarmless: Bool { !isDifferentRepeat && distantReaders.isEmpty }
+  var isHarmless: Bool { !isDifferentRepeat && paths.isEmpty }
 
   /// Without `isResult`, the outputs are files that a running attempt has published.
   init(to outputs: TaskOutputs, isResult: Bool, of task: TaskNumber, in state: ClusterState) {
@@ -31,7 +31,8 @@ struct ResultChange {
         } else {
           markChanged(known)
         }
-        if known.origin != file.origin { replacedFiles.append(known) }
+        // Launches on their way can still read an equal file.
+        if known.origin != file.origin, known.digest != file.digest { replacedFiles.append(known) }
         file.isDeclared = file.isDeclared || known.isDeclared
       } else {
         hasNewOutput = hasNewOutput || file.isDeclared

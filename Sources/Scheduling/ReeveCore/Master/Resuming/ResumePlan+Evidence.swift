@@ -35,8 +35,8 @@ extension ResumePlan {
   /// A job without an ID gets its number later. No job has the number 0.
   private var ownSet: JobID { spec.id.text.isEmpty ? JobID("0") : spec.id }
 
-  /// Expands inputs or outputs. Names with placeholders that only the launch knew are left out.
-  private func names(_ texts: [String], of taskIndex: Int) -> [DataName] {
+  /// Expands inputs. Names with placeholders that only the launch knew are left out.
+  private func names(_ texts: [String], of taskIndex: Int, values: [ReferredOutput] = []) -> [DataName] {
     guard !texts.isEmpty else { return [] }
     let placeholders = Placeholders(
       job: ownSet,
@@ -45,7 +45,8 @@ extension ResumePlan {
       index: spec.arrayIndex(at: taskIndex, layout),
       value: layout.array(at: taskIndex).flatMap {
         spec.arrays[$0].values.isEmpty ? nil : spec.arrays[$0].values[taskIndex - layout.arrays[$0].start]
-      }
+      },
+      outputs: values
     )
     return placeholders.expand(all: texts).filter { !Self.mentions(["%{"], in: [$0]) }
       .compactMap { try? DataName(parsing: $0, of: ownSet) }
@@ -63,7 +64,6 @@ extension ResumePlan {
         || old.hasRetriedEndedTasks && spec.hasDependencies
     else { return propagate() }
     var taskAttempts = Array(repeating: AttemptID.none, count: layout.count)
-    var ownInputs: [(task: Int, path: String)] = []
     for i in reasons.indices where reasons[i] == nil {
       guard let end = evidence.result(origin(of: i)), end.reason == .none else {
         run(i..<i + 1, because: "result not found")
@@ -80,17 +80,44 @@ extension ResumePlan {
         ?? changedSurroundings(of: entry, end, evidence)
       if let problem { run(i..<i + 1, because: problem) }
       taskAttempts[i] = end.attempt
-      // Patterns match only outputs of dependencies.
-      for name in names where name.set == ownSet.text && !PathPattern.hasWildcard(name.path) {
-        ownInputs.append((i, name.path))
-      }
       if let kept = end.detail?.outputs.only(references.keys(of: entry)), !kept.isEmpty { values[i] = kept }
     }
     propagate()
     if old.hasRetriedEndedTasks { checkOrder(of: taskAttempts) }
-    findDistantReaders(of: ownInputs)
+    findDistantReaders(of: ownInputs(inputs, references))
     propagate()
     for (i, outputs) in values where reasons[i] == nil { attempts.formUnion(outputs.files.map { $0.origin }) }
+  }
+
+  /// The files of their own job that reused tasks name. Patterns match only outputs of dependencies.
+  private func ownInputs(_ inputs: [[String]], _ references: OutputReferences) -> [(task: Int, path: String)]
+  {
+    var paths: [(task: Int, path: String)] = []
+    for entry in 0..<spec.entryCount {
+      let (texts, indices) = (
+        inputs[Int(spec.taskTemplates[entry])].filter { PathPattern.text(ofInput: $0) == nil },
+        layout.indices(ofEntry: entry)
+      )
+      let used = references[entry].filter { Self.mentions([$0.name], in: texts) }
+      for i in indices where !texts.isEmpty && reasons[i] == nil {
+        let referred = used.map { reference in
+          let sources: Range<Int> =
+            switch reference.source {
+            case .tasks(let tasks): tasks
+            case .sameElement(let first): (i..<i + 1).shifted(by: first - indices.lowerBound)
+            case .external: 0..<0
+            }
+          return ReferredOutput(
+            name: reference.name,
+            value: sources.compactMap { values[$0]?[reference.key] }.joined(separator: " ")
+          )
+        }
+        for name in names(texts, of: i, values: referred) where name.set == ownSet.text {
+          paths.append((i, name.path))
+        }
+      }
+    }
+    return paths
   }
 
   /// Ties each task that reads a file without depending on its producer to that producer.

@@ -147,6 +147,7 @@ extension ClusterState {
     changeRetryState(of: end.task) { $0 = retryState }
     jobs.addLocality(of: end, to: attempt.job)
     let taskIndex = jobs[attempt.job].taskIndex(end.task)
+    if end.reason == .inputChanged { outdateFiles(of: [TaskRange(first: end.task, count: 1)]) }
     if end.reason == .inputChanged, !isReady(taskIndex, of: attempt.job) {
       jobs[attempt.job].move(taskIndex, to: .blocked)
     } else {
@@ -158,7 +159,9 @@ extension ClusterState {
   /// Decides the end of a task's attempt. If that was lost with its node, it can't be resumed any more.
   mutating func orderEnd(of task: TaskNumber, _ reason: FailureReason) {
     active[task]?.killReason = reason
-    if reason == .inputChanged { changeRetryState(of: task) { $0?.abandonMissing(for: reason) } }
+    guard reason == .inputChanged else { return }
+    changeRetryState(of: task) { $0?.abandonMissing(for: reason) }
+    outdateFiles(of: [TaskRange(first: task, count: 1)])
   }
 
   mutating func finish(_ end: TaskEnd, queued: inout [TaskRange]) -> ActiveTask {
@@ -179,7 +182,9 @@ extension ClusterState {
       runTimes.recordRunTime(end.runTime, of: kind(of: attempt.template))
     }
     if !retryStates.isEmpty { changeRetryState(of: end.task) { $0 = nil } }
-    if end.reason == .none, jobs[job].hasRetriedEndedTasks || end.detail?.outputs.isEmpty == false {
+    if end.reason == .none,
+      end.detail?.outputs.isEmpty == false || !outputs.isEmpty && outputs[end.task] != nil
+    {
       let keptOutputs = referencedOutputs(end.detail?.outputs ?? TaskOutputs(), of: taskIndex, in: job)
       setOutputs(keptOutputs.isEmpty ? nil : keptOutputs, of: end.task)
     }

@@ -154,7 +154,7 @@ extension ClusterState {
     let completed = reopened.flatMap { job, ranges in
       ranges.flatMap { jobs[job].runs(in: $0) { state, _ in state == .succeeded } }
     }
-    if !repeats.isEmpty { for task in runs.flatMap(repeats.tasks) { repeats[task] = nil } }
+    if !repeats.isEmpty { for task in runs.flatMap(repeats.tasks) { repeats[task] = repeats[task]?.reset } }
     outdateFiles(of: completed)
     writes.reopen(runs, in: jobs)
     for (job, indexRanges) in reopened { jobs.reopen(job, indexRanges) }

@@ -13,7 +13,7 @@ extension RackCore {
       for name in image.dataNames {
         // The catalogue counts only equal copies, but drivers store one image in different sizes.
         let size = locality.catalogue.location(of: name)?.item.size ?? max(image.bytes, Self.imageBytesMin)
-        _ = locality.catalogue.recordItems([DataItem(name: name, size: size, checksum: .zero)], on: node)
+        locality.catalogue.recordItems([DataItem(name: name, size: size, checksum: .zero)], on: node)
       }
     }
     nodes.record(images, of: node)
