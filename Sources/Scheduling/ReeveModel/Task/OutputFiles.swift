@@ -73,7 +73,7 @@ package struct OutputFiles: Hashable, Sendable {
         )
       }
       try refuseNUL(file, noun: "path", field: field)
-      if let placeholder = Self.unknownPlaceholder(in: file) {
+      if let placeholder = Self.placeholder(in: file, otherThan: Self.placeholders) {
         let placeholderList = Self.placeholders.map { "%{\($0)}" }.joined(separator: ", ")
         throw Refusal(
           .invalid,
@@ -93,13 +93,23 @@ package struct OutputFiles: Hashable, Sendable {
     }
   }
 
-  private static func unknownPlaceholder(in file: String) -> String? {
+  private static func placeholder(in file: String, otherThan names: [String]) -> String? {
     for part in file.split(separator: "%", omittingEmptySubsequences: false).dropFirst() {
       guard part.first == "{", let end = part.firstIndex(of: "}") else { continue }
       let name = String(part[part.index(after: part.startIndex)..<end])
-      if !placeholders.contains(name) { return "%{\(name)}" }
+      if !names.contains(name) { return "%{\(name)}" }
     }
     return nil
+  }
+
+  /// The files outside the sandbox that a task empties, if their names depend only on its job and its index.
+  fileprivate func emptiedPaths(in directory: String?) -> [(key: String, file: String)] {
+    guard !appends else { return [] }
+    let paths = relative(to: directory)
+    return paths.named.prefix(paths.stdout == paths.stderr ? 1 : 2).filter { _, path in
+      path.hasPrefix("/") && !path.hasPrefix("/dev/")
+        && Self.placeholder(in: path, otherThan: ["job", "index"]) == nil
+    }
   }
 
   /// A file that each task of a job would empty when it starts. `nil`: there is none.
@@ -115,6 +125,8 @@ package struct OutputFiles: Hashable, Sendable {
 extension JobSpec {
   /// Rejects files that several tasks would empty, so that only the output of the last one would be left.
   func validateOutputFiles() throws(Refusal) {
+    guard templates.contains(where: { $0.outputFiles != .none }) else { return }
+    try validateOutputFilesAcrossEntries()
     let fileSharedByTasks = templates.map(\.outputFiles.fileSharedByTasks)
     guard fileSharedByTasks.contains(where: { $0 != nil }) else { return }
     var counts = [Int](repeating: 0, count: templates.count)
@@ -131,6 +143,50 @@ extension JobSpec {
         hint: "add %{index} or %{task} to the name, or append to the file"
       )
     }
+  }
+
+  private func validateOutputFilesAcrossEntries() throws(Refusal) {
+    typealias Writer = (entry: Int, key: String, indices: ClosedRange<UInt64>)
+    guard entryCount > 1 else { return }
+    // Templates refer to paths by number, so that a long path isn't hashed for each entry.
+    var numbers: [String: Int] = [:]
+    var files: [(path: String, hasIndex: Bool, writers: [Writer])] = []
+    let filesByTemplate = templates.map { template in
+      template.outputFiles.emptiedPaths(in: template.directory).map { key, path in
+        if let number = numbers[path] { return (key, number) }
+        numbers[path] = files.count
+        files.append((path, path.contains("%{index}"), []))
+        return (key, files.count - 1)
+      }
+    }
+    var arrays = arrays[...]
+    for entry in 0..<entryCount {
+      let array = arrays.first?.entry == UInt32(entry) ? arrays.popFirst() : nil
+      for (key, number) in filesByTemplate[Int(taskTemplates[entry])] {
+        for indices in files[number].hasIndex ? array?.knownIndices ?? [] : [0...0] {
+          files[number].writers.append((entry, key, indices))
+        }
+      }
+    }
+    for file in files {
+      let writers = file.writers.sorted { $0.indices.lowerBound < $1.indices.lowerBound }
+      for (first, second) in zip(writers, writers.dropFirst()) where first.indices.overlaps(second.indices) {
+        let names = "\(taskNames[first.entry].quoted) and \(taskNames[second.entry].quoted)"
+        throw Refusal(
+          .invalid,
+          field: "tasks[\(second.entry)].\(second.key)",
+          "the tasks \(names) would both overwrite the file \(file.path.quoted)",
+          hint: "add %{task} to the name, or append to the file"
+        )
+      }
+    }
+  }
+}
+
+extension TaskArray {
+  /// Disjoint ranges of indices. A run with gaps contributes only its first index, which bounds the work.
+  fileprivate var knownIndices: [ClosedRange<UInt64>] {
+    runs.map { UInt64($0.first)...($0.step == 1 ? $0.last : UInt64($0.first)) }
   }
 }
 

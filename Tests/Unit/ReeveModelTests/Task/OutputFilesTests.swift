@@ -39,6 +39,30 @@ import Testing
     try job(OutputFiles(stdout: "all.txt", appends: true), indices: 2).validate()
   }
 
+  @Test func `different steps can't empty each other's file`() throws {
+    func steps(_ first: String, _ second: String, in directory: String? = "/d", from start: UInt32? = nil)
+      -> JobSpec
+    {
+      var job = JobSpec(id: "j", name: "")
+      for (i, name) in [first, second].enumerated() {
+        job.templates.append(TaskTemplate(command: ["step\(i)"]))
+        job.templates[i].directory = directory
+        job.templates[i].outputFiles = OutputFiles(stdout: name, stderr: name)
+        job.append(name: "s\(i)", template: i, arguments: [], after: [UInt32]())
+        guard let start else { continue }
+        job.arrays.append(TaskArray(entry: UInt32(i), runs: [.init(first: UInt32(i) * start, count: 3)]))
+      }
+      return job
+    }
+    for job in [steps("log", "./log"), steps("log", "/d/log"), steps("%{index}", "%{index}", from: 2)] {
+      let refusal = try #require(throws: Refusal.self) { try job.validate() }
+      #expect(refusal.field == "tasks[1].stdout" && refusal.text.contains(#""s0" and "s1""#), "\(refusal)")
+    }
+    try steps("%{index}", "%{index}", from: 3).validate()
+    try steps("%{task}", "%{task}").validate()
+    for directory in [nil, "/d/%{task}"] { try steps("log", "log", in: directory).validate() }
+  }
+
   @Test func `a view names the file of each attempt`() {
     var view = TaskView(number: 1, name: "t.7", job: "j", state: .running)
     view.index = 7
