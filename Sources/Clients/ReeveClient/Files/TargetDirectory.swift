@@ -11,6 +11,8 @@ package final class TargetDirectory: Sendable {
   package struct CopiedFiles: Sendable {
     package var count = 0
     package var bytes: Int64 = 0
+    /// Files that the user had already.
+    package var unchanged = 0
     package var unreadable: [FetchPlan.OmittedFile] = []
   }
 
@@ -28,29 +30,40 @@ package final class TargetDirectory: Sendable {
 
   /// `O_TMPFILE` without `O_DIRECTORY`. Swift doesn't see it, because it needs `_GNU_SOURCE`.
   private static let unnamed: Int32 = 0o20_000_000
+  /// The extended attribute that names the source of a copy. The client for Python uses it, too.
+  private static let originAttribute = "user.reeve.origin"
+  private static let extendedAttributes = FileAttributeKey(rawValue: "NSFileExtendedAttributes")
 
   package let plan: FetchPlan
   private let path: String
+  private let origin: String
+  private let overwrites: Bool
+  private let conflictHint: String
   private let state = Mutex(State())
 
   /// - Parameters:
   ///   - path: The directory. It is created with the first file.
   ///   - files: The files of the sandbox.
+  ///   - sandbox: The sandbox, with its attempt.
   ///   - overwrites: Whether to replace files that differ.
   ///   - conflictHint: The next step for a user who has such files.
   /// - Throws: `conflict` if a file is in the way.
-  package init(_ path: String, for files: [TaskFile], overwrites: Bool, conflictHint: String) throws(Refusal)
-  {
-    self.path = path
-    plan = FetchPlan(files, overwrites: overwrites) { Self.find($0, in: path) }
-    guard let first = plan.conflicts.first else { return }
-    let count = plan.conflicts.count - 1
-    let othersText = count > 0 ? " and \(Amounts.count(count, "other file"))" : ""
-    throw Refusal(
-      .conflict,
-      "\(self.path(of: first).quoted)\(othersText) would be replaced",
-      hint: conflictHint
-    )
+  package init(
+    _ path: String,
+    for files: [TaskFile],
+    of sandbox: AttemptSandbox,
+    overwrites: Bool,
+    conflictHint: String
+  ) throws(Refusal) {
+    let origin = "\(sandbox.job)/\(sandbox.task) (attempt \(sandbox.attempt))"
+    (self.path, self.origin, self.overwrites, self.conflictHint) = (path, origin, overwrites, conflictHint)
+    plan = FetchPlan(files, overwrites: overwrites) { file in
+      var localFile = Self.find(file, in: path)
+      localFile?.isFromSandbox = Self.origin(of: Self.path(of: file.path, in: path)) == origin
+      return localFile
+    }
+    state.withLock { $0.result.unchanged = plan.unchanged }
+    if let first = plan.conflicts.first { throw conflict(at: first, others: plan.conflicts.count - 1) }
   }
 
   deinit { state.withLock { Self.discard(&$0) } }
@@ -70,6 +83,28 @@ package final class TargetDirectory: Sendable {
   private func path(of name: String) -> String { Self.path(of: name, in: path) }
 
   // MARK: Existing files
+
+  private func conflict(at name: String, others: Int = 0) -> Refusal {
+    let othersText = others > 0 ? " and \(Amounts.count(others, "other file"))" : ""
+    var message = "\(path(of: name).quoted)\(othersText) would be replaced"
+    if let earlier = Self.origin(of: path(of: name)), earlier != origin {
+      message += ": your copy is from \(earlier), and the new one from \(origin)"
+    }
+    return Refusal(.conflict, message, hint: conflictHint)
+  }
+
+  /// The attempt from which a file was copied. `nil`: unknown.
+  private static func origin(of path: String) -> String? {
+    let attributes = try? FileManager.default.attributesOfItem(atPath: path)
+    let values = attributes?[extendedAttributes] as? [String: Data]
+    return values?[originAttribute].map { String(decoding: $0, as: UTF8.self) }
+  }
+
+  /// Not all file systems can record the origin. The next fetch then compares the content.
+  private func recordOrigin(of path: String) {
+    let values = [Self.originAttribute: Data(origin.utf8)]
+    try? FileManager.default.setAttributes([Self.extendedAttributes: values], ofItemAtPath: path)
+  }
 
   /// Describes what the user has at the place of a file. `nil`: nothing.
   private static func find(_ file: TaskFile, in directory: String) -> FetchPlan.LocalFile? {
@@ -108,7 +143,7 @@ package final class TargetDirectory: Sendable {
 
   /// Creates the directories and links of the plan, if the disk has space for its files.
   func prepare() throws {
-    if plan.bytes > 0 { try checkSpace(for: plan.bytes) }
+    if plan.newBytes > 0 { try checkSpace(for: plan.newBytes) }
     for name in plan.directories { try makeDirectory(name) }
     for link in plan.links { try makeLink(link) }
   }
@@ -197,11 +232,9 @@ package final class TargetDirectory: Sendable {
     }
   }
 
-  private func finish(_ source: TaskFile, size: Int64, _ state: inout State)
-    throws(UnwritableFile)
-  {
+  private func finish(_ source: TaskFile, size: Int64, _ state: inout State) throws {
     let name = path(of: source.path)
-    // The next fetch skips files with the same time and size.
+    // The next fetch skips files with the same origin, time and size.
     let modified = source.modified.microseconds
     let (seconds, micros) = modified.quotientAndRemainder(dividingBy: 1_000_000)
     let isBefore = micros < 0
@@ -218,12 +251,19 @@ package final class TargetDirectory: Sendable {
     }
     let file = state.file
     state.file = -1
+    defer { unlink(state.part) }
     // Some file systems report a full disk only here.
-    guard close(file) == 0, rename(state.part, name) == 0 else {
-      let reason = errno
-      unlink(state.part)
-      throw UnwritableFile(path: name, errno: reason)
+    guard close(file) == 0 else { throw UnwritableFile(path: name, errno: errno) }
+    if plan.comparedPaths.contains(source.path) {
+      if FileManager.default.contentsEqual(atPath: state.part, andPath: name) {
+        recordOrigin(of: name)
+        state.result.unchanged += 1
+        return
+      }
+      guard overwrites else { throw conflict(at: source.path) }
     }
+    recordOrigin(of: state.part)
+    guard rename(state.part, name) == 0 else { throw UnwritableFile(path: name, errno: errno) }
     state.result.count += 1
     state.result.bytes += size
   }

@@ -64,7 +64,7 @@ extension ClusterClient {
   ///   - job: The ID of its job.
   ///   - directory: The directory to copy to. It is created if necessary.
   ///   - path: A file, a directory or a pattern in the sandbox. Empty: all files.
-  ///   - overwrite: Whether to replace files that differ. Files with the same size and time are always skipped.
+  ///   - overwrite: Whether to replace files that differ. Files that you have already are always kept.
   /// - Returns: The numbers of files, and the paths that were left out.
   /// - Throws: The errors of `files(of:in:path:)`. `conflict` if a file is in the way, and `invalid` if one can't be
   ///   written. `unavailable` if the node can't read a file, after the others were copied.
@@ -92,6 +92,7 @@ extension ClusterClient {
       let target = try TargetDirectory(
         directory,
         for: list.files.map { TaskFile($0) },
+        of: sandbox,
         overwrites: overwrite,
         conflictHint: hint
       )
@@ -102,7 +103,7 @@ extension ClusterClient {
         throw Refusal(.unavailable, "can't read \(file.path.quoted): \(file.reason)", hint: hint)
       }
       let reasons = Dictionary(omitted.map { ($0.path, $0.reason) }) { first, _ in first }
-      return Download(copied: target.result.count, unchanged: target.plan.unchanged, omitted: reasons)
+      return Download(copied: target.result.count, unchanged: target.result.unchanged, omitted: reasons)
     } catch let error as UnwritableFile {
       throw ClusterError(
         Refusal(.invalid, field: "to", error.message, hint: "fix that, or choose another directory")

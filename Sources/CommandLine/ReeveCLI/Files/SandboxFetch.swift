@@ -88,7 +88,13 @@ final class SandboxFetch: Sendable {
     let listedFiles = try await client.connection.files(in: sandbox, path: path)
     guard !listedFiles.isEmpty else { throw task.emptySandbox }
     let hint = "use --overwrite, or --to for another directory"
-    let target = try TargetDirectory(directory, for: listedFiles, overwrites: overwrites, conflictHint: hint)
+    let target = try TargetDirectory(
+      directory,
+      for: listedFiles,
+      of: sandbox,
+      overwrites: overwrites,
+      conflictHint: hint
+    )
     notice(target.plan.omitted.filter { !$0.isFailure }, of: task)
     defer { add(target.result, target.plan, of: task) }
     let pass = target.plan.bytes > Self.smallBytes ? await largeCopies.pass() : nil
@@ -97,7 +103,7 @@ final class SandboxFetch: Sendable {
   }
 
   private func add(_ copied: TargetDirectory.CopiedFiles, _ plan: FetchPlan, of task: Reeve_Api_V1_Task) {
-    var result = FetchResult(files: copied.count, bytes: copied.bytes, unchanged: plan.unchanged)
+    var result = FetchResult(files: copied.count, bytes: copied.bytes, unchanged: copied.unchanged)
     result.unreadable = copied.unreadable + plan.omitted.filter(\.isFailure)
     for i in result.unreadable.indices {
       result.unreadable[i].path = "\(task.fullName): \(result.unreadable[i].path)"

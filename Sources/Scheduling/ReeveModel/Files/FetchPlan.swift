@@ -6,6 +6,8 @@ package struct FetchPlan: Hashable, Sendable {
     package var size: Int64
     package var modified: WallTime
     package var target: String
+    /// Whether the file is known to be a copy from this sandbox.
+    package var isFromSandbox = false
 
     package init(kind: TaskFile.Kind, size: Int64 = 0, modified: WallTime = .none, target: String = "") {
       (self.kind, self.size, self.modified, self.target) = (kind, size, modified, target)
@@ -26,6 +28,10 @@ package struct FetchPlan: Hashable, Sendable {
 
   package private(set) var directories: [String] = []
   package private(set) var files: [TaskFile] = []
+  /// The paths of the first `files`, which are read to compare them with the user's files.
+  ///
+  /// Equal sizes and times prove nothing for files of other attempts, because clocks are coarse and programs set times.
+  package private(set) var comparedPaths: Set<String> = []
   package private(set) var links: [TaskFile] = []
   /// Files that the user has already.
   package private(set) var unchanged = 0
@@ -33,8 +39,15 @@ package struct FetchPlan: Hashable, Sendable {
   package private(set) var conflicts: [String] = []
   package private(set) var omitted: [OmittedFile] = []
 
-  /// The number of bytes to fetch. The sum saturates, because sparse files can have any size.
-  package var bytes: Int64 { files.reduce(0) { $0 + min(max($1.size, 0), Int64.max - $0) } }
+  /// The number of bytes to fetch.
+  package var bytes: Int64 { Self.bytes(of: files[...]) }
+  /// The number of bytes that need more space.
+  package var newBytes: Int64 { Self.bytes(of: files.dropFirst(comparedPaths.count)) }
+
+  /// The sum saturates, because sparse files can have any size.
+  private static func bytes(of files: ArraySlice<TaskFile>) -> Int64 {
+    files.reduce(0) { $0 + min(max($1.size, 0), Int64.max - $0) }
+  }
 
   /// Whether the sandbox has nothing that can be fetched.
   package var isEmpty: Bool {
@@ -47,6 +60,7 @@ package struct FetchPlan: Hashable, Sendable {
   ///   - local: returns what the user has in the place of a file. `nil`: nothing.
   package init(_ listedFiles: [TaskFile], overwrites: Bool, local: (TaskFile) -> LocalFile?) {
     let linkPaths = Set(listedFiles.lazy.filter { $0.kind == .link }.map(\.path))
+    var comparedFiles: [TaskFile] = []
     for file in listedFiles {
       if let reason = Self.reasonToOmit(file, linkPaths) {
         omitted.append(OmittedFile(path: file.path, reason: reason, isFailure: !file.problem.isEmpty))
@@ -54,7 +68,11 @@ package struct FetchPlan: Hashable, Sendable {
       }
       let localFile = local(file)
       if let localFile, localFile.isSame(as: file) {
-        if file.kind != .directory { unchanged += 1 }
+        if file.kind == .file, !localFile.isFromSandbox {
+          comparedFiles.append(file)
+        } else if file.kind != .directory {
+          unchanged += 1
+        }
         continue
       }
       // A directory is never replaced, because it may contain much else.
@@ -68,6 +86,8 @@ package struct FetchPlan: Hashable, Sendable {
       case .file, .other: files.append(file)
       }
     }
+    files = comparedFiles + files
+    comparedPaths = Set(comparedFiles.map(\.path))
   }
 
   /// `nil`: the file can be fetched. `links` are the paths of all links.

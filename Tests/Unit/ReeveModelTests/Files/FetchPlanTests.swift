@@ -46,15 +46,24 @@ import Testing
 
   @Test func `files that the user has are fetched only if they differ, and then only on request`() {
     let found = [TaskFile(path: "d", kind: .directory), file("d/same"), file("d/other"), file("new")]
-    let local: [String: FetchPlan.LocalFile] = [
+    var local: [String: FetchPlan.LocalFile] = [
       "d": .init(kind: .directory), "d/same": .init(kind: .file, size: 3, modified: Self.time),
       "d/other": .init(kind: .file, size: 3, modified: .none),
     ]
+    local["d/same"]?.isFromSandbox = true
     let careful = FetchPlan(found, overwrites: false) { local[$0.path] }
     #expect(careful.conflicts == ["d/other"] && careful.files == [file("new")] && careful.unchanged == 1)
     let bold = FetchPlan(found, overwrites: true) { local[$0.path] }
     #expect(bold.conflicts.isEmpty && bold.files == [file("d/other"), file("new")] && bold.bytes == 6)
     #expect(bold.directories.isEmpty)
+  }
+
+  @Test func `a file of another origin is compared first, although size and time are equal`() {
+    let plan = FetchPlan([file("new"), file("alike")], overwrites: false) {
+      $0.path == "new" ? nil : .init(kind: .file, size: 3, modified: Self.time)
+    }
+    #expect(plan.files == [file("alike"), file("new")] && plan.comparedPaths == ["alike"])
+    #expect(plan.unchanged == 0 && plan.bytes == 6 && plan.newBytes == 3)
   }
 
   @Test func `a directory isn't replaced with a file, and a file not with a directory`() {

@@ -246,6 +246,32 @@ def test_a_directory_is_uploaded_and_results_are_downloaded(client: Client) -> N
     assert client.download(job, "out/run", to="a/b", overwrite=True)[0].read_text() == "ls\n"
 
 
+@pytest.mark.parametrize("uses_command", [False, True])
+def test_a_file_never_passes_for_that_of_another_attempt(client: Client, uses_command: bool) -> None:
+    script = "tee out </proc/sys/kernel/random/uuid; seq 3000 >same; touch -d @5 out same"
+    job = client.wait(client.submit_graph([TaskSpec(name, script, outputs=["out"]) for name in "ab"]))
+
+    def get(task: str, overwrite: bool = False) -> str:
+        """Returns the error, if there is one."""
+        if uses_command:
+            command = ["reeve", "get", f"{job}/{task}", *["--overwrite"] * overwrite]
+            return subprocess.run(command, capture_output=True, text=True).stderr
+        try:
+            client.download(f"{job}/{task}", overwrite=overwrite)
+        except ReeveError as error:
+            return str(error)
+        return ""
+
+    assert get("a") == ""
+    assert '"out" would be replaced' in get("b") and Path("out").read_text() == client.logs(f"{job}/a")
+    Path("out").unlink()
+    assert get("b") == "" and Path("out").read_text() == client.logs(f"{job}/b")
+    subprocess.run(["reeve", "retry", "--completed", f"{job}/b"], check=True)
+    client.wait(job)
+    assert get("b", overwrite=True) == "" and Path("out").read_text() == client.logs(f"{job}/b")
+    assert not list(Path().glob(".reeve-part-*"))
+
+
 @pytest.mark.parametrize("start", ["mkdir p", "git init -q p", "git init -q; echo p >.gitignore; mkdir p"])
 def test_the_command_and_the_client_upload_the_same_files(client: Client, start: str) -> None:
     script = r"""

@@ -1,10 +1,12 @@
 """Lists and copies the files of a sandbox. Their paths come from a task and its node, so they aren't trusted."""
 
+import filecmp
 import logging
 import os
 import stat
 import uuid
 from collections import deque
+from contextlib import suppress
 from dataclasses import dataclass
 from datetime import UTC, datetime, timedelta
 from itertools import dropwhile, islice
@@ -26,6 +28,8 @@ _KINDS: dict[int, FileKind] = {
 # The limit of ReadFiles.
 _PATHS_MAX = 10_000
 _EPOCH = datetime.fromtimestamp(0, UTC)
+# The extended attribute that names the source of a copy. `reeve get` uses it, too.
+_ORIGIN = "user.reeve.origin"
 
 
 @dataclass(frozen=True, slots=True)
@@ -62,6 +66,7 @@ class Sandbox:
             # After an outage, the list begins again.
             self.files[page.offset :] = map(_decode, page.files)
             self._ids = {**ids, "attempt_id": page.attempt_id}
+            self._origin = f"{request.job_id}/{request.task_id} (attempt {page.attempt_id})"
 
     def download(self, root: Path, overwrite: bool) -> list[Path]:
         """See `Client.download`."""
@@ -72,10 +77,13 @@ class Sandbox:
                 log.warning("file left out path=%r reason=%r", file.path, reason)
             else:
                 wanted.append(file)
-        missing = [file for file in wanted if _is_missing(file, root, overwrite)]
-        pending = deque(file for file in missing if file.kind == "file")
+        missing = [file for file in wanted if _is_missing(file, root, overwrite, self._origin)]
+        # Equal sizes and times prove nothing for files of other attempts, so these are read and compared first.
+        present = (file for file in set(wanted).difference(missing) if file.kind == "file")
+        pending = deque(file for file in present if _origin_of(root / file.path) != self._origin)
+        pending.extend(file for file in missing if file.kind == "file")
         while pending:
-            self._read(pending, root, problems)
+            self._read(pending, root, overwrite, problems)
         for file in missing:
             if file.kind == "directory":
                 _prepare(file, root).mkdir(exist_ok=True)
@@ -88,7 +96,7 @@ class Sandbox:
             raise ReeveError("unavailable", f'can\'t read "{path}": {problem}', hint=hint)
         return [root / file.path for file in wanted if file.kind != "directory"]
 
-    def _read(self, pending: deque[TaskFile], root: Path, problems: dict[str, str]) -> None:
+    def _read(self, pending: deque[TaskFile], root: Path, overwrite: bool, problems: dict[str, str]) -> None:
         """Copies the first files, and removes them from `pending`. After an outage, the current file begins again."""
 
         def request() -> pb.ReadFilesRequest:
@@ -110,7 +118,7 @@ class Sandbox:
                     partial.unlink()
                 else:
                     os.utime(partial, ns=(_nanos(file), _nanos(file)))
-                    partial.replace(root / file.path)
+                    self._finish(partial, root / file.path, overwrite)
                 partial = None
                 pending.popleft()
                 if not pending:
@@ -118,6 +126,32 @@ class Sandbox:
         finally:
             if partial:
                 partial.unlink(missing_ok=True)
+
+    def _finish(self, partial: Path, path: Path, overwrite: bool) -> None:
+        if overwrite or not path.exists():
+            partial.replace(path)
+        elif filecmp.cmp(partial, path, shallow=False):
+            partial.unlink()
+        else:
+            raise _conflict(path, self._origin, "pass overwrite=True")
+        # Not all systems can record the origin. The next download then compares the content.
+        with suppress(OSError, AttributeError):
+            os.setxattr(path, _ORIGIN, self._origin.encode(), follow_symlinks=False)
+
+
+def _origin_of(path: Path) -> str:
+    """Returns the attempt from which a file was copied. Empty: unknown."""
+    try:
+        return os.getxattr(path, _ORIGIN, follow_symlinks=False).decode(errors="replace")
+    except (OSError, AttributeError):
+        return ""
+
+
+def _conflict(path: Path, origin: str, step: str) -> ReeveError:
+    message = f'"{path}" would be replaced'
+    if (earlier := _origin_of(path)) not in ("", origin):
+        message += f": your copy is from {earlier}, and the new one from {origin}"
+    return ReeveError("conflict", message, "to", f"{step}, or choose another directory")
 
 
 def _decode(file: pb.TaskFile) -> TaskFile:
@@ -157,7 +191,7 @@ def _prepare(file: TaskFile, root: Path) -> Path:
     return root / file.path
 
 
-def _is_missing(file: TaskFile, root: Path, overwrite: bool) -> bool:
+def _is_missing(file: TaskFile, root: Path, overwrite: bool, origin: str) -> bool:
     """Raises `ReeveError` if something else is in the way."""
     _check_parents(file, root)
     path = root / file.path
@@ -173,6 +207,5 @@ def _is_missing(file: TaskFile, root: Path, overwrite: bool) -> bool:
         is_same = stat.S_ISREG(found.st_mode) and (found.st_size, found.st_mtime_ns) == (file.size, _nanos(file))
     is_replaceable = file.kind != "directory" and not stat.S_ISDIR(found.st_mode)
     if not is_same and not (overwrite and is_replaceable):
-        step = "pass overwrite=True" if is_replaceable else "remove it"
-        raise ReeveError("conflict", f'"{path}" would be replaced', "to", f"{step}, or choose another directory")
+        raise _conflict(path, origin, "pass overwrite=True" if is_replaceable else "remove it")
     return not is_same
