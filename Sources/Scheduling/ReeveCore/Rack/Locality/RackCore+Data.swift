@@ -91,9 +91,10 @@ extension RackCore {
       value: launch.index == nil || batch.values.isEmpty ? nil : batch.values[line],
       outputs: batch.outputs(of: line)
     )
-    guard
-      let names = try? placeholders.names(ofInputs: sharedTemplate.template.inputs, in: sharedTemplate.fileID)
-    else { return .none }
+    let inputs = Array(sharedTemplate.template.inputs.prefix(Self.placedInputsMax))
+    guard let names = try? placeholders.names(ofInputs: inputs, in: sharedTemplate.fileID) else {
+      return .none
+    }
     return locality.catalogue.retain(Array(names.prefix(Self.placedInputsMax)))
   }
 }
