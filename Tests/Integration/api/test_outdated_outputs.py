@@ -1,4 +1,4 @@
-"""A node returns with the outputs of tasks that ran again while it was away."""
+"""Files of earlier rounds survive on absent nodes and in checkpoints."""
 import json
 
 import pytest
@@ -33,3 +33,21 @@ def test_returning_node_reads_the_new_files(api_cluster):
     finally:
         agent.terminate()
         agent.wait(PATIENCE_SECONDS)
+
+
+@pytest.mark.parametrize(("content", "continues"), [("same", True), ("%{attempt}", False)])
+def test_checkpoint_counts_only_with_the_same_input(api_cluster, content, continues):
+    cluster, job = api_cluster, f"saved-{continues}"
+    train = f"ls state; touch state/old; reeve task checkpoint; test -e {cluster.directory}/{job}"
+    tasks = [
+        {"id": "split", "command": f"echo {content} > rows", "outputs": ["rows"]},
+        {"id": "train", "command": train, "after": ["split"], "inputs": ["rows"], "checkpoint": "state"},
+        {"id": "end", "command": "true", "after": [{"task": "train", "when": "ended"}]},
+    ]
+    path = cluster.directory / f"{job}.json"
+    path.write_text(json.dumps({"id": job, "tasks": tasks}))
+    cluster.reeve("submit", "-f", path)
+    cluster.reeve("run", "--after", f"{job}/end", "--", "touch", cluster.directory / job)
+    cluster.reeve("retry", "--completed", job)
+    cluster.reeve("wait", job)
+    assert cluster.reeve("logs", f"{job}/train").split() == ["old"] * continues
