@@ -30,14 +30,14 @@ import Testing
     offer()
     var end = master.end(task, paths.isEmpty ? reason : .dataMissing)
     end.detail = TaskEnd.Detail()
-    let names = ["a", "b", "c", "d"]
+    let (names, attempt) = (["a", "b", "c", "d"], end.attempt)
     end.detail?.missingInputs = paths.compactMap { path in
       try? DataName(set: "j", path: path).bound(
         to: names.firstIndex(of: path).map { master.attempt($0 + 1) } ?? .none
       )
     }
     if end.reason == .none {
-      end.detail?.outputs.set(files: [WrittenFile(path: names[task - 1], origin: end.attempt, digest: 1)])
+      end.detail?.outputs.set(files: [WrittenFile(path: names[task - 1], origin: attempt, digest: 1)])
     }
     master.report { [end] in $0.ends = [end] }
     offer()
