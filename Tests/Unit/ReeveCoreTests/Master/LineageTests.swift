@@ -103,6 +103,12 @@ import Testing
     end(1, .timedOut)
     end(2, with: ["p2.txt": 1, "p2.log": 2])
     #expect(binding(3) == "\n/\(master.attempt(2))/j:p2.txt")
+    // The reader runs again when the missing part arrives.
+    end(3)
+    master.order(.retry(alsoCancelled: false), "j")
+    settle()
+    end(1, with: ["p1.txt": 1])
+    #expect(master.state(3) == .assigned && binding(3).contains("p1.txt"))
   }
 
   @Test mutating func `a second writer fails a distant reader that has completed`() {
@@ -143,12 +149,29 @@ import Testing
 
   @Test mutating func `an outdated task doesn't continue from its checkpoint, even after a retry`() {
     beginSplit { $0.templates[2].checkpoint = CheckpointRule(directory: "state") }
-    end(3, .timedOut)
+    master.order(.cancel, "j/later")
+    end(3)
     repeatFirst(with: ["x": 2])
     end(2)
-    master.order(.retry(alsoCancelled: false), "j")
+    master.order(.retry(alsoCancelled: true), "j")
     settle()
     #expect(binding(3) == "\(master.attempt(2))")
+  }
+
+  @Test mutating func `failed readers and their handlers follow the latest input`() {
+    step("split", writes: ["x"])
+    step("read", reads: ["x"], after: [0])
+    step("alarm", after: [1], DependencyKind(.failed))
+    begin()
+    end(1, with: ["x": 1])
+    end(2)
+    repeatFirst(with: ["x": 2])
+    end(2, .exitCode)
+    end(3)
+    #expect(states == [.succeeded, .failed, .succeeded])
+    repeatFirst(with: ["x": 3])
+    end(2)
+    #expect(states == [.succeeded, .succeeded, .skipped])
   }
 
   @Test mutating func `a cancel counts while an outdated attempt stops`() {

@@ -180,7 +180,10 @@ extension AgentEffect.Spawn {
     var paths: [String] = []
     paths.reserveCapacity(template.outputs.count)
     for text in template.outputs {
-      paths.append(try DataName(parsing: placeholders.expand(text), of: fileID, field: "outputs").path)
+      // A colon in an inserted value names no data set.
+      let path = placeholders.expand(PathPattern.ownPath(of: text) ?? text)
+      try DataName.validate(path: path, field: "outputs")
+      paths.append(path)
     }
     return paths
   }

@@ -18,6 +18,7 @@ package struct InputStaging: Sendable {
   /// Only the latest timer of a wanted file counts.
   private var timers = Heap<Timer>()
   private var lastTimer = 0
+  private var timersResumeAt = Instant(microseconds: .min)
   private var questions: [DataName] = []
 
   private struct UserFetches: Sendable {
@@ -66,7 +67,9 @@ package struct InputStaging: Sendable {
   private static let longestPause = TimeSpan.seconds(2)
   /// The time from the first request to the fourth.
   private static let storageDelay = TimeSpan.milliseconds(350)
+  /// After this many timers, other events get their turn.
   private static let timersPerTurn = 1_000
+  private static let timerPause = TimeSpan.milliseconds(1)
   /// A file is given up after this number of failures.
   private static let failuresMax = 8
 
@@ -256,6 +259,8 @@ package struct InputStaging: Sendable {
   package mutating func expireTimers(at now: Instant, givingUpAfter wait: TimeSpan) -> [GivenUp] {
     var abandonedLaunches: [GivenUp] = []
     questions = []
+    guard now >= timersResumeAt else { return [] }
+    defer { if let next = timers.min, next.time <= now { timersResumeAt = now + Self.timerPause } }
     for _ in 0..<Self.timersPerTurn {
       guard let timer = timers.min, timer.time <= now else { break }
       let name = timers.removeMin().name
@@ -316,7 +321,7 @@ package struct InputStaging: Sendable {
     "Check that a job of yours or a shared directory has this file, and that it wasn't deleted and hasn't expired. "
     + "A node with a full disk also removes the files of its largest user."
 
-  package var nextDeadline: Instant? { timers.min?.time }
+  package var nextDeadline: Instant? { timers.min.map { max($0.time, timersResumeAt) } }
 
   package func violations() -> [String] {
     var violations: [String] = []

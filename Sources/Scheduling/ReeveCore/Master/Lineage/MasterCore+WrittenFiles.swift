@@ -75,7 +75,7 @@ extension MasterCore {
     }
   }
 
-  /// Reopens the completed tasks, and stops the attempts of the others.
+  /// Reopens the ended tasks, and stops the attempts of the others.
   private mutating func restart(
     _ outdated: OutdatedTasks,
     of user: UserNumber,
@@ -90,9 +90,9 @@ extension MasterCore {
     }
     if !stopped.isEmpty { commit(.endOrdered(stopped, .inputChanged), into: &effects) }
     for task in stopped { orderKill(of: task) }
-    let completed = runs(outdated.tasks) { state, _ in state == .succeeded }
-    let records = outdated.records(keeping: completed, in: cluster.state)
-    if !completed.isEmpty { beginRound(of: completed, at: now.wall, into: &effects) }
+    let reopened = OutdatedTasks.reopened(among: outdated.tasks, in: cluster.state)
+    let records = outdated.records(keeping: reopened, in: cluster.state)
+    if !reopened.isEmpty { beginRound(of: reopened, at: now.wall, into: &effects) }
     if !records.isEmpty { commit(.repeatsCounted(records), into: &effects) }
   }
 

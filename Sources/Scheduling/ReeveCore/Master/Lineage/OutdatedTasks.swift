@@ -4,7 +4,7 @@ import ReeveModel
 ///
 /// Spark rolls back the stages after an indeterminate one in the same way. Finished jobs keep their results.
 struct OutdatedTasks {
-  /// Distinct ranges of tasks that have completed, have an attempt, or may continue an earlier one.
+  /// Distinct ranges of tasks that have ended, have an attempt, or may continue an earlier one.
   private(set) var tasks: [TaskRange] = []
   /// For each changed task, the number of those that lose a result or an attempt.
   private(set) var counts: [TaskNumber: Int] = [:]
@@ -46,7 +46,8 @@ struct OutdatedTasks {
       )
     }
     tasks = (tasks + outdated).distinct
-    let count = outdated.reduce(0) { $0 + state.tasksWithWork(in: $1).taskCount }
+    let count = (outdated.flatMap(state.tasksWithWork) + Self.reopened(among: outdated, in: state)).distinct
+      .taskCount
     if count > 0 { counts[change.task] = count }
   }
 
@@ -97,7 +98,7 @@ struct OutdatedTasks {
     return ranges.distinct.flatMap { startedTasks(in: $0, state) }
   }
 
-  /// Failed and cancelled tasks count only if they may have a checkpoint.
+  /// Failed and skipped tasks count too, because other inputs can change their outcome.
   private mutating func startedTasks(in range: TaskRange, _ state: ClusterState) -> [TaskRange] {
     let job = state.jobs.job(of: range.first)
     let searchSteps = Int(range.count) / 64 + 4 * min(Int(range.count), state.retryStates.count)
@@ -105,14 +106,15 @@ struct OutdatedTasks {
     let ranges = state.tasksWithWork(in: range)
     budget.spend(items: ranges.count)
     let retried = state.retryStates.tasks(in: range).filter { state.retryStates[$0]?.mayHaveRun == true }
-    var saving: [TaskRange] = []
-    for (_, indices, template) in state.pieces(of: [range])
-    where budget.spend(steps: 8) && state.templates[template.index].checkpoint != nil {
-      // Each of them gets a record.
-      budget.spend(items: 8 * indices.count)
-      saving.append(state.jobs[job].run(indices))
+    var others: [TaskRange] = []
+    for (_, indices, template) in state.pieces(of: [range]) where budget.spend(steps: 8) {
+      others += state.jobs[job].runs(in: indices) { state, _ in state == .skipped || state == .failed }
+      // Each task that may have a checkpoint gets a record.
+      if state.templates[template.index].checkpoint != nil, budget.spend(items: 8 * indices.count) {
+        others.append(state.jobs[job].run(indices))
+      }
     }
-    return (ranges + saving + retried.map { TaskRange(first: $0, count: 1) }).distinct
+    return (ranges + others + retried.map { TaskRange(first: $0, count: 1) }).distinct
   }
 
   private mutating func readers(
@@ -190,18 +192,33 @@ struct OutdatedTasks {
     }
   }
 
-  /// The first task that can't start over, with the reason.
-  private static func obstacle(among tasks: [TaskRange], in state: ClusterState) -> (TaskNumber, String)? {
-    for (job, indices, number) in state.pieces(of: tasks) {
-      let template = state.templates[number.index]
-      guard let task = state.tasksWithWork(in: state.jobs[job].run(indices)).first?.first else { continue }
-      if template.onNodeLoss != .requeue {
-        return (task, "must not run twice (onNodeLoss: \(template.onNodeLoss.word))")
+  /// The ended tasks that begin a new round.
+  static func reopened(among tasks: [TaskRange], in state: ClusterState) -> [TaskRange] {
+    state.pieces(of: tasks).flatMap { job, indices, template in
+      let mayRunTwice = Self.obstacle(to: template, of: job, in: state) == nil
+      return state.jobs[job].runs(in: indices) { state, _ in
+        state == .succeeded || state == .skipped || state == .failed && mayRunTwice
       }
-      if template.hasTerminal { return (task, "has a terminal") }
-      if state.jobs[job].framework != .batch { return (task, "belongs to a framework") }
+    }
+  }
+
+  /// The first task that would have to start over and can't, with the reason.
+  private static func obstacle(among tasks: [TaskRange], in state: ClusterState) -> (TaskNumber, String)? {
+    for (job, indices, template) in state.pieces(of: tasks) {
+      guard let reason = obstacle(to: template, of: job, in: state),
+        let range = state.tasksWithWork(in: state.jobs[job].run(indices)).first
+      else { continue }
+      return (range.first, reason)
     }
     return nil
+  }
+
+  private static func obstacle(to template: TemplateNumber, of job: JobNumber, in state: ClusterState)
+    -> String?
+  {
+    let choice = state.templates[template.index].onNodeLoss
+    if choice != .requeue { return "must not run twice (onNodeLoss: \(choice.word))" }
+    return state.jobs[job].framework == .batch ? nil : "belongs to a framework"
   }
 }
 

@@ -8,7 +8,7 @@ struct ResultChange {
   private(set) var files: [WrittenFile] = []
   /// The files that nodes can delete.
   private(set) var replacedFiles: [WrittenFile] = []
-  /// Whether the task had completed with other files or values.
+  /// Whether the task had ended with other files or values.
   private(set) var isDifferentRepeat = false
   /// The paths whose readers may get another file from now on.
   private(set) var paths: Set<String> = []
@@ -48,14 +48,21 @@ struct ResultChange {
       markChanged(known)
       replacedFiles.append(known)
     }
-    if state.jobs[job].hasRetriedEndedTasks,
-      !old.values.isEmpty || old.files.contains(where: { $0.isDeclared || $0.isOutdated })
-    {
+    if state.jobs[job].hasRetriedEndedTasks, mayHaveBeenRead(old, in: state) {
       let values = state.referencedOutputs(outputs, of: state.jobs[job].taskIndex(task), in: job).values
       isDifferentRepeat = hasNewOutput || !paths.isEmpty || isResult && values != old.values
     }
     if isDifferentRepeat { for file in old.files + files where file.isDeclared { markChanged(file) } }
     for file in outputs.files where old.file(at: file.path) == nil { findRival(for: file.path, in: state) }
+  }
+
+  /// Whether dependents may have run after an earlier round. With `when`, they may have done without its files.
+  private func mayHaveBeenRead(_ old: TaskOutputs, in state: ClusterState) -> Bool {
+    let index = state.jobs[job].taskIndex(task)
+    return !old.values.isEmpty || old.files.contains { $0.isDeclared || $0.isOutdated }
+      || state.edges(to: index..<index + 1, of: job, withWholeEntry: true).contains {
+        $0.kind.condition == .ended
+      }
   }
 
   private mutating func markChanged(_ file: WrittenFile) {
