@@ -136,6 +136,7 @@ final class MasterRuntime: Sendable {
   ) {
     self.log = log
     budgets = UserBudgets(log: log, onFreedMemory: FreedMemory.trimSoon)
+    FreedMemory.watch()
     self.cluster = cluster
     self.token = token
     self.room = room
