@@ -3,13 +3,13 @@ import ReeveModel
 extension RandomValues {
   mutating func dataName() -> DataName {
     let path = name().filter { $0 != "." } + "x"
-    return (try? DataName(set: "set-\(bits(8))", path: "\(path)/y")) ?? dataName()
+    return (try? DataName(set: "set-\(bits(8))", path: "\(path)/y"))?.bound(to: attempt()) ?? dataName()
   }
 
   mutating func dataItem() -> DataItem {
     let checksum = DataChecksum(bytes: (0..<32).map { _ in UInt8(bits(8)) })
     guard let checksum else { fatalError("32 bytes are a checksum") }
-    return DataItem(name: dataName().bound(to: attempt()), size: amount(), checksum: checksum)
+    return DataItem(name: dataName(), size: amount(), checksum: checksum)
   }
 
   mutating func writtenFile() -> WrittenFile {

@@ -39,20 +39,8 @@ extension MasterCore {
     spec = try checkingSecrets(of: spec)
     try spec.validateContainers(within: constraints)
     let packing = try pack(spec, into: rows)
-    guard spec.count == 1 || LaunchCost.costlySteps(of: spec) <= WorkBudget.stepsMax else {
-      throw Refusal(tooMany: "files and arguments", field: "tasks", hint: "accept with fewer tasks at a time")
-    }
     let isPinned = rows.contains { !$0.reservations.isEmpty }
-    guard !isPinned || LaunchBatch.holds(spec, with: constraints) else {
-      // The rack releases the reservations with the message that uses them, so that one message must hold all
-      // tasks.
-      throw Refusal(
-        .tooLarge,
-        field: "tasks",
-        "the \(spec.count) tasks don't fit into one message to the rack, which pinned offers require",
-        hint: "accept with fewer tasks at a time"
-      )
-    }
+    try Self.checkLaunchSize(of: spec, with: constraints, isPinned: isPinned)
     guard journalHasSpace, !leadership.isDiskLow else { throw Self.diskLow }
     // Send earlier commands first, so that the reservations apply to these launches alone.
     if isPinned { sendCommands(to: rack, at: now, into: &effects) }
@@ -81,6 +69,26 @@ extension MasterCore {
     }
     cluster.suggest(closed, from: first)
     return packing.used
+  }
+
+  private static func checkLaunchSize(
+    of spec: JobSpec,
+    with constraints: [AttributeConstraint],
+    isPinned: Bool
+  ) throws(Refusal) {
+    guard spec.count == 1 || LaunchCost.costlySteps(of: spec) <= WorkBudget.stepsMax else {
+      throw Refusal(tooMany: "files and arguments", field: "tasks", hint: "accept with fewer tasks at a time")
+    }
+    guard !isPinned || LaunchBatch.holds(spec, with: constraints) else {
+      // The rack releases the reservations with the message that uses them, so that one message must hold all
+      // tasks.
+      throw Refusal(
+        .tooLarge,
+        field: "tasks",
+        "the \(spec.count) tasks don't fit into one message to the rack, which pinned offers require",
+        hint: "accept with fewer tasks at a time"
+      )
+    }
   }
 
   private mutating func lowerDemands(
