@@ -31,6 +31,8 @@ import Testing
   private static let fullMessage = """
     {"name": "all", "labels": {"a": "b"}, "maxFailures": 4, "hold": true, "allowPending": true, "open": true,
      "defaults": {"env": {"C": "3"}},
+     "localFiles": {"complete": true, "files": [
+       {"name": "a.csv", "sizeBytes": 7, "modifyTime": "1970-01-01T00:00:02Z", "parameter": true}]},
      "tasks": [
       {"taskId": "tile", "command": ["render", "%{value}"], \(settings),
        "array": {"indices": "1-5:2", "values": ["x", "y", "z"], "maxParallel": 2},
@@ -74,13 +76,18 @@ import Testing
     // Job files inherit their variables from the submitting process.
     expected.templates[0].inheritedEnvironment = [.init(name: "HOME", value: "/home/ada")]
     expected.templates[0].umask = 0o077
+    expected.localFiles.isComplete = true
+    expected.localFiles.stamps = [
+      .init(name: "a.csv", bytes: 7, modified: WallTime(microseconds: 2_000_000), isParameter: true)
+    ]
     #expect(try build(Self.fullMessage) == expected)
   }
 
   @Test func `the description of a job builds the same job`() throws {
     var job = try build(Self.fullMessage)
     let described = try Reeve_Api_V1_GetJobSpecResponse([job], forOwner: true).spec
-    job.isOpen = false
+    // The files may have changed since, so another submission must record them again.
+    (job.isOpen, job.localFiles) = (false, LocalFiles())
     #expect(try JobSpecBuilder(described).finish() == job)
   }
 
