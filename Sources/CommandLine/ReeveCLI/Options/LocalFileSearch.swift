@@ -1,5 +1,6 @@
-import Glibc
+import Foundation
 import ReeveModel
+import ReeveRuntime
 
 /// Records the files that a job names, for a later `--resume`. `local_files.py` follows the same rules.
 struct LocalFileSearch {
@@ -10,18 +11,40 @@ struct LocalFileSearch {
   /// These limits keep the search within a few milliseconds. Each file that is found allows more lookups.
   private var (wordsLeft, lookupsLeft) = (10_000, 500)
   private static let lookupsPerFile = 8
+  /// A file system may not answer. The job then has no record, so that a resume warns.
+  private static let timeLimit = TimeSpan.seconds(5)
 
   private var files = LocalFiles()
   /// Whether each pair of a name and a path is a file.
   private var known: [[String]: Bool] = [:]
+  private var knownParents: Set<String> = []
 
   /// `parameters` are the values of the parameters of a job file.
   static func files(of job: JobSpec, parameters: [String] = []) -> LocalFiles {
-    var search = LocalFileSearch()
-    guard !job.isOpen, job.addition.isEmpty else { return search.files }
-    let isComplete = (try? search.visit(job, parameters)) != nil
-    search.files.isComplete = isComplete
-    return search.files
+    guard !job.isOpen, job.addition.isEmpty else { return LocalFiles() }
+    let (result, isDone) = (LatestValue<LocalFiles>(), MonotonicSemaphore())
+    Thread.detachNewThread {
+      var search = LocalFileSearch()
+      let isComplete = (try? search.visit(job, parameters)) != nil
+      search.files.isComplete = isComplete
+      result.value = search.files
+      isDone.signal()
+    }
+    _ = isDone.wait(for: timeLimit)
+    return result.value ?? LocalFiles()
+  }
+
+  /// Checks the directories of a path from the top.
+  ///
+  /// A file system that doesn't answer then blocks at its root. A lookup below it can keep this process from exiting.
+  private mutating func hasParents(_ path: String) -> Bool {
+    var (parent, status) = ("", stat())
+    for name in path.split(separator: "/").dropLast() {
+      parent += "/\(name)"
+      guard knownParents.contains(parent) || stat(parent, &status) == 0 else { return false }
+      knownParents.insert(parent)
+    }
+    return true
   }
 
   /// Starts with the words that most tasks share.
@@ -69,7 +92,7 @@ struct LocalFileSearch {
     guard let path = path.hasPrefix("/") ? path : directory.map({ "\($0)/\(path)" }) else { return false }
     if let isFile = known[[name, path]] { return isFile }
     var status = stat()
-    let isFile = stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
+    let isFile = hasParents(path) && stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
     known[[name, path]] = isFile
     lookupsLeft += isFile ? Self.lookupsPerFile : -1
     guard isFile, !Self.nodePaths.contains(where: path.hasPrefix) else { return isFile }

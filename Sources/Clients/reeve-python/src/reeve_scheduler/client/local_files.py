@@ -3,7 +3,9 @@
 import os
 import re
 import stat
+import threading
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from concurrent.futures import Future
 from typing import Any
 
 import yaml
@@ -15,6 +17,8 @@ from .._api import job_service_pb2 as pb
 _NODE_PATHS = ("/bin/", "/usr/bin/", "/proc/", "/sys/")
 # These limits keep the search short. Each file that is found allows more lookups.
 _FILES_MAX, _WORDS_MAX, _LOOKUPS, _LOOKUPS_PER_FILE = 2_000, 10_000, 500, 8
+# A file system may not answer. The job then has no record, so that a resume warns.
+_SECONDS_MAX = 5
 _JOB_FILE_CHARACTERS_MAX = 64 << 10
 _PARAMETER = re.compile(r"%\{params\.([\w.-]+)\}")
 
@@ -23,6 +27,25 @@ def of_tasks(
     defaults: job_pb2.TaskSpec, tasks: Iterable[job_pb2.TaskSpec], parameters: Sequence[str] = ()
 ) -> job_pb2.LocalFiles:
     """Returns the files that programs, arguments, variables, parameters and values name."""
+    result: Future[job_pb2.LocalFiles] = Future()
+
+    def search() -> None:
+        try:
+            result.set_result(_search(defaults, tasks, parameters))
+        except Exception as error:
+            result.set_exception(error)
+
+    try:
+        # No thread starts while the program exits.
+        threading.Thread(target=search, daemon=True).start()
+        return result.result(_SECONDS_MAX)
+    except (RuntimeError, TimeoutError):
+        return job_pb2.LocalFiles()
+
+
+def _search(
+    defaults: job_pb2.TaskSpec, tasks: Iterable[job_pb2.TaskSpec], parameters: Sequence[str]
+) -> job_pb2.LocalFiles:
     found, lookups = job_pb2.LocalFiles(), _LOOKUPS
     known = set()
     for count, word in enumerate(word for task in tasks for word in _words(defaults, task, parameters)):
