@@ -1,5 +1,6 @@
 """Plays one case on a cluster, and compares each of its runs with the reference."""
 
+import base64
 import collections
 import contextlib
 import fcntl
@@ -195,7 +196,9 @@ class Story:
 
     def message(self, task):
         details = self.cluster.api(f"jobs/{task['jobId']}/tasks/{task['taskId']}")["details"]
-        return f"{task.get('reason')} {details.get('message', '')}"
+        # A rejected `reeve task publish` gives its cause here.
+        errors = base64.b64decode(details.get("stderrTail", "")).decode(errors="replace")
+        return f"{task.get('reason')} {details.get('message', '')} {errors}"
 
     def is_lost(self, name):
         return self.actual[name].get("node") in self.cluster.lost_nodes

@@ -32,7 +32,7 @@ struct OutputRecovery {
         guard file.origin == name.origin || file.isOutdated else { continue }
         producers.append(producer)
         guard state.state(of: producer)?.isTerminal == true else { continue }
-        if let obstacle = Self.obstacle(to: producer, for: end.task, in: state) {
+        if let obstacle = Self.obstacle(to: producer, making: name.path, for: end.task, in: state) {
           end.detail?.message += " \(obstacle)"
           return
         }
@@ -49,16 +49,21 @@ struct OutputRecovery {
   }
 
   /// Says why an ended task isn't repeated, with the command that does it. `nil`: it can be repeated.
-  private static func obstacle(to producer: TaskNumber, for reader: TaskNumber, in state: ClusterState)
+  private static func obstacle(
+    to producer: TaskNumber,
+    making path: String,
+    for reader: TaskNumber,
+    in state: ClusterState
+  )
     -> String?
   {
     let name = state.fullName(of: producer)
     func sentence(_ reason: String, _ option: String = "completed") -> String {
-      "Task \(name) doesn't make it again, because \(reason). Run both tasks with "
+      "Task \(name) doesn't make \(path.quoted) again, because \(reason). Run both tasks with "
         + "`reeve retry --\(option) \(name.shellWord) \(state.fullName(of: reader).shellWord)`."
     }
     guard state.state(of: producer) != .skipped else {
-      return "Task \(name) makes it, but wasn't needed."
+      return "Task \(name) makes \(path.quoted), but wasn't needed."
     }
     guard state.state(of: producer) == .succeeded else {
       return sentence("it didn't complete", "cancelled")

@@ -254,6 +254,7 @@ extension MasterCore {
     // The pools know an interrupted node by its name, which the registry is about to forget.
     if membership.interruptedNodes(in: cluster.state).contains(node) { membership.interrupted.insert(node) }
     commit(.nodeForgotten(node), into: &effects)
+    queue.powerCuts.needsReview = true
     cluster.racks[cluster.state.registry[node].rack].remove(node)
     // All racks are notified, because the agent may have tickets for its former racks.
     for rack in cluster.state.registry.rackList { cluster.racks.announceRemoval(of: node, on: rack) }
