@@ -104,8 +104,7 @@ extension RandomValues {
           name: $0.word(),
           total: $0.nodeResources(),
           units: $0.nodeUnits(),
-          attributes: $0.attributes(),
-          excludedUser: $0.word()
+          attributes: $0.attributes()
         )
       }
     )

@@ -191,7 +191,6 @@ extension RackCore {
       of: role,
       priority: launch.priority,
       kind: kind,
-      user: launches.templates.user(of: launch.template),
       shape: shape,
       payload: payload
     )
@@ -253,12 +252,11 @@ extension RackCore {
     takeBackUnstarted(on: node)
   }
 
-  /// Recalls the launches that haven't started on a node. `nil`: those of all users.
-  mutating func takeBackUnstarted(on node: Int, of user: FailureTracker.User? = nil) {
+  /// Recalls the launches that haven't started on a node.
+  mutating func takeBackUnstarted(on node: Int) {
     guard nodes[node].isConnected else { return }
     for index in attempts.occupying(on: node)
     where attempts[index].phase == .sent && attempts[index].kill == .none {
-      guard user == nil || attempts[index].user == user else { continue }
       outbox.recall(attempts[index].name.attempt, on: node)
     }
   }

@@ -12,8 +12,7 @@ extension RackCore {
       .compactMap { attempts.index(of: $0.attempt) }.filter { attempts[$0].phase == .waiting }
       let placements: [(node: Int, cause: PlacementReason.Cause)] = members.compactMap { index in
         guard let suggestion = suggestions[attempts[index].name.attempt],
-          let node = nodes.index(ofSuggested: suggestion.node, for: attempts[index].shape),
-          !nodes.excludes(attempts[index].user, from: node)
+          let node = nodes.index(ofSuggested: suggestion.node, for: attempts[index].shape)
         else { return nil }
         return (node, suggestion.cause)
       }

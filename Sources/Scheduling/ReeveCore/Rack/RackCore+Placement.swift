@@ -65,8 +65,7 @@ extension RackCore {
     into effects: inout [RackEffect]
   ) {
     guard let index = attempts.index(of: suggestion.attempt), attempts[index].phase == .waiting,
-      let suggested = nodes.index(ofSuggested: suggestion.node, for: attempts[index].shape),
-      !nodes.excludes(attempts[index].user, from: suggested)
+      let suggested = nodes.index(ofSuggested: suggestion.node, for: attempts[index].shape)
     else { return }
     let nearer = nodeWithMoreInput(of: attempts[index], than: suggested)
     let node = nearer ?? suggested

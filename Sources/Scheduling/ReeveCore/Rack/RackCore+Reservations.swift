@@ -24,7 +24,7 @@ extension RackCore {
     for id in released { release(id) }
     for (claim, row) in zip(claims, grantedRows) {
       guard let row, let node = row.node, let index = attempts.index(of: claim.attempt),
-        attempts[index].phase == .waiting, !nodes.excludes(attempts[index].user, from: node),
+        attempts[index].phase == .waiting,
         nodes.takesLaunches(node), nodes.fits(attempts[index].shape, on: node) > 0
       else { continue }
       leaveBacklog(attempts[index])

@@ -90,7 +90,7 @@ package struct NodeOffer: Hashable, Sendable {
   }
 }
 
-/// The values of a node that rarely change.
+/// The values of a node that tasks don't change.
 package struct NodeProfile: Hashable, Sendable {
   package var name: String
   package var total: Resources
@@ -98,21 +98,17 @@ package struct NodeProfile: Hashable, Sendable {
   package var units: [CustomResourceAmount]
   /// Sorted by name, which repeats for several values.
   package var attributes: [TaskTemplate.Variable]
-  /// The user whose tasks keep failing on the node. Only suggested tasks of others start there. Empty: none.
-  package var excludedUser: String
 
   package init(
     name: String,
     total: Resources,
     units: [CustomResourceAmount] = [],
-    attributes: [TaskTemplate.Variable] = [],
-    excludedUser: String = ""
+    attributes: [TaskTemplate.Variable] = []
   ) {
     self.name = name
     self.total = total
     self.units = units
     self.attributes = attributes
-    self.excludedUser = excludedUser
   }
 }
 

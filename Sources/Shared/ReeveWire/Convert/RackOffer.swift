@@ -109,7 +109,6 @@ extension Reeve_V1_NodeProfile {
     total = Reeve_V1_Resources(profile.total)
     units = profile.units.map { Reeve_V1_Units($0) }
     attributes = profile.attributes.map { Reeve_V1_Variable($0) }
-    excludedUser = profile.excludedUser
   }
 }
 
@@ -119,8 +118,7 @@ extension NodeProfile {
       name: wire.name,
       total: try Resources("total", wire: wire.total, in: Limits.nodeAmounts),
       units: try parts("units", wire.units, CustomResourceAmount.init(wire:)),
-      attributes: wire.attributes.map { TaskTemplate.Variable(wire: $0) },
-      excludedUser: wire.excludedUser
+      attributes: wire.attributes.map { TaskTemplate.Variable(wire: $0) }
     )
   }
 }

@@ -538,9 +538,6 @@ package nonisolated struct Reeve_V1_NodeProfile: Sendable {
 
   package var attributes: [Reeve_V1_Variable] = []
 
-  /// the node takes only suggested tasks of other users
-  package var excludedUser: String = String()
-
   package var unknownFields = SwiftProtobuf.UnknownStorage()
 
   package init() {}
@@ -1984,7 +1981,7 @@ nonisolated extension Reeve_V1_ClaimedResources: SwiftProtobuf.Message, SwiftPro
 
 nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   package static let protoMessageName: String = _protobuf_package + ".NodeProfile"
-  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}index\0\u{1}name\0\u{1}total\0\u{1}units\0\u{1}attributes\0\u{3}excluded_user\0")
+  package static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}index\0\u{1}name\0\u{1}total\0\u{1}units\0\u{1}attributes\0")
 
   package mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1997,7 +1994,6 @@ nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf
       case 3: try { try decoder.decodeSingularMessageField(value: &self._total) }()
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.units) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.attributes) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.excludedUser) }()
       default: break
       }
     }
@@ -2023,9 +2019,6 @@ nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf
     if !self.attributes.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.attributes, fieldNumber: 5)
     }
-    if !self.excludedUser.isEmpty {
-      try visitor.visitSingularStringField(value: self.excludedUser, fieldNumber: 6)
-    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2035,7 +2028,6 @@ nonisolated extension Reeve_V1_NodeProfile: SwiftProtobuf.Message, SwiftProtobuf
     if lhs._total != rhs._total {return false}
     if lhs.units != rhs.units {return false}
     if lhs.attributes != rhs.attributes {return false}
-    if lhs.excludedUser != rhs.excludedUser {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

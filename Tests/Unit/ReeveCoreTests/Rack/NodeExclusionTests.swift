@@ -166,26 +166,6 @@ import Testing
     #expect(story.core.distrustedNodes == 1)
   }
 
-  /// Suggests node 1 for a task of a user, and fails it there.
-  /// - Returns: whether the node got the task.
-  private mutating func failSuggested(of user: String) -> Bool {
-    (next, batch) = (next + 1, batch + 1)
-    let template = NumberedTemplate(number: 1, job: "job", user: user, template: oneCore.template)
-    var commands = RackCommands.launch(batch, .of([AttemptID(next)], as: 1, carrying: [template]))
-    commands.suggestions = [NodeSuggestion(attempt: AttemptID(next), node: 1, cause: .bestFit)]
-    story.at(Int64(next), .masterOrdered(1, commands))
-    guard story.launched[1] != nil else { return false }
-    end(AttemptID(next), on: 1, .exitCode, at: Int64(next))
-    return true
-  }
-
-  @Test mutating func `a node is closed to one user until two tasks of others fail there too`() {
-    let ofEve = (0..<6).map { _ in failSuggested(of: "eve") }
-    #expect(ofEve == [true, true, true, true, true, false])
-    let ofOthers = ["bob", "eve", "bob", "bob", "ann"].map { failSuggested(of: $0) }
-    #expect(ofOthers == [true, false, true, false, false])
-  }
-
   @Test mutating func `the only node of a rack is never excluded`() {
     story = RackStory.rack([1], .cores(4), .quickTrials)
     #expect(swallow(20, on: 1, from: 10).count == 20)

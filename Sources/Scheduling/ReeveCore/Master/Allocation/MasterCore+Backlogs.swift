@@ -89,7 +89,6 @@ extension MasterCore {
   private mutating func idleRoom(for shape: ShapeNumber, besides rack: RackNumber) -> Int {
     var count = 0
     for node in cluster.nodes.fittingNodes(for: shape, in: cluster.shapes, by: .pack).lazy.map(\.index) {
-      guard cluster.nodes.excludedUsers[node] == nil else { continue }
       let other = cluster.nodes.rows[node].rack
       // Tasks that wait although they fit are waiting for a node with their data.
       if other == rack, !allocator.plan.isClosedToRack(node) { return 0 }

@@ -33,7 +33,7 @@ extension MasterCore {
     let rule = cluster.rule(for: request.shape)
     var candidates = cluster.nodes.fittingNodes(for: request.shape, in: cluster.shapes, by: rule)
     guard !candidates.isEmpty else { return nil }
-    if !request.racks.isEmpty || request.nodes != nil || !cluster.nodes.excludedUsers.isEmpty
+    if !request.racks.isEmpty || request.nodes != nil
       || cluster.shapes[request.shape].placement.rackAntiAffinity != nil
     {
       candidates.removeAll { !cluster.isAllowed($0.index, for: request) }
@@ -125,8 +125,6 @@ extension MasterCore {
       }
     } else if allocator.plan.isClosedToRack(node) {
       placement.cause = .beside
-    } else if cluster.nodes.excludedUsers[node] != nil {
-      placement.cause = search.rule == .pack ? .bestFit : .leastLoaded
     }
     let rack = cluster.nodes.rows[node].rack
     let charge = NodeCharge(

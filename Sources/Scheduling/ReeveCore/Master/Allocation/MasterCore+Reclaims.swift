@@ -118,7 +118,6 @@ extension MasterCore {
       )
       let hasSurplus = { [limits] (role: RoleNumber, _: Int32) in limits[role] != nil }
       var sites = cluster.nodes.nodes(of: rack).filter { suitable[$0] && cluster.nodes.isDependable($0) }
-        .filter { !cluster.excludesOwner(of: request, from: $0) }
         .map { preemptionSite($0, allowing: hasSurplus, after: [], at: now.boot) }
       while rows.count < count,
         let (site, victims) = sites.cheapest(for: cluster.shapes.needs(of: request.shape), within: limits)

@@ -152,12 +152,12 @@ extension MasterCore {
   ) -> [NodeForecast] {
     guard !nodes.isEmpty else { return [] }
     let shape = request.name.shape
-    let blocked = AllocationRequest(name: request.name, run: request.lane.flatMap { queue.ready.run(at: $0) })
-    let user = blocked.run.map { cluster.state.jobs.user(of: $0.front.job) }
+    let user = request.lane.flatMap { queue.ready.run(at: $0) }.map {
+      cluster.state.jobs.user(of: $0.front.job)
+    }
     let (needs, hopeless) = (cluster.shapes.needs(of: shape), allocator.plan.hopelessNodes(for: shape))
     var forecasts: [NodeForecast] = []
     for node in nodes where !hopeless[node] && cluster.nodes.isDependable(node) {
-      guard !cluster.excludesOwner(of: blocked, from: node) else { continue }
       round.forecastsLeft -= 1
       let timeline = round.timeline(of: node, in: &cluster)
       guard let (wait, validUntil) = timeline.forecast(for: needs) else {

@@ -64,10 +64,7 @@ extension MasterCore {
     }
     assign((0..<spec.count).map { cluster.state.jobs[job].task($0) }, to: rack, at: now, into: &effects)
     if isPinned { pin(job, from: first, to: rows, packing) }
-    let closed = placements.filter {
-      allocator.plan.isClosedToRack($0.node) || cluster.nodes.excludedUsers[$0.node] != nil
-    }
-    cluster.suggest(closed, from: first)
+    cluster.suggest(placements.filter { allocator.plan.isClosedToRack($0.node) }, from: first)
     return packing.used
   }
 

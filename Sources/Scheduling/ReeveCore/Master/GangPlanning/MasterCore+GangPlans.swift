@@ -83,9 +83,6 @@ extension MasterCore {
       in: cluster.state.registry
     )
     if !request.racks.isEmpty { nodes = nodes.filter { cluster.isAllowed($0, for: request) } }
-    if !cluster.nodes.excludedUsers.isEmpty {
-      nodes.removeAll { cluster.excludesOwner(of: request, from: $0) }
-    }
     return cluster.nodes.domains(of: nodes, for: cluster.shapes[request.shape])
   }
 

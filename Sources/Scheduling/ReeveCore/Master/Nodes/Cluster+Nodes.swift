@@ -54,13 +54,7 @@ extension Cluster {
   func isAllowed(_ node: Int, for request: AllocationRequest) -> Bool {
     let rack = nodes.rows[node].rack
     return (request.racks.isEmpty || request.racks.contains(rack)) && request.nodes?.contains(node) ?? true
-      && antiAffinityLimit(request.shape, on: rack) > 0 && !excludesOwner(of: request, from: node)
-  }
-
-  func excludesOwner(of request: AllocationRequest, from node: Int) -> Bool {
-    guard let user = nodes.excludedUsers[node] else { return false }
-    let job = request.run?.front.job ?? state.frameworks[request.name.framework].job
-    return state.jobs.has(job) && state.jobs[job].spec.user == user
+      && antiAffinityLimit(request.shape, on: rack) > 0
   }
 
   /// The nodes of a rack on which a shape fits now, with the number of tasks for each.

@@ -15,8 +15,6 @@ struct OfferedNodes: Sendable {
   /// Grows with each offer, each start and each change of the nodes in service.
   var version: UInt64 = 0
   var suitability = SuitabilityCache()
-  /// The nodes that are closed to one user, because only that user's tasks keep failing there.
-  private(set) var excludedUsers: [Int: String] = [:]
 
   struct OfferedNode: Sendable {
     let rack: RackNumber
@@ -78,7 +76,6 @@ struct OfferedNodes: Sendable {
 
   private mutating func store(_ profile: NodeProfile, of node: Int, inRackNamed rack: String) {
     rows[node].offer.profile = nil
-    excludedUsers[node] = profile.excludedUser.isEmpty ? nil : profile.excludedUser
     let attributes = NodeAttributes(node: profile.name, rack: rack, reported: profile.attributes)
     let amounts = ResourceSet(profile.total, profile.units)
     guard attributes != rows[node].attributes || amounts != rows[node].total else { return }

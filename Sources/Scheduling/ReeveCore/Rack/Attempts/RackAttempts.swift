@@ -50,7 +50,6 @@ package struct RackAttempts: Sendable {
     package var priority: Int32 = 0
     /// Groups the attempts of one job and template. 0: unknown.
     package var kind: FailureTracker.Kind = 0
-    package var user: FailureTracker.User = 0
     /// Set only while the phase is `waiting` or `sent`.
     package var payload: PayloadRef?
     /// `.none`: not started.
@@ -94,7 +93,6 @@ package struct RackAttempts: Sendable {
     of role: RoleNumber = RoleNumber(0),
     priority: Int32 = 0,
     kind: FailureTracker.Kind = 0,
-    user: FailureTracker.User = 0,
     shape: RackShape,
     payload: PayloadRef
   ) -> Int {
@@ -103,7 +101,7 @@ package struct RackAttempts: Sendable {
     row.constraints = shape.constraints
     row.sequence = Self.sequence(launchCount, priority)
     (row.role, row.priority) = (role, priority)
-    (row.kind, row.user) = (kind, user)
+    row.kind = kind
     return insert(row)
   }
 

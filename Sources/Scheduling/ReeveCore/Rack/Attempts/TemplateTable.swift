@@ -1,4 +1,3 @@
-import OrderedCollections
 package import ReeveModel
 
 /// Templates of launches, under the rack's own numbers.
@@ -13,14 +12,12 @@ package struct TemplateTable: Sendable {
   private var ownNumber: [TemplateNumber: TemplateNumber] = [:]
   private var lastKind: FailureTracker.Kind = 0
   private var lastEnvironment: [TaskTemplate.Variable] = []
-  private var users: OrderedSet<String> = [""]
 
   private struct Row: Sendable {
     var template: NumberedTemplate
     var constraints: ConstraintNumber
     /// Unique for each template. The number isn't, because it is reused.
     var kind: FailureTracker.Kind
-    var user: FailureTracker.User
     var useCount = 0
     var isOfSession = true
   }
@@ -57,8 +54,7 @@ package struct TemplateTable: Sendable {
         template: template
       ),
       constraints: constraints,
-      kind: lastKind,
-      user: FailureTracker.User(users.append(incoming.user).index)
+      kind: lastKind
     )
     if localNumber.index < records.count {
       records[localNumber.index] = record
@@ -77,10 +73,6 @@ package struct TemplateTable: Sendable {
   package func role(of localNumber: TemplateNumber) -> RoleNumber { records[localNumber.index].template.role }
 
   package func kind(of localNumber: TemplateNumber) -> FailureTracker.Kind { records[localNumber.index].kind }
-
-  func user(of localNumber: TemplateNumber) -> FailureTracker.User { records[localNumber.index].user }
-
-  func name(of user: FailureTracker.User) -> String { users[Int(user)] }
 
   package func shape(of localNumber: TemplateNumber) -> RackShape {
     RackShape(records[localNumber.index].template.template.resources, records[localNumber.index].constraints)

@@ -10,13 +10,10 @@ package import ReeveModel
 package struct FailureTracker: Sendable {
   /// Identifies launches of one job and template. 0: failures can't be compared.
   package typealias Kind = UInt32
-  /// The rack's number for a user. 0: unknown.
-  package typealias User = UInt32
 
   private struct RecentFailure: Sendable {
     let task: TaskNumber
     let kind: Kind
-    let user: User
     let time: Instant
   }
 
@@ -83,13 +80,7 @@ package struct FailureTracker: Sendable {
     return true
   }
 
-  package mutating func failed(
-    _ task: TaskNumber,
-    _ kind: Kind,
-    of user: User = 0,
-    on node: Int,
-    at now: Instant
-  ) {
+  package mutating func failed(_ task: TaskNumber, _ kind: Kind, on node: Int, at now: Instant) {
     grow(to: node)
     if kinds.count > kindsMax { forgetKinds(before: now - Self.kindsKept) }
     totalOutcomes.failures += 1
@@ -100,7 +91,7 @@ package struct FailureTracker: Sendable {
     nodes[node].streak.removeAll { $0.time < now - Self.streakWithin || $0.task == task }
     if nodes[node].streak.isEmpty { nodes[node].othersBefore = totalOutcomes - nodes[node].outcomes }
     if nodes[node].streak.count == Self.streakMax { nodes[node].streak.removeFirst() }
-    nodes[node].streak.append(RecentFailure(task: task, kind: kind, user: user, time: now))
+    nodes[node].streak.append(RecentFailure(task: task, kind: kind, time: now))
   }
 
   /// Number of recent failures in a row on a node.
@@ -117,17 +108,6 @@ package struct FailureTracker: Sendable {
   package func isLastFailureEvidence(against node: Int) -> Bool {
     guard node < nodes.count, let last = nodes[node].streak.last else { return false }
     return isEvidence(last, against: node)
-  }
-
-  /// The user with most failures in the streak.
-  func mainUser(on node: Int) -> User {
-    let users = nodes[node].streak.filter { isEvidence($0, against: node) }.map(\.user)
-    return users.max { a, b in users.count { $0 == a } < users.count { $0 == b } } ?? 0
-  }
-
-  /// Whether the node also fails the tasks of other users. A single failure can be chance.
-  func failsOthers(than user: User, on node: Int) -> Bool {
-    nodes[node].streak.count { $0.user != user && isEvidence($0, against: node) } >= 2
   }
 
   private func isEvidence(_ failure: RecentFailure, against node: Int) -> Bool {

@@ -1,8 +1,6 @@
 import ReeveModel
 
 // Excludes nodes on which tasks fail that don't fail elsewhere.
-//
-// A user can let tasks fail on chosen nodes, so the failures of one user exclude a node only for that user.
 extension RackCore {
   /// Records the result of an attempt, unless Reeve stopped it.
   mutating func recordOutcome(from end: TaskEnd, of row: RackAttempts.Attempt, on node: Int, at now: Instant)
@@ -17,7 +15,7 @@ extension RackCore {
       // The command of a gang fails on its first node, whichever node is the cause.
       let isOfGang = row.taskNodes > 1 && (end.reason == .exitCode || end.reason == .signal)
       let isComparable = !isOfGang && mayRunElsewhere(row, than: node)
-      nodes.failures.failed(end.task, isComparable ? row.kind : 0, of: row.user, on: node, at: now)
+      nodes.failures.failed(end.task, isComparable ? row.kind : 0, on: node, at: now)
       updateTrust(node, end, at: now)
       // This failure can show that a task fails on all nodes. Other nodes excluded for it are then
       // readmitted.
@@ -35,9 +33,6 @@ extension RackCore {
   }
 
   private mutating func updateTrust(_ node: Int, _ end: TaskEnd, at now: Instant) {
-    if let only = nodes[node].onlyFailingUser, nodes.failures.failsOthers(than: only.number, on: node) {
-      return distrust(node, end, at: now)
-    }
     switch nodes[node].trust {
     case .trusted:
       let countedFailures = nodes.failures.blamedFailureCount(against: node)
@@ -68,18 +63,15 @@ extension RackCore {
       settings.trialAfterMax
     )
     let status = end.reason == .exitCode ? " \(end.status)" : ""
-    let user = nodes[node].onlyFailingUser?.number ?? nodes.failures.mainUser(on: node)
-    let isForAll = user == 0 || nodes.failures.failsOthers(than: user, on: node)
     nodes.distrust(
       node,
-      onlyFor: isForAll ? nil : (user, launches.templates.name(of: user)),
       until: now + pause,
       pause: pause,
       because:
         "\(FailureTracker.streakMax) tasks in a row failed only on this node: \(end.reason.code)\(status)"
     )
-    if isForAll { dropReservations(on: node) }
-    takeBackUnstarted(on: node, of: isForAll ? nil : user)
+    dropReservations(on: node)
+    takeBackUnstarted(on: node)
   }
 
   private mutating func restoreTrust(in node: Int) {

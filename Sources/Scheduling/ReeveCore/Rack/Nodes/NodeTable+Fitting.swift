@@ -45,9 +45,8 @@ extension NodeTable {
   }
 
   /// Whether attempts on the node can be preempted for a task of this shape.
-  func mayBeHeld(_ node: Int, for shape: RackShape, suggested: NodeNumber?) -> Bool {
-    let isForOtherUser = rows[node].onlyFailingUser != nil && rows[node].number == suggested
-    return isInService(node) && (rows[node].trust == .trusted || isForOtherUser) && wouldFit(shape, on: node)
+  func mayBeHeld(_ node: Int, for shape: RackShape) -> Bool {
+    isInService(node) && rows[node].trust == .trusted && wouldFit(shape, on: node)
   }
 
   /// Whether the shape would fit on the node if it were empty.

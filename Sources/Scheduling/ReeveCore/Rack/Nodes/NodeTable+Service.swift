@@ -60,30 +60,14 @@ extension NodeTable {
     changed(node, .state)
   }
 
-  /// Whether the node can get launches. If it is reserved or excludes one user, only suggested ones can start.
+  /// Whether the node can get launches. If it is reserved, only suggested ones can start.
   package func takesLaunches(_ node: Int) -> Bool {
     rows[node].isConnected && isInService(node) && rows[node].pausedUntil == nil
-      && (rows[node].trust.takesLaunches || rows[node].onlyFailingUser != nil)
-  }
-
-  func isForAll(_ node: Int) -> Bool {
-    takesLaunches(node) && rows[node].trust.takesLaunches && rows[node].preemptors == 0
-      && !rows[node].isReserved
-  }
-
-  func excludes(_ user: FailureTracker.User, from node: Int) -> Bool {
-    !rows[node].trust.takesLaunches && rows[node].onlyFailingUser?.number ?? user == user
+      && rows[node].trust.takesLaunches
   }
 
   /// Excludes a node for a while, because tasks fail there that don't fail elsewhere.
-  mutating func distrust(
-    _ node: Int,
-    onlyFor user: (number: FailureTracker.User, name: String)?,
-    until end: Instant,
-    pause: TimeSpan,
-    because reason: String
-  ) {
-    rows[node].onlyFailingUser = user
+  mutating func distrust(_ node: Int, until end: Instant, pause: TimeSpan, because reason: String) {
     rows[node].exclusionTime = pause
     rows[node].trialReason = reason
     trust(.resting(until: end), in: node)
@@ -92,9 +76,7 @@ extension NodeTable {
   mutating func trust(_ trust: NodeExclusion, in node: Int) {
     distrusted += (trust == .trusted ? 0 : 1) - (rows[node].trust == .trusted ? 0 : 1)
     rows[node].trust = trust
-    if trust == .trusted {
-      (rows[node].exclusionTime, rows[node].trialReason, rows[node].onlyFailingUser) = (.zero, "", nil)
-    }
+    if trust == .trusted { (rows[node].exclusionTime, rows[node].trialReason) = (.zero, "") }
     changed(node, .state)
     refreshOpen(node)
   }

@@ -37,8 +37,7 @@ extension NodeTable {
       name: rows[node].name,
       total: rooms[node].total,
       units: rows[node].units.map { CustomResourceAmount($0.name, $0.count) },
-      attributes: constraints.attributes(of: node),
-      excludedUser: rows[node].trust.takesLaunches ? "" : rows[node].onlyFailingUser?.name ?? ""
+      attributes: constraints.attributes(of: node)
     )
   }
 

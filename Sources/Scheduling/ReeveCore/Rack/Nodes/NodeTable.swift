@@ -54,8 +54,6 @@ package struct NodeTable: Sendable {
     package internal(set) var isDrained = false
     package internal(set) var health = NodeHealth.healthy
     package internal(set) var trust = NodeExclusion.trusted
-    /// The user for which the node is excluded. `nil`: all users or none.
-    var onlyFailingUser: (number: FailureTracker.User, name: String)?
     /// Length of the last exclusion. Zero: the node is trusted.
     package internal(set) var exclusionTime = TimeSpan.zero
     /// Why the node is excluded.
@@ -378,6 +376,10 @@ package struct NodeTable: Sendable {
     rooms[node].isOpen = isOpen
     rows[node].offerChange = max(rows[node].offerChange, .figures)
     version += 1
+  }
+
+  private func isForAll(_ node: Int) -> Bool {
+    takesLaunches(node) && rows[node].preemptors == 0 && !rows[node].isReserved
   }
 
   package func violations() -> [String] {

@@ -19,7 +19,7 @@ extension RackCore {
     let suitable =
       row.node.map { [$0] }
       ?? nodes.indices.filter {
-        nodes.mayBeHeld($0, for: row.shape, suggested: row.suggestedNode)
+        nodes.mayBeHeld($0, for: row.shape)
           && (!nodes[$0].isReserved || row.preemption == nil || nodes[$0].number == row.suggestedNode)
       }
     let sites = suitable.map {
