@@ -91,7 +91,7 @@ extension JobStorage {
   }
 
   /// The objects with a file, or with a reference to it.
-  package func versions(of name: DataName) async throws -> [StoredData] {
+  package func copies(of name: DataName) async throws -> [StoredData] {
     try await s3.list(directory(of: JobID(name.set)).appending(StoredData.keyPrefix(of: name))).compactMap {
       StoredData($0, of: name)
     }
@@ -99,7 +99,7 @@ extension JobStorage {
 
   /// Those of the files that the storage has.
   package func find(_ names: [DataName]) async throws -> [DataItem] {
-    try await names.concurrentMap(atMost: Self.searchesMax) { try await versions(of: $0).last?.item }
+    try await names.concurrentMap(atMost: Self.searchesMax) { try await copies(of: $0).last?.item }
       .compactMap(\.self)
   }
 
@@ -116,7 +116,7 @@ extension JobStorage {
     from offset: Int64,
     _ body: ([UInt8], Int64, Bool) async throws -> Void
   ) async throws {
-    guard let data = try await versions(of: name).last(where: { $0.item.checksum == checksum }) else {
+    guard let data = try await copies(of: name).last(where: { $0.item.checksum == checksum }) else {
       throw CloudError(.notFound, "\(name) with the checksum \(checksum) not found")
     }
     let (location, size) = (location(of: data), data.item.size)
@@ -145,7 +145,7 @@ package struct ListedData: Sendable {
 
 // References from a job to the files that it reuses. Copies of large files would take minutes.
 extension JobStorage {
-  /// All versions of all published files of a job.
+  /// All copies of all published files of a job.
   package func listData(of job: JobID) async throws -> [ListedData] {
     try await objects(under: directory(of: job).appending("data")).compactMap { object in
       guard let origin = UInt64(object.name.prefix { $0 != "-" }, radix: 16) else { return nil }

@@ -22,8 +22,8 @@ struct FileCopier: Sendable {
 
   /// Copies a file of the store, unless it is gone.
   @concurrent func save(_ name: DataName) async throws {
-    if name.isUpload, let newestVersion = try await storage.versions(of: name).last,
-      WallTime.machine.microseconds - newestVersion.stored.microseconds < Self.uploadRenewal.microseconds
+    if name.isUpload, let newestCopy = try await storage.copies(of: name).last,
+      WallTime.machine.microseconds - newestCopy.stored.microseconds < Self.uploadRenewal.microseconds
     {
       return
     }

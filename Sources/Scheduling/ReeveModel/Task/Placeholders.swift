@@ -3,7 +3,7 @@
 /// Placeholders are `%{index}`, `%{value}`, `%{job}`, `%{task}`, `%{attempt}`, `%{node}`, and `%{fetch.rows}` for an
 /// output of another task. `%%{name}` becomes `%{name}`. Any other `%` stays as it is.
 package struct Placeholders: Sendable {
-  private let job: JobID
+  package var job: JobID
   private let task: String
   private let attempt: AttemptID
   private let index: UInt32?

@@ -28,6 +28,8 @@ package struct RetryRule: Hashable, Sendable {
     guard retries < limit, reason.mayBeRetried else { return false }
     if exitCodes.isEmpty && reasons.isEmpty { return true }
     if reasons.contains(reason) || reason.isNodeLoss && reasons.contains(.nodeLost) { return true }
+    // Users know a signal by the exit code of a shell, such as 137.
+    if reason == .signal { return exitCodes.contains { Int($0) == 128 - Int(status) } }
     return reason == .exitCode && UInt8(exactly: status).map(exitCodes.contains) ?? false
   }
 

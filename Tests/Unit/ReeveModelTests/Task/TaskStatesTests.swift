@@ -97,6 +97,11 @@ import Testing
     #expect(RetryRule(limit: 1, delay: .zero).wait(after: 9) == .zero)
   }
 
+  @Test func `a signal counts as the exit code of a shell`() {
+    let rule = RetryRule(limit: 1, exitCodes: [137])
+    #expect(rule.allows(.signal, status: -9, after: 0) && !rule.allows(.signal, status: -15, after: 0))
+  }
+
   @Test func `a task that succeeded, was cancelled or never ran isn't retried`() {
     let rule = RetryRule(limit: 1)
     for reason in [FailureReason.cancelled, .dependencyFailed, .jobStopped, .none] {

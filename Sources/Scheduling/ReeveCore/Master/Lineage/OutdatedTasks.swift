@@ -22,7 +22,7 @@ struct OutdatedTasks {
     budget.spend(steps: 16 * known.count)
     let readers = readers(of: change, among: candidates(for: change, in: state).subtracting(known), in: state)
     let dependents = DependentSearch(after: readers, in: state) { indices, job in
-      startedTasks(in: state.jobs[job].run(indices), state).map { state.jobs[job].taskIndices($0) }
+      affectedTasks(in: state.jobs[job].run(indices), state).map { state.jobs[job].taskIndices($0) }
     }
     let outdated = (readers + dependents.ranges(in: state)).distinct.subtracting(known)
     let id = state.fullName(ofJob: change.job)
@@ -74,7 +74,7 @@ struct OutdatedTasks {
     return records.map { NumberedTask(task: $0.key, value: $0.value) }.sorted { $0.task < $1.task }
   }
 
-  /// The started tasks of unfinished jobs that depend directly on the changed task, or may be its distant readers.
+  /// The affected tasks of unfinished jobs that depend directly on the changed task, or may be its distant readers.
   private mutating func candidates(for change: ResultChange, in state: ClusterState) -> [TaskRange] {
     guard !budget.isExhausted else { return [] }
     let (taskIndex, head) = (state.jobs[change.job].taskIndex(change.task), state.jobs[change.job].head)
@@ -95,11 +95,11 @@ struct OutdatedTasks {
         ranges.append(state.jobs.jobs[i].run(0..<state.jobs.jobs[i].count))
       }
     }
-    return ranges.distinct.flatMap { startedTasks(in: $0, state) }
+    return ranges.distinct.flatMap { affectedTasks(in: $0, state) }
   }
 
-  /// Failed and skipped tasks count too, because other inputs can change their outcome.
-  private mutating func startedTasks(in range: TaskRange, _ state: ClusterState) -> [TaskRange] {
+  /// The tasks that may have run. Failed and skipped ones count too, because other inputs can change their outcome.
+  private mutating func affectedTasks(in range: TaskRange, _ state: ClusterState) -> [TaskRange] {
     let job = state.jobs.job(of: range.first)
     let searchSteps = Int(range.count) / 64 + 4 * min(Int(range.count), state.retryStates.count)
     guard budget.spend(steps: 16 + searchSteps), !state.jobs.isOver(state.jobs[job].head) else { return [] }

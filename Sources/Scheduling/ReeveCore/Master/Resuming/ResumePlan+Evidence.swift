@@ -38,16 +38,8 @@ extension ResumePlan {
   /// Expands inputs. Names with placeholders that only the launch knew are left out.
   private func names(_ texts: [String], of taskIndex: Int, values: [ReferredOutput] = []) -> [DataName] {
     guard !texts.isEmpty else { return [] }
-    let placeholders = Placeholders(
-      job: ownSet,
-      task: spec.taskName(at: taskIndex, layout),
-      attempt: .none,
-      index: spec.arrayIndex(at: taskIndex, layout),
-      value: layout.array(at: taskIndex).flatMap {
-        spec.arrays[$0].values.isEmpty ? nil : spec.arrays[$0].values[taskIndex - layout.arrays[$0].start]
-      },
-      outputs: values
-    )
+    var placeholders = spec.placeholders(at: taskIndex, layout, values: values)
+    placeholders.job = ownSet
     return placeholders.expand(all: texts).filter { !Self.mentions(["%{"], in: [$0]) }
       .compactMap { try? DataName(parsing: $0, of: ownSet) }
   }

@@ -92,10 +92,7 @@ extension MasterCore {
   private func allowsRetry(after end: TaskEnd, of activeTask: ActiveTask) -> Bool {
     let retries = cluster.state.retryStates[end.task]?.retries ?? 0
     let rule = cluster.state.templates[activeTask.template.index].retry
-    // Users know a signal by the exit code of a shell, such as 137.
     return rule.allows(end.reason, status: end.status, after: retries)
-      || end.reason == .signal && retries < rule.limit
-        && rule.exitCodes.contains { Int($0) == 128 - Int(end.status) }
   }
 
   /// Whether the result of a container stands, although a cancel was journaled first.
