@@ -27,7 +27,7 @@ extension SubmitOptions {
       task.fill(from: directive.task)
       arrayOptions.fill(from: directive.arrayOptions)
     }
-    let ownCPUs = task.cpus
+    let replacesCPUs = task.cpus != nil
     var allocation = directives.allocation
     allocation.gpuOverride = try task.requestedGPUCount()
     allocation.nodeOverride = try task.nodeCount().map { Int64($0) }
@@ -60,7 +60,7 @@ extension SubmitOptions {
       let slurmEnvironment = slurmVariables(
         of: namedJob,
         allocation,
-        cpuMillis: ownCPUs,
+        replacesCPUs: replacesCPUs,
         directory: files.upload == nil ? try TaskOptions.currentDirectory() : nil
       )
       job.templates[0].environment = slurmEnvironment.overridden(by: job.templates[0].environment)

@@ -82,9 +82,6 @@ extension AgentEffect.Spawn {
 extension TaskTemplate {
   /// `nil`: the script requests only one process per node.
   var cpusOfEachSlurmProcess: Int64? {
-    func firstNumber(of name: String) -> Int64 {
-      environment.last { $0.name == name }.flatMap { Int64($0.value.prefix(while: \.isNumber)) } ?? 1
-    }
-    return firstNumber(of: "SLURM_TASKS_PER_NODE") > 1 ? firstNumber(of: "SLURM_CPUS_PER_TASK") : nil
+    slurmCount("SLURM_TASKS_PER_NODE") > 1 ? slurmCount("SLURM_CPUS_PER_TASK") : nil
   }
 }

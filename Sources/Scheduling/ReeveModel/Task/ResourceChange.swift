@@ -110,6 +110,7 @@ extension TaskTemplate {
       template.memoryLimit = memory > 0 ? memory : nil
       template.memoryMax = memory > 0 ? memoryMax.map { max($0, memory) } : nil
     }
+    template.updateSlurmAmounts(after: change)
     // A constraint that follows from the time limit changes with it.
     guard change.time != nil, let timeLimit,
       let index = constraints.firstIndex(

@@ -118,11 +118,11 @@ import Testing
   ) throws -> [String: String] {
     let allocation = try allocation(options)
     var job = JobSpec(id: JobID("n-2"), name: "train", user: "ann")
-    job.templates = [TaskTemplate(resources: Resources(cpuMillis: 2_500, memory: 4 << 30))]
+    job.templates = [TaskTemplate(resources: Resources(cpuMillis: cpuMillis ?? 2_500, memory: 4 << 30))]
     job.templates[0].memoryLimit = 4 << 30
     job.templates[0].placement.isExclusive = allocation.needsWholeNode
     if let array { job.arrays = [TaskArray(entry: 0, runs: try TaskArray.parse(array, field: "").runs)] }
-    let variables = slurmVariables(of: job, allocation, cpuMillis: cpuMillis, directory: "/home/ann")
+    let variables = slurmVariables(of: job, allocation, replacesCPUs: cpuMillis != nil, directory: "/home/ann")
     #expect(variables.map(\.name) == variables.map(\.name).sorted())
     return Dictionary(uniqueKeysWithValues: variables.map { ($0.name, $0.value) })
   }
@@ -136,6 +136,20 @@ import Testing
     #expect(try variables("--exclusive")["SLURM_CPUS_ON_NODE"] == nil)
     #expect(try variables("-n 2", cpuMillis: 8_000)["SLURM_CPUS_PER_TASK"] == "4")
     #expect(try variables("--gpus=2")["SLURM_GPUS_ON_NODE"] == "2")
+  }
+
+  @Test func `a resized script has the variables of a submission with its new request`() throws {
+    var template = TaskTemplate(resources: Resources(cpuMillis: 2_500, memory: 4 << 30))
+    (template.nodes, template.memoryLimit) = (2, 4 << 30)
+    template.environment = try variables("-N 2 -n 3").map { .init(name: $0.key, value: $0.value) }
+    func told(after change: ResourceChange) -> [String: String] {
+      Dictionary(uniqueKeysWithValues: template.resized(by: change).environment.map { ($0.name, $0.value) })
+    }
+    let submitted = try variables("-N 2 -n 3", cpuMillis: 8_000)
+    #expect(told(after: ResourceChange(cpuMillis: .to(8_000))) == submitted)
+    let grown = told(after: ResourceChange(memory: .by(1 << 30)))
+    #expect(grown["SLURM_MEM_PER_NODE"] == "5120" && grown["SLURM_CPUS_PER_TASK"] == nil)
+    #expect(told(after: ResourceChange(memory: .to(0)))["SLURM_MEM_PER_NODE"] == nil)
   }
 
   @Test func `each task of an array has its own job ID`() throws {

@@ -100,7 +100,7 @@ extension ClusterState {
     if first.closed != .none { jobs.close(archived.number, first.closedFor, at: first.closed) }
     for row in archived.resizedTemplates {
       byNumber[row.number.index] = byNumber[row.base.index]?.resized(by: row.change)
-      jobs.add(row)
+      jobs.add(row, bytes: byNumber[row.number.index]?.resizedBytes ?? 0)
     }
     resizedTemplates.insert(archived.resizedTemplates)
     let numbers = byNumber.keys.sorted()

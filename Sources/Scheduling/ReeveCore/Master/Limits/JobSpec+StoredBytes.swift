@@ -62,6 +62,9 @@ extension TaskTemplate {
   /// A template in its job and in the state, with a shape and a lane.
   static var rowBytes: Int { 1_536 }
 
+  /// A resized template shares its texts with its base. A script for Slurm has its own list of variables.
+  var resizedBytes: Int { Self.rowBytes + (isForSlurm ? MemoryLayout<Variable>.stride * environment.count : 0) }
+
   fileprivate var textCount: Int {
     let variables = 2 * (environment.count + labels.count)
     let words = command.count + secrets.count + inputs.count + outputs.count

@@ -177,7 +177,7 @@ extension MasterCore {
         }
         requests[jobs[job].spec.user, default: AddedWork()].templates.append(template)
         if !change.isEmpty, cluster.state.resizedTemplates.numbers[change]?[number] == nil {
-          requests[jobs[job].spec.user]?.storedBytes += TaskTemplate.rowBytes
+          requests[jobs[job].spec.user]?.storedBytes += template.resizedBytes
         }
       }
     }

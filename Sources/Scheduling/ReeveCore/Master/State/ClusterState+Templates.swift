@@ -72,7 +72,7 @@ extension ClusterState {
         let row = ResizedTemplate(number: number, base: base, change: change)
         templates.append(templates[base.index].resized(by: change))
         resizedTemplates.add(row)
-        jobs.add(row)
+        jobs.add(row, bytes: templates[row.number.index].resizedBytes)
       }
       jobs[job].resized.set([taskIndices], to: number)
     }

@@ -176,10 +176,10 @@ package struct JobTable: Equatable, Sendable {
     return jobs[jobs.partitioningIndex { $0.firstTemplate > template } - 1].number
   }
 
-  mutating func add(_ template: ResizedTemplate) {
+  mutating func add(_ template: ResizedTemplate, bytes: Int) {
     let owner = job(of: template.base)
     jobsOfResized[template.number] = owner
-    addBytes(TaskTemplate.rowBytes, to: owner)
+    addBytes(bytes, to: owner)
   }
 
   /// Converts task numbers to indices in their jobs. Consecutive ranges of one job are grouped.

@@ -217,7 +217,7 @@ package struct Restoration: Sendable {
     {
       templates.skip(to: row.number.index)
       templates.append(templates[row.base.index].resized(by: row.change))
-      jobs.add(resizedTemplates.removeFirst())
+      jobs.add(resizedTemplates.removeFirst(), bytes: templates[row.number.index].resizedBytes)
     }
   }
 
