@@ -4,8 +4,9 @@ package struct RepeatRecord: Hashable, Sendable {
   package var lostPath = ""
   /// How often the task ran again, because another task needed one of its outputs and no node had it.
   package var losses: UInt8 = 0
-  /// How many attempts changed its results after other tasks had read them, and the last of them.
+  /// How many attempts changed its results after other tasks had read them.
   package var changes: UInt8 = 0
+  /// The last of these attempts, or else one whose change has repeated no task. This outlasts a user's retry.
   package var lastChange = AttemptID.none
   /// The number of tasks that ran again because of these changes.
   package var outdatedTasks: UInt64 = 0
@@ -21,10 +22,16 @@ package struct RepeatRecord: Hashable, Sendable {
 
   package init() {}
 
+  /// Whether finished jobs may have read other results of the task.
+  package var hasChangedResults: Bool { lastChange != .none }
+
+  /// Whether the master has repeated the task or its readers.
+  package var hasRepeats: Bool { losses > 0 || changes > 0 || firstValidCheckpoint != .none }
+
   /// The record for a new round. `nil`: nothing remains.
   package var reset: RepeatRecord? {
     var record = RepeatRecord()
-    record.firstValidCheckpoint = firstValidCheckpoint
-    return firstValidCheckpoint == .none ? nil : record
+    (record.lastChange, record.firstValidCheckpoint) = (lastChange, firstValidCheckpoint)
+    return record == RepeatRecord() ? nil : record
   }
 }

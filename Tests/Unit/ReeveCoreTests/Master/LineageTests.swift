@@ -6,6 +6,7 @@ import Testing
 @Suite("Master: producers and readers of files") struct LineageTests {
   private var master = MasterStory()
   private var spec = JobSpec(id: "j")
+  private var lastEnd: Int64 = 9
   private static let each = DependencyKind(isEach: true)
 
   /// Adds a task, or an array of `count` tasks.
@@ -44,7 +45,8 @@ import Testing
   {
     var end = master.end(task, reason)
     let written = files.map { WrittenFile(path: $0, origin: end.attempt, digest: $1) }
-    end.detail = TaskEnd.Detail()
+    lastEnd += 1
+    (end.detail, end.ended) = (TaskEnd.Detail(), WallTime(microseconds: lastEnd))
     end.detail?.outputs.set(files: written)
     master.report { [end] in $0.ends = [end] }
     settle()
@@ -156,6 +158,75 @@ import Testing
     master.order(.retry(alsoCancelled: true), "j")
     settle()
     #expect(binding(3) == "\(master.attempt(2))")
+  }
+
+  @Test mutating func `an outdated task in a part without inputs doesn't continue from its checkpoint`() {
+    beginSplit { $0.isOpen = true }
+    var part = JobSpec.of(1, id: "j")
+    part.addition = "more"
+    part.templates[0].checkpoint = CheckpointRule(directory: "state")
+    part.externalDependencies = [ExternalDependency(entry: 0, job: "", task: "read")]
+    master.submit(part)
+    settle()
+    master.report { [start = master.start(5)] in $0.started = [start] }
+    repeatFirst(with: ["x": 2])
+    for task in [5, 2] { end(task) }
+    #expect(binding(5) == "\(master.attempt(2))")
+  }
+
+  /// Completes the producers of `x` and `y`.
+  private mutating func beginSources() {
+    step("split", writes: ["x"])
+    step("other", writes: ["y"])
+    begin()
+    end(1, with: ["x": 1])
+    end(2, with: ["y": 1])
+  }
+
+  /// Runs another job. Its task 3 completes with an input, and its task 4 fails with `j:x` and a checkpoint.
+  private mutating func failReaders(completingWith input: String) {
+    spec = JobSpec(id: "k")
+    step("good", reads: [input])
+    step("bad", reads: ["j:x"])
+    spec.templates[1].checkpoint = CheckpointRule(directory: "state")
+    master.submit(spec)
+    settle()
+    end(3)
+    end(4, .exitCode)
+  }
+
+  private mutating func retryReaders(alsoCompleted: Bool = false) -> [TaskState] {
+    master.order(.retry(alsoCancelled: false, alsoCompleted: alsoCompleted), "k")
+    settle()
+    return [3, 4].map(master.state)
+  }
+
+  @Test mutating func `a retry doesn't mix two versions of another job's file`() {
+    beginSources()
+    failReaders(completingWith: "j:x")
+    // The second repeat is equal to the first, and must not hide it.
+    for _ in 0..<2 { repeatFirst(with: ["x": 2]) }
+    #expect(retryReaders() == [.succeeded, .failed])
+    #expect(retryReaders(alsoCompleted: true) == [.assigned, .assigned])
+  }
+
+  @Test mutating func `a retry with a mended input keeps other results, but not its checkpoint`() {
+    beginSources()
+    failReaders(completingWith: "j:y")
+    repeatFirst(with: ["x": 2])
+    #expect(retryReaders() == [.succeeded, .assigned])
+    #expect(binding(4) == "\(master.attempt(4))")
+  }
+
+  @Test(arguments: [false, true]) mutating func `an earlier change or an equal repeat doesn't affect a retry`(
+    isEarlier: Bool
+  ) {
+    beginSources()
+    if isEarlier { repeatFirst(with: ["x": 2]) }
+    failReaders(completingWith: "j:x")
+    if !isEarlier { repeatFirst(with: ["x": 1]) }
+    #expect(retryReaders() == [.succeeded, .assigned])
+    #expect(binding(4) == "\(master.attempt(1))")
   }
 
   @Test mutating func `failed readers and their handlers follow the latest input`() {

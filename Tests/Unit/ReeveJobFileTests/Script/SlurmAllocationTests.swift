@@ -122,7 +122,12 @@ import Testing
     job.templates[0].memoryLimit = 4 << 30
     job.templates[0].placement.isExclusive = allocation.needsWholeNode
     if let array { job.arrays = [TaskArray(entry: 0, runs: try TaskArray.parse(array, field: "").runs)] }
-    let variables = slurmVariables(of: job, allocation, replacesCPUs: cpuMillis != nil, directory: "/home/ann")
+    let variables = slurmVariables(
+      of: job,
+      allocation,
+      replacesCPUs: cpuMillis != nil,
+      directory: "/home/ann"
+    )
     #expect(variables.map(\.name) == variables.map(\.name).sorted())
     return Dictionary(uniqueKeysWithValues: variables.map { ($0.name, $0.value) })
   }

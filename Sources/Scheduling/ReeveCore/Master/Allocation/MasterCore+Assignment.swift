@@ -33,7 +33,8 @@ extension MasterCore {
         jobTemplate = taskTemplate
         template = carry(taskTemplate, of: job, to: rack)
         sharedPriority = commonPriority(at: taskIndex, in: job)
-        needsLookups = cluster.state.needsLookups(job)
+        needsLookups =
+          cluster.state.needsLookups(job) || cluster.state.mayHaveOutdatedCheckpoint(taskTemplate)
       }
       var launch = LaunchBatch.Launch(attempt: attempt, task: task, template: template)
       launch.priority = sharedPriority ?? rackPriority(of: task, at: taskIndex, in: job)

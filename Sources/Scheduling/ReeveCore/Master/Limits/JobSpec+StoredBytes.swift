@@ -63,7 +63,9 @@ extension TaskTemplate {
   static var rowBytes: Int { 1_536 }
 
   /// A resized template shares its texts with its base. A script for Slurm has its own list of variables.
-  var resizedBytes: Int { Self.rowBytes + (isForSlurm ? MemoryLayout<Variable>.stride * environment.count : 0) }
+  var resizedBytes: Int {
+    Self.rowBytes + (isForSlurm ? MemoryLayout<Variable>.stride * environment.count : 0)
+  }
 
   fileprivate var textCount: Int {
     let variables = 2 * (environment.count + labels.count)

@@ -121,7 +121,9 @@ extension MasterCore {
     var parts: [(JobNumber, Int)] = jobs.jobs.map { ($0.number, $0.definitionBytes) }
     parts += state.outputs.map { (jobs.job(of: $0.key), $0.value.storedBytes) }
     parts += state.retryStates.map { (jobs.job(of: $0.key), $0.value.storedBytes) }
-    parts += state.resizedTemplates.rows.map { (jobs.job(of: $0.number), state.templates[$0.number.index].resizedBytes) }
+    parts += state.resizedTemplates.rows.map {
+      (jobs.job(of: $0.number), state.templates[$0.number.index].resizedBytes)
+    }
     var sums: [UserNumber: StoredBytes] = [:]
     for (part, bytes) in parts {
       let head = jobs[part].head

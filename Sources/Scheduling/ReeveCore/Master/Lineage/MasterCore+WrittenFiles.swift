@@ -83,7 +83,6 @@ extension MasterCore {
     into effects: inout [MasterEffect]
   ) {
     allocator.pacer.charge(outdated.steps, to: user, at: now.boot)
-    guard !outdated.tasks.isEmpty else { return }
     let stopped = runs(outdated.tasks) { state, _ in !state.isTerminal }.tasks.filter { task in
       cluster.state.active[task].map { $0.killReason == .none }
         ?? (cluster.state.retryStates[task] != nil)

@@ -8,6 +8,8 @@ struct OutdatedTasks {
   private(set) var tasks: [TaskRange] = []
   /// For each changed task, the number of those that lose a result or an attempt.
   private(set) var counts: [TaskNumber: Int] = [:]
+  /// The tasks whose files have changed, with or without readers.
+  private var producers: [TaskNumber] = []
   /// Beyond this budget, a change is rejected.
   private var budget = WorkBudget()
   /// Beyond this one, a task counts as a reader if its template may name a changed file.
@@ -18,6 +20,11 @@ struct OutdatedTasks {
   /// Adds the tasks that a change outdates.
   /// - Throws: a refusal if one of them can't run again. The change must not count then.
   mutating func add(_ change: ResultChange, in state: ClusterState) throws(Refusal) {
+    try addReaders(of: change, in: state)
+    if change.altersKnownFile { producers.append(change.task) }
+  }
+
+  private mutating func addReaders(of change: ResultChange, in state: ClusterState) throws(Refusal) {
     let known = (tasks + [TaskRange(first: change.task, count: 1)]).distinct
     budget.spend(steps: 16 * known.count)
     let readers = readers(of: change, among: candidates(for: change, in: state).subtracting(known), in: state)
@@ -61,9 +68,14 @@ struct OutdatedTasks {
     for (task, count) in counts {
       change(task) {
         let attempt = state.active[task]?.attempt ?? .none
-        if $0.lastChange != attempt { ($0.changes, $0.lastChange) = ($0.changes + 1, attempt) }
+        if $0.lastChange != attempt || $0.changes == 0 {
+          ($0.changes, $0.lastChange) = ($0.changes + 1, attempt)
+        }
         $0.outdatedTasks += UInt64(count)
       }
+    }
+    for task in producers where state.repeats[task]?.hasChangedResults != true {
+      change(task) { $0.lastChange = state.active[task]?.attempt ?? .none }
     }
     for (job, indices, template) in state.pieces(of: tasks)
     where state.templates[template.index].checkpoint != nil {
@@ -172,17 +184,9 @@ struct OutdatedTasks {
     _ values: inout ReferredValues,
     _ state: ClusterState
   ) -> Bool {
-    let inputs = state.templates[state.jobs[job].template(at: taskIndex).index].inputs
-    guard !exactBudget.isExhausted,
-      exactBudget.spend(items: 4 * inputs.count, steps: inputs.byteCount + values.takeSteps())
-    else { return true }
-    let placeholders = state.jobs[job].spec.placeholders(
-      at: taskIndex,
-      state.jobs[job].layout,
-      values: values.values(of: taskIndex, in: job, state)
-    )
+    let names = values.namedInputs(of: taskIndex, in: job, state, &exactBudget)
+    guard !exactBudget.isExhausted else { return true }
     let (head, dataSet) = (state.jobs[change.job].head, state.jobs[change.job].spec.fileID.text)
-    let names = (try? placeholders.names(ofInputs: inputs, in: state.jobs[job].spec.fileID)) ?? []
     let paths = names.filter { $0.set == dataSet && change.paths.contains($0.path) }.map { $0.path }
     guard !paths.isEmpty else { return false }
     let search = ProducerSearch(for: taskIndex, in: job, state, &exactBudget)

@@ -12,6 +12,8 @@ struct ResultChange {
   private(set) var isDifferentRepeat = false
   /// The paths whose readers may get another file from now on.
   private(set) var paths: Set<String> = []
+  /// Whether a path that had a file now has another one, none or two. A first output doesn't count.
+  private(set) var altersKnownFile = false
   private(set) var distantReaders: Set<TaskNumber> = []
   /// Another task that was the only writer of one of the new paths, and has distant readers.
   private(set) var rival: NumberedTask<String>?
@@ -48,6 +50,7 @@ struct ResultChange {
       markChanged(known)
       replacedFiles.append(known)
     }
+    altersKnownFile = !paths.isEmpty
     if state.jobs[job].hasRetriedEndedTasks, mayHaveBeenRead(old, in: state) {
       let values = state.referencedOutputs(outputs, of: state.jobs[job].taskIndex(task), in: job).values
       isDifferentRepeat = hasNewOutput || !paths.isEmpty || isResult && values != old.values
@@ -77,6 +80,7 @@ struct ResultChange {
     for writer in writers.count <= 2 ? writers : [] {
       guard let file = state.outputs[writer]?.file(at: path), !file.distantReaders.isEmpty else { continue }
       markChanged(file)
+      altersKnownFile = true
       rival = NumberedTask(task: writer, value: path)
     }
   }

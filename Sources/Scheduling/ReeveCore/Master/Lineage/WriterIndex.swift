@@ -44,6 +44,11 @@ extension ClusterState {
     jobs[job].isPaced
       || !jobs[job].inputSets.isEmpty && jobs[job].inputSets.contains { head(ofSet: $0) != nil }
   }
+
+  /// Whether a launch may need `RepeatRecord.firstValidCheckpoint`. Dependents of readers need no inputs for that.
+  func mayHaveOutdatedCheckpoint(_ template: TemplateNumber) -> Bool {
+    !repeats.isEmpty && templates[template.submitted.index].checkpoint != nil
+  }
 }
 
 extension JobSpec {

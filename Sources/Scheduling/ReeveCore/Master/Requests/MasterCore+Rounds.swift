@@ -31,6 +31,8 @@ extension MasterCore {
     // Skipped tasks may be needed in the new round.
     let reopened = affected + runs(selected + unrun) { state, _ in state == .skipped }
     try admit(resized, by: change, reopening: reopened)
+    let records = try MissedChanges(before: reopened, in: cluster.state).records
+    if !records.isEmpty { commit(.repeatsCounted(records), into: &effects) }
     withdrawOutputs(of: runs(wanted) { state, _ in state == .succeeded })
     resize(resized, by: change, into: &effects)
     applyDefaultTime(to: reopened, into: &effects)

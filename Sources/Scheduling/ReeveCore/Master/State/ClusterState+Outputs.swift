@@ -47,6 +47,24 @@ struct ReferredValues {
     return launch
   }
 
+  /// The inputs of a task without its patterns. The result is invalid if the budget runs out.
+  mutating func namedInputs(
+    of taskIndex: Int,
+    in job: JobNumber,
+    _ state: ClusterState,
+    _ budget: inout WorkBudget
+  ) -> [DataName] {
+    let inputs = state.templates[state.jobs[job].template(at: taskIndex).index].inputs
+    guard !budget.isExhausted, budget.spend(items: 4 * inputs.count, steps: inputs.byteCount + takeSteps())
+    else { return [] }
+    let placeholders = state.jobs[job].spec.placeholders(
+      at: taskIndex,
+      state.jobs[job].layout,
+      values: values(of: taskIndex, in: job, state)
+    )
+    return (try? placeholders.names(ofInputs: inputs, in: state.jobs[job].spec.fileID)) ?? []
+  }
+
   /// Values for a task's placeholders, such as `%{fetch.rows}`. The values of an array's tasks are joined by
   /// spaces in index order.
   mutating func values(of taskIndex: Int, in job: JobNumber, _ state: ClusterState) -> [ReferredOutput] {

@@ -13,7 +13,9 @@ extension ClusterState {
     guard hasPowerCuts else { return [] }
     return tasks(among: runs) { dependency, taskIndex, job in
       dependency.condition == .succeeded && !isMet(.succeeded, by: dependency.target)
-        && !repeats.keys.contains { jobs[jobs.job(of: $0)].head == jobs[dependency.target.job].head }
+        && !repeats.contains {
+          $0.value.hasRepeats && jobs[jobs.job(of: $0.key)].head == jobs[dependency.target.job].head
+        }
         || !sources(among: writes.marked, in: dependency.target, of: taskIndex, in: job).isEmpty
     }
   }
