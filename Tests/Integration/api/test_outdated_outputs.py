@@ -51,3 +51,24 @@ def test_checkpoint_counts_only_with_the_same_input(api_cluster, content, contin
     cluster.reeve("retry", "--completed", job)
     cluster.reeve("wait", job)
     assert cluster.reeve("logs", f"{job}/train").split() == ["old"] * continues
+
+
+@pytest.mark.parametrize("change", ["retry", "resume"])
+def test_retry_mixes_no_versions_of_the_file_of_another_job(api_cluster, change):
+    cluster, source, job = api_cluster, f"source-{change}", f"readers-{change}"
+    make = ["submit", "--wait", "--id", source, "--output", "rows"]
+    cluster.reeve(*make, "--", "sh", "-c", "echo %{attempt} >rows")
+    read = f"cat rows; test %{{index}} = 0 -o -e {cluster.directory / job}"
+    cluster.try_reeve("submit", "--wait", "--id", job, "--array", "0-1", "--input", f"{source}:rows", "--", "sh", "-c", read)
+    (cluster.directory / job).touch()
+    if change == "resume":
+        cluster.reeve(*make, "--resume", source, "--", "sh", "-c", "echo edited >rows")
+        # The inputs still name the files of the earlier job.
+        cluster.reeve("retry", job)
+    else:
+        cluster.reeve("retry", "--completed", source)
+        cluster.reeve("wait", source)
+        assert f"{source}:rows before that file changed" in cluster.try_reeve("retry", job).stderr
+        cluster.reeve("retry", "--completed", job)
+    cluster.reeve("wait", job)
+    assert cluster.reeve("logs", f"{job}.0") == cluster.reeve("logs", f"{job}.1") != ""

@@ -32,6 +32,15 @@ def test_hint_works_as_printed(api_cluster):
     assert "--time 400ms`" in api_cluster.try_reeve("wait", "late").stderr
 
 
+def test_script_for_slurm_sees_its_new_request(api_cluster):
+    path = api_cluster.directory / "amounts.sh"
+    path.write_text("#!/bin/sh\n#SBATCH -c 1 --mem 100M\nsrun printenv SLURM_CPUS_PER_TASK SLURM_MEM_PER_NODE\n")
+    api_cluster.reeve("submit", "--wait", "--id", "amounts", "--stdout", "amounts.out", path)
+    api_cluster.reeve("retry", "--completed", "amounts", "--cpus", "2", "--memory", "200MiB")
+    api_cluster.reeve("wait", "amounts")
+    assert path.with_suffix(".out").read_text().split()[-2:] == ["2", "200"]
+
+
 def test_resize_reaches_running_and_pending_tasks(api_cluster):
     submit(api_cluster, "both", {"id": "a", "command": "sleep 600"}, {"id": "b", "command": "true", "after": ["a"]})
     wait_for("the start", lambda: task("both", "a")["state"] == "TASK_STATE_RUNNING")

@@ -58,9 +58,12 @@ class Testbed(support.Cluster):
         start = time.monotonic()
         while "endTime" not in self.api(f"jobs/{job}"):
             waited = time.monotonic() - start
-            assert waited < JOB_SECONDS_MAX, f"no end: {self.reeve('explain', job)}"
+            assert waited < JOB_SECONDS_MAX, f"no end: {self.explain_unfinished(job)}"
             time.sleep(min(0.1 + waited / 4, 2))
         return self.tasks(job)
+
+    def explain_unfinished(self, job):
+        return "".join(self.reeve("explain", f"{job}/{name}") for name, task in self.tasks(job).items() if "endTime" not in task)
 
     def wait_for_nodes(self):
         def are_up():

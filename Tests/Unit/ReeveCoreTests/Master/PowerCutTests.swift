@@ -225,6 +225,19 @@ import Testing
     try check()
   }
 
+  @Test mutating func `a dependent stops waiting for a node that is removed`() {
+    completeFirst()
+    report(Self.before, .suspect)
+    submitDependent()
+    master.connect("other", on: 2, incarnation: 8)
+    _ = master.place("n2", rack: "other")
+    master.offer(.cores(100, memory: 64), on: 2)
+    #expect(master.state(2) == .queued)
+    master.order(.removeNode("n1"))
+    master.offer(.cores(100, memory: 64), on: 2)
+    #expect(master.state(2) == .assigned)
+  }
+
   @Test mutating func `a dependent that started while the node was lost is stopped`() throws {
     completeFirst()
     let other = master.place("n2")
