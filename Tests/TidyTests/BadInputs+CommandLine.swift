@@ -274,6 +274,8 @@ extension BadInput {
     BadInput(["simulate", "--jobs", "\(Int.max)"], 2, "--jobs", "at most 100000"),
     BadInput(["simulate", "x.swf", "--seed", "3"], 2, "--seed", "job log (\"x.swf\")"),
     BadInput(["simulate", "x.swf", "--policy", "ff,best"], 2, "\"best\"", "sjf-easy"),
+    BadInput(["simulate", "--shares", "1,0"], 3, "unknown cell \"0\"", "use all"),
+    BadInput(["simulate", "--shares", "1", "--racks", "4"], 2, "--racks can't be used with --shares"),
     BadInput(["simulate", "x.csv"], 2, "\"x.csv\"", "--inventory"),
     BadInput(["simulate", "--blocks", "9", "--racks", "1,x"], 2, "--racks", "\"x\"", "1,4,25"),
     BadInput(["simulate", "--racks", "1,4"], 2, "--racks needs a file"),

@@ -10,7 +10,7 @@ extension Simulate {
   func compareWorkloads() throws -> Int32 {
     let policies = try workloads.policyNames.map { (name: $0, setting: try policy(named: $0)) }
     let rackCounts = try racks()
-    for (kind, name) in workloads.chosen {
+    for (kind, name) in workloads.chosen where kind != .shares {
       let workload = try workload(kind, name)
       var comparison = RunComparison(name: name, log: workload as? LogWorkload)
       for policy in policies {
@@ -25,6 +25,10 @@ extension Simulate {
       StandardOutput.flush()
       if let file = workloads.starts { try write(comparison.startsCSV, to: file) }
       if let file = workloads.svg { try write(ComparisonPlot(runs: comparison.runs).svg, to: file) }
+    }
+    if let cells = workloads.shares {
+      let matrix = try ShareMatrix(running: cells, seed: first)
+      for line in workloads.output.json ? matrix.jsonLines : matrix.lines { StandardOutput.line(line) }
     }
     return ExitStatus.done
   }
@@ -47,7 +51,7 @@ extension Simulate {
 
   private func workload(_ kind: SimulationKind, _ name: String) throws -> any MeasuredWorkload {
     switch kind {
-    case .faults: preconditionFailure("random clusters are no workload")
+    case .faults, .shares: preconditionFailure("\(kind.rawValue) can't be compared by policy and racks")
     case .log: return try logWorkload(name)
     case .workflow:
       var workflow = WorkflowWorkload(try readLog(name, as: readWorkflow))
@@ -71,10 +75,6 @@ extension Simulate {
       (blocks.nodes, blocks.replicas) = (nodes ?? blocks.nodes, workloads.replicas ?? blocks.replicas)
       (blocks.runTimes, blocks.seed) = (workloads.runTime ?? blocks.runTimes, first)
       return blocks
-    case .shares:
-      var shares = try ShareWorkload(mix: name)
-      (shares.nodes, shares.seed) = (nodes ?? shares.nodes, first)
-      return shares
     }
   }
 

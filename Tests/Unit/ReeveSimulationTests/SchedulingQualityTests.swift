@@ -20,19 +20,6 @@ import Testing
     }
   }
 
-  @Test(arguments: ShareWorkload.mixes) func `shares are within 5 points of DRF`(mix: String) throws {
-    var workload = try ShareWorkload(mix: mix)
-    (workload.nodes, workload.duration) = (25, .seconds(300))
-    let gaps = try results(of: workload).map { $0["largest_gap"] }
-    #expect(gaps.allSatisfy { $0 <= 0.05 }, "\(gaps)")
-  }
-
-  @Test func `the reference gives the shares of the DRF paper, and hands out unused resources`() {
-    let needs: [[Double]] = [[2, 4, 0], [6, 1, 0], [0, 0, 1]]
-    let shares = ShareWorkload.fairShares(of: needs.map { $0.map { $0 / 18 } })
-    #expect(shares.map { Int(($0 * 300).rounded()) } == [200, 200, 300])
-  }
-
   /// The chain is last in the job. In the job's order, the workflow would take 70 s.
   @Test(arguments: [true, false]) func `the longest chain starts first`(areTimesKnown: Bool) throws {
     let tasks = (0..<100).map {

@@ -18,7 +18,7 @@ package struct Simulate: ParsableCommand, Sendable {
       Each seed defines a cluster with its nodes, users and faults. The simulation runs the same \
       scheduling code as a real cluster. If it finds a problem, it prints the command that repeats it.
 
-      With a file, --blocks or --shares, nothing fails. The workload runs once for each policy and number \
+      With a file or --blocks, nothing fails. The workload runs once for each policy and number \
       of racks, and a table shows the results side by side.
       """
   )
@@ -84,13 +84,14 @@ package struct Simulate: ParsableCommand, Sendable {
       ("--jobs", jobs != nil, [.faults]), ("--pools", hasPools, [.faults]), ("--trace", isTraced, [.faults]),
       ("--power-cuts", hasPowerCuts, [.faults]), ("--gangs", hasGangs, [.faults]),
       ("--planted-bug", plantedBug != nil, [.faults]),
-      ("--nodes", nodes != nil, [.faults, .log, .workflow, .blocks, .shares]),
+      ("--nodes", nodes != nil, [.faults, .log, .workflow, .blocks]),
+      ("--racks", !racks.isEmpty, [.faults] + SimulationKind.workloads),
       ("a list in --racks", racks.count > 1, SimulationKind.workloads),
     ]
     for (name, isGiven, kinds) in usedOptions where isGiven {
       if workloads.chosen.isEmpty, !kinds.contains(.faults) {
         throw UsageError(
-          "\(name) needs \(kinds.count == 1 ? kinds[0].rawValue : "a file, --blocks or --shares")",
+          "\(name) needs \(kinds.count == 1 ? kinds[0].rawValue : "a file or --blocks")",
           hint: "add that, or leave out the option"
         )
       }

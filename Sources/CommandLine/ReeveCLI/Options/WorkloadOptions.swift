@@ -11,7 +11,8 @@ package enum SimulationKind: String, Sendable {
   case blocks = "--blocks"
   case shares = "--shares"
 
-  static let workloads: [SimulationKind] = [.log, .workflow, .pods, .blocks, .shares]
+  /// The kinds that run once for each policy and number of racks.
+  static let workloads: [SimulationKind] = [.log, .workflow, .pods, .blocks]
 
   init(file: String) {
     let name = file.hasSuffix(".gz") ? file.dropLast(3) : file[...]
@@ -85,9 +86,9 @@ package struct WorkloadOptions: ParsableArguments, Sendable {
 
   @Option(
     help: ArgumentHelp(
-      "Let users or frameworks compete for the cluster",
-      discussion: "Mixes: sizes, memory, gpus, frameworks and mixed.",
-      valueName: "mix"
+      "Compare the shares of users with the ideal, in a matrix of mixed work",
+      discussion: "Use all, or numbers of cells such as 3,7.",
+      valueName: "cells"
     )
   )
   package var shares: String?
@@ -114,7 +115,7 @@ package struct WorkloadOptions: ParsableArguments, Sendable {
     return [
       ("--policy", policy != nil, allWorkloads), ("--criteria", criteria != nil, allWorkloads),
       ("--svg", svg != nil, allWorkloads),
-      ("--json", output.json, allWorkloads), ("--cores", cores != nil, [.log]),
+      ("--json", output.json, allWorkloads + [.shares]), ("--cores", cores != nil, [.log]),
       ("--memory", memory != nil, [.log]),
       ("--max-jobs", maxJobs != nil, [.log]), ("--users", users, [.log]), ("--starts", starts != nil, [.log]),
       ("--unknown-times", unknownTimes, [.workflow]), ("--inventory", inventory != nil, [.pods]),

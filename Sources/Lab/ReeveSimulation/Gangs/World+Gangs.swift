@@ -96,8 +96,3 @@ extension TaskEnd {
     }
   }
 }
-
-extension AgentEffect.Spawn {
-  /// Whether the attempt runs the command of its task. In a gang, only the first member does.
-  var runsCommand: Bool { (member?.rank ?? 0) == 0 }
-}

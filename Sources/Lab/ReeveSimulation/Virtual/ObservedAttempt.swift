@@ -60,3 +60,8 @@ extension JobSpec {
     templates.append(template)
   }
 }
+
+extension AgentEffect.Spawn {
+  /// Whether the attempt runs the command of its task. In a gang, only the first member does.
+  var runsCommand: Bool { (member?.rank ?? 0) == 0 }
+}

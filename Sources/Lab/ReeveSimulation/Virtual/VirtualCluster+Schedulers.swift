@@ -77,12 +77,14 @@ extension VirtualCluster {
 
   private func sendDemand(on session: SessionNumber) {
     let framework = frameworks[session.peer - racks.count]
-    let demand = ShapeDemand(
+    var demand = ShapeDemand(
       key: 1,
       resources: framework.template.resources,
+      units: framework.template.placement.units,
       constraints: framework.template.constraints,
       count: framework.count
     )
+    demand.nodes = framework.template.nodes
     sendToMaster(.frameworkSaid(session, nextRequest(), .demand([demand])))
   }
 
