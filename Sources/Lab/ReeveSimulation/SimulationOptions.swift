@@ -55,6 +55,8 @@ package struct SimulationOptions: Sendable {
   var hasStorage: Bool { hasPools && seed.isMultiple(of: 2) }
   /// Whether the master keeps so few finished jobs that it archives some.
   var hasArchive: Bool { bug == nil && seed % 5 == 4 }
+  /// Whether two users compete for a node with equal tasks.
+  var hasRivals: Bool { bug == .favoursUser || seed.isMultiple(of: 20) }
 
   /// The settings of the master.
   ///

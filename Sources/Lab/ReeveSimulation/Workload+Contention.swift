@@ -28,6 +28,21 @@ extension Workload {
     )
   }
 
+  /// Adds a user who fills a node with small tasks, and a second one with equal tasks.
+  mutating func addRivals(from start: Instant) {
+    guard !nodes.isEmpty else { return }
+    let node = random.pick(nodes)
+    var template = part(8, of: node, priority: 4)
+    template.constraints = [AttributeConstraint("node", in: [node.name])]
+    let policy = PolicySetting(random.pick([.priority, .fair]))
+    clients.append([Client.PlannedRequest(request: .order(.policy(policy), []), time: start)])
+    for (index, count) in [40, 12].enumerated() {
+      var job = JobSpec(id: JobID("rival\(index)"), user: "rival\(index)")
+      job.append(template, behaviours(count))
+      _ = addPlannedRequest(.submit(job), at: start + .seconds(Int64(index)), after: index)
+    }
+  }
+
   /// Adds a user who requests the highest priority, and whose limits an operator changes during the faults.
   mutating func addLimitedUser(until end: Instant) {
     guard !nodes.isEmpty, random.chance(0.2) else { return }

@@ -232,7 +232,7 @@ extension World {
   private func masterEvent(_ request: Request, _ number: RequestNumber) -> MasterEvent {
     switch request {
     case .submit(let spec): .submitted(number, planted(spec))
-    case .order(let command, let selectors): .ordered(number, command, selectors)
+    case .order(let command, let selectors): .ordered(number, planted(command), selectors)
     case .watch(let job): .watchOpened(number, [job])
     case .follow(let selector): .followOpened(number, selector)
     case .ask(let query): .asked(number, query)

@@ -73,7 +73,11 @@ struct World {
     agents = workload.nodes.map { AgentProcess($0) }
     if options.hasPools { cloud = workload.addPools() }
     if options.hasGangs { workload.addLongGangs(until: faults.settlesAt) }
-    workload.addContention(from: faults.settlesAt)
+    if options.hasRivals {
+      workload.addRivals(from: faults.settlesAt)
+    } else {
+      workload.addContention(from: faults.settlesAt)
+    }
     workload.addLimitedUser(until: faults.settlesAt)
     clients = workload.clients.map(Client.init)
     frameworks = workload.makeFrameworks()

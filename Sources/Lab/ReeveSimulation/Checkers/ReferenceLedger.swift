@@ -14,12 +14,15 @@ struct ReferenceLedger: Sendable {
   private(set) var highestGeneration = Generation.none
   private(set) var policy = PolicySetting()
   private(set) var users: [String: UserRecord] = [:]
+  /// Whether only priorities count. Simulated operators then give all users the same weight.
   private(set) var hasPlainCriteria = true
   /// The effective priority of each task: its own, or that of the most urgent dependent.
   private(set) var urgencies: [Int32] = []
   private(set) var shapeIndices: [Shape: Int] = [:]
   private(set) var racks = 0
   private(set) var nodes = 0
+  /// The simulated time of the current event.
+  var now = Instant(microseconds: 0)
   /// The latest wall time that a master put into the journal.
   private(set) var lastWall = WallTime.none
   /// The names of the nodes in the node registry.
@@ -160,7 +163,8 @@ struct ReferenceLedger: Sendable {
     case .limitChanged(let change):
       if case .user(let record) = change { users[record.name] = record }
       updateUrgencies()
-    case .policySet(let policy): (self.policy, hasPlainCriteria) = (policy, policy.criteria == .plain)
+    case .policySet(let policy):
+      (self.policy, hasPlainCriteria) = (policy, policy.criteria.terms == PriorityCriteria.plain.terms)
     case .jobClosed(let number, let reason, let wall):
       lastWall = max(lastWall, wall)
       guard let id = parts[number]?.spec.id else { return }

@@ -12,7 +12,7 @@ indirect enum SimulationEvent: Sendable {
   /// The master ended a turn.
   case decided(MasterCore, at: Now)
   /// The master has recorded an assignment in a turn without reserved nodes.
-  case assignedWithoutReservations(first: AttemptID, yieldingUsers: [String])
+  case assignedWithoutReservations(first: AttemptID)
   /// A new master has replayed the journal.
   case replayed(ClusterState)
   case crashed
@@ -98,6 +98,7 @@ struct InvariantChecks: Sendable {
   }
 
   mutating func observe(_ event: SimulationEvent, at time: Instant) {
+    ledger.now = time
     for i in checkers.indices {
       for violation in checkers[i].observe(event, ledger) {
         findings.append(Finding(invariant: type(of: checkers[i]).invariant, violation: violation, time: time))

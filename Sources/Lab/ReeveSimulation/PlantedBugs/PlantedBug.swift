@@ -73,6 +73,8 @@ package enum PlantedBug: String, Sendable, CaseIterable {
   case dropsGrants
   /// Offers show all nodes as on trial, so that the master reserves none.
   case preventsReservations
+  /// The master gives a user a weight that no operator has set.
+  case favoursUser
   /// An agent doesn't notice that its machine has lost power.
   case hidesPowerCut
   /// The master doesn't learn that a member was returned, so that the others keep their nodes.
@@ -100,6 +102,7 @@ package enum PlantedBug: String, Sendable, CaseIterable {
     case .hidesVictims: PreemptionCheck.victimInvariant
     case .dropsGrants: PreemptionCheck.startInvariant
     case .preventsReservations: PassingCheck.invariant
+    case .favoursUser: UserOrder.invariant
     case .hidesPowerCut: LostFiles.invariant
     case .skipsBarrier: GangMembers.invariant
     case .sparesMembers, .killsMembersOnce: GangProgressCheck.stopInvariant

@@ -24,6 +24,15 @@ extension World {
     return spec
   }
 
+  /// Plants bugs in an operator's command.
+  func planted(_ command: OperatorCommand) -> OperatorCommand {
+    guard isPlanted(.favoursUser), case .policy(var policy) = command, policy.criteria == .plain,
+      policy.order == .priority || policy.order == .fair
+    else { return command }
+    policy.criteria.shares = [PriorityCriteria.UserShare(user: "rival0", share: 100)]
+    return .policy(policy)
+  }
+
   /// Plants bugs in a rack's report to the master.
   mutating func planted(_ report: RackReport) -> RackReport {
     var report = report

@@ -106,7 +106,7 @@ extension World {
     for case .record(let entry) in effects {
       switch entry {
       case .assigned(_, let first, _) where !hasReservations:
-        observe(.assignedWithoutReservations(first: first, yieldingUsers: master.core.yieldingUsers))
+        observe(.assignedWithoutReservations(first: first))
       case .calledOff, .endOrdered, .held, .prioritySet, .resized, .roundBegan, .policySet, .roleSet,
         .limitChanged,
         .nodeDrained, .nodeResumed, .filesDeleted,
