@@ -229,7 +229,8 @@ class Sandbox:
         variables = {"HOME": self.directory, "TMPDIR": self.directory, "PYTHONPYCACHEPREFIX": BUILD / "python-cache"}
         variables.update(PATH=f"{BASE / 'bin' if is_isolated else PROGRAMS}:{SYSTEM_PATH}", LANG="C.UTF-8")
         variables.update(REEVE_SHARED_DATA=SHARED_DATA, REEVE_PROGRAMS=PROGRAMS)
-        variables.update({name: value for name, value in os.environ.items() if name.startswith("REEVE_WORKFLOWS_")})
+        passed_prefixes = ("REEVE_WORKFLOWS_", "REEVE_RECORD")
+        variables.update({name: value for name, value in os.environ.items() if name.startswith(passed_prefixes)})
         command = [*(UNSHARE if is_isolated else []), sys.executable, Path(__file__).resolve(), name, *command]
         self.process = subprocess.Popen(
             command, cwd=self.directory, env=variables, umask=0o022, stdin=subprocess.PIPE, start_new_session=True, **options
